@@ -122,7 +122,9 @@ async function writeFiles(
     if (token && !login.isResumed) {
       await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS);
     }
-    await login.reportFailure(messageOf(error));
+    await login.reportFailure(
+      error instanceof InitError ? error.diagnosis : { text: messageOf(error) },
+    );
     throw error;
   }
   pod.log.info({ ...accessors, vaultAddr: sanitize(login.address) }, 'the credential is written');

@@ -10,8 +10,6 @@ import type { Clock } from '../../shared/base/clock.ts';
 import { failedConnection } from '../../shared/base/connection-problem.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import { readHead } from '../../shared/base/read-head.ts';
-import { sanitize } from '../../shared/base/sanitize.ts';
-import { sanitizeKeepingGrant } from '../../shared/wire/grant.ts';
 import { encodePush, type Push } from '../../shared/wire/push.ts';
 import {
   LARGEST_ANSWER_BYTES,
@@ -209,8 +207,5 @@ function connectTo(
 
 async function readReply(response: IncomingMessage, { secret }: WrappingToken): Promise<Reply> {
   const text = await readHead(response, LARGEST_ANSWER_BYTES);
-  const reply = parseReply(response.statusCode ?? 0, text);
-  if (reply.kind === 'answered')
-    return { ...reply, reason: sanitizeKeepingGrant(reply.reason, [secret]) };
-  return reply.kind === 'foreign' ? { ...reply, text: sanitize(reply.text, [secret]) } : reply;
+  return parseReply(response.statusCode ?? 0, text, [secret]);
 }

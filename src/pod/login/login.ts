@@ -1,6 +1,7 @@
 import type { LogFields } from '../../shared/base/logger.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
+import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { Credential } from '../credential-files.ts';
 import type { OwnPod } from '../pod.ts';
 import type { Server } from '../server/server.ts';
@@ -30,7 +31,7 @@ export interface Login extends VaultConnection, Disposable {
   /** Tells the controller that the files are written, if it pushed the credential. */
   reportSuccess(): Promise<void>;
   /** Tells the controller why the files could not be written, if it pushed the credential. */
-  reportFailure(reason: string): Promise<void>;
+  reportFailure(diagnosis: Diagnosis): Promise<void>;
 }
 
 /**

@@ -34,8 +34,10 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
     discard: () => discardFiles(writeDeps),
     answerLiveness: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (version) => {
-      const problem = envFile && oldKubeletProblem(version, origin);
-      return problem === undefined ? undefined : new InitError('bad-settings', problem);
+      const text = envFile && oldKubeletProblem(version, origin);
+      return text === undefined
+        ? undefined
+        : new InitError('bad-settings', { text, cause: 'old-kubelet' });
     },
   };
 }

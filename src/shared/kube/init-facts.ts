@@ -3,7 +3,7 @@
 import { shortened } from '../base/bounded.ts';
 import { count, elements, type Fields, fields, isPresent, text, time } from '../base/json.ts';
 import { cleanText, parseBoolean } from '../base/user-text.ts';
-import { type FailureReason, parseFailure } from '../wire/termination.ts';
+import { type Failure, parseFailure } from '../wire/termination.ts';
 
 export interface InitFacts {
   /**
@@ -21,10 +21,8 @@ export interface InitFacts {
 }
 
 /** Why a start of the init container has failed, in its own words, sanitised. */
-export interface InitFailure {
+export interface InitFailure extends Failure {
   readonly containerId: string | undefined;
-  readonly reason: FailureReason;
-  readonly message: string;
 }
 
 /** The state of the init container that the pod's annotation names. */

@@ -1,9 +1,7 @@
-/**
- * The grant that a denied pod lacks. The init container writes it into its error as a sentence for people, and the
- * controllers find it there again, so that an Event shows it whole although it cuts the rest of the pod's text.
- */
+/** The grant that a denied pod lacks. An Event shows it whole, although it cuts the rest of the pod's text. */
 
 import { shortened } from '../base/bounded.ts';
+import { elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 
@@ -39,60 +37,54 @@ function quoteIfNeeded(text: string): string {
   return /^[^a-z]|^(?:null|true|false)$/i.test(text) ? `'${text}'` : text;
 }
 
-const LIST_ENGINE = 'list each further KV engine under engines, and ';
-const ADD_LINE = 'add this line under grants in access.yaml: ';
-
 /** Says what to write into the access file. The line comes last, where it is easy to copy. */
 export function describeGrant(grant: MissingGrant): string {
-  return `${grant.mayNeedEngine ? LIST_ENGINE : ''}${ADD_LINE}${formatGrant(grant)}`;
+  const first = grant.mayNeedEngine ? 'list each further KV engine under engines, and ' : '';
+  return `${first}add this line under grants in access.yaml: ${formatGrant(grant)}`;
 }
 
 /** These limits keep the grant within a termination message, an answer to a push, and an Event. */
 const MAX_TEXT_LENGTH = 3_000;
 const MAX_PATHS_LENGTH = 360;
 
-const LEAD_IN = '; to allow it, ';
-
-/** Appends the grant, if there is one, to the text of an error. */
+/** Appends the grant, if there is one, to the text of an error. Released controllers look for these very words. */
 export function withGrant(text: string, grant: MissingGrant | undefined): string {
   if (grant === undefined) return text;
-  return `${shortened(text, MAX_TEXT_LENGTH)}${LEAD_IN}${describeGrant(grant)}`;
+  return `${shortened(text, MAX_TEXT_LENGTH)}; to allow it, ${describeGrant(grant)}`;
 }
 
-const SENTENCE = new RegExp(
-  `${LEAD_IN}(${LIST_ENGINE})?${ADD_LINE}- \\{namespaces: \\['?([a-z0-9-]{1,63})'?\\](?:, read: \\[([^\\]]*)\\])?(?:, write: \\[([^\\]]*)\\])?\\}`,
-  'g',
-);
-
 /**
- * Takes the grants out of a text, and merges them into one. A pod can write anything, so only paths that `isGrantable`
- * accepts are kept. Paths beyond the limit are left for the pod's next attempt.
+ * Merges grants of one namespace. Only paths that `isGrantable` accepts are kept, and paths beyond the limit are left
+ * for the pod's next attempt.
  */
-export function splitGrant(
-  message: string,
-  secrets: readonly Secret[] = [],
-): { readonly text: string; readonly grant: MissingGrant | undefined } {
-  const found = [...message.matchAll(SENTENCE)];
-  const namespace = found[0]?.[2];
+export function mergeGrants(grants: readonly MissingGrant[]): MissingGrant | undefined {
   let room = MAX_PATHS_LENGTH;
-  const pathsIn = (group: number) =>
-    [...new Set(found.flatMap((match) => match[group]?.replaceAll("'", '').split(', ') ?? []))]
-      .filter((path) => isGrantable(path) && sanitize(path, secrets) === path)
+  const pathsTo = (access: 'read' | 'write') =>
+    [...new Set(grants.flatMap((grant) => grant[access]))]
+      .filter(isGrantable)
       .toSorted()
       .filter((path) => {
         room -= `'${path}', `.length;
         return room >= 0;
       });
-  const [read, write] = [pathsIn(3), pathsIn(4)];
-  const text = message.replace(SENTENCE, '');
-  if (namespace === undefined || read.length + write.length === 0)
-    return { text, grant: undefined };
-  const mayNeedEngine = found.some((match) => match[1] !== undefined);
-  return { text, grant: { namespace, read, write, mayNeedEngine } };
+  const [read, write] = [pathsTo('read'), pathsTo('write')];
+  if (grants[0] === undefined || read.length + write.length === 0) return undefined;
+  const mayNeedEngine = grants.some((grant) => grant.mayNeedEngine);
+  return { namespace: grants[0].namespace, read, write, mayNeedEngine };
 }
 
-/** Works like `sanitize`, but keeps the grant whole. */
-export function sanitizeKeepingGrant(message: string, secrets: readonly Secret[] = []): string {
-  const { text, grant } = splitGrant(message, secrets);
-  return withGrant(sanitize(text, secrets), grant);
+/** Reads a grant that a pod has sent, without any name that contains one of the secrets. */
+export function parseGrant(json: unknown, secrets: readonly Secret[]): MissingGrant | undefined {
+  const isClean = (name: unknown): name is string =>
+    typeof name === 'string' && sanitize(name, secrets) === name;
+  const { namespace, read, write, mayNeedEngine } = fields(json);
+  if (!isClean(namespace) || !/^[a-z0-9-]{1,63}$/.test(namespace)) return undefined;
+  return mergeGrants([
+    {
+      namespace,
+      read: elements(read).filter(isClean),
+      write: elements(write).filter(isClean),
+      mayNeedEngine: mayNeedEngine === true,
+    },
+  ]);
 }

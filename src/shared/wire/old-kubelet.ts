@@ -6,6 +6,7 @@ export type VariableOrigin = 'vault-env' | 'secretKeyRef';
 /** An older kubelet leaves a `fileKeyRef` empty. With its alpha gate EnvFiles, 1.34 keeps the quotes around the value. */
 export const FIRST_KUBELET_WITH_VARIABLES = 35;
 
+/** The controllers recognize a termination message by these words (released-sentences.ts). */
 const NEEDS = `needs kubelet 1.${FIRST_KUBELET_WITH_VARIABLES}, and this node has`;
 
 /**
@@ -21,9 +22,4 @@ export function oldKubeletProblem(
   return origin === 'vault-env'
     ? `vault-env ${NEEDS} 1.${minor}: upgrade the node, or ask for files with vault-secrets`
     : `a secretKeyRef to Vault ${NEEDS} 1.${minor}: upgrade the node, or mount the Secret as a volume`;
-}
-
-/** Whether an init container's message is one of `oldKubeletProblem`. */
-export function blamesOldKubelet(message: string): boolean {
-  return message.includes(NEEDS);
 }

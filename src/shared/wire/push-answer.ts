@@ -1,4 +1,9 @@
-import { fieldsIn } from '../base/json.ts';
+import { shortened } from '../base/bounded.ts';
+import { fieldsIn, text } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
+import type { Secret } from '../base/secret.ts';
+import { type Diagnosis, readDiagnosis } from './diagnosis.ts';
+import { withGrant } from './grant.ts';
 
 /**
  * The results of a push, with their HTTP statuses. An init container of the original answers 200 with an
@@ -24,6 +29,8 @@ export interface Answer {
   readonly reason: string;
   /** Whether this init container has used up the wrapping token. */
   readonly tokenUsed: boolean;
+  /** The reason as fields, with `write-failed`. Missing before 1.0.0-alpha.7. */
+  readonly diagnosis?: Diagnosis;
 }
 
 /** A controller reads no more of an answer's headers, and no more of its body. */
@@ -33,6 +40,15 @@ export const LARGEST_ANSWER_BYTES = 4096;
 export const EXCHANGE_BUDGET_MS = 20_000;
 /** Longer than an exchange may take. The outcome of a push without an answer by then is unknown. */
 export const PUSH_DEADLINE_MS = 25_000;
+
+/** Twice what a controller shows. An answer has the text twice, and must stay within `LARGEST_ANSWER_BYTES`. */
+const MAX_DIAGNOSIS_LENGTH = 400;
+
+/** Returns the parts of an answer that say what has failed. Released controllers read only `reason`. */
+export function withReason(failure: Diagnosis): Pick<Answer, 'reason' | 'diagnosis'> {
+  const text = shortened(failure.text, MAX_DIAGNOSIS_LENGTH);
+  return { reason: withGrant(text, failure.grant), diagnosis: { ...failure, text } };
+}
 
 export function encodeAnswer(answer: Answer): string {
   return JSON.stringify(answer);
@@ -46,24 +62,21 @@ export type Reply =
   /** Not an answer of this protocol. */
   | { readonly kind: 'foreign'; readonly status: number; readonly text: string };
 
-/** Reads a receiver's answer. The peer is not authenticated, so this is a hint and not a proof. */
-export function parseReply(status: number, body: string): Reply {
-  const answer = parseAnswer(body);
+/** Reads a receiver's answer, and sanitises its texts. The peer is not authenticated, so this is a hint and not a proof. */
+export function parseReply(status: number, body: string, secrets: readonly Secret[] = []): Reply {
+  const answer = parseAnswer(body, secrets);
   if (answer !== undefined && STATUS_OF[answer.result] === status) {
     return { kind: 'answered', ...answer };
   }
   if (answer === undefined && status >= 200 && status < 300) return { kind: 'taken' };
-  return { kind: 'foreign', status, text: body };
+  return { kind: 'foreign', status, text: sanitize(body, secrets) };
 }
 
-function parseAnswer(body: string): Answer | undefined {
-  const { result, reason, tokenUsed } = fieldsIn(body);
+function parseAnswer(body: string, secrets: readonly Secret[]): Answer | undefined {
+  const { result, reason, tokenUsed, diagnosis } = fieldsIn(body);
   if (typeof result !== 'string' || !Object.hasOwn(STATUS_OF, result)) return undefined;
-  return {
-    result: result as Result,
-    reason: typeof reason === 'string' ? reason : '',
-    tokenUsed: tokenUsed === true,
-  };
+  const { message, ...diagnosed } = readDiagnosis(text(reason) ?? '', diagnosis, secrets);
+  return { result: result as Result, reason: message, tokenUsed: tokenUsed === true, ...diagnosed };
 }
 
 /** Whether Vault counts a refused login for the user lockout, by its words. Older versions say `invalid secret id`. */

@@ -3,7 +3,8 @@
  * where the controllers read whether the container has failed, or what it has delivered.
  */
 import { fieldsIn } from '../base/json.ts';
-import { sanitizeKeepingGrant } from './grant.ts';
+import { type Diagnosis, readDiagnosis } from './diagnosis.ts';
+import { withGrant } from './grant.ts';
 import { fitNames, parseNames, parseProblems, type SecretProblem } from './secret-problem.ts';
 import { encodeVersions, type VersionReport } from './versions.ts';
 
@@ -26,10 +27,13 @@ export type FailureReason = (typeof FAILURE_REASONS)[number];
 export class InitError extends Error {
   override readonly name = 'InitError';
   readonly reason: FailureReason;
+  readonly diagnosis: Diagnosis;
 
-  constructor(reason: FailureReason, message: string, options?: ErrorOptions) {
-    super(message, options);
+  constructor(reason: FailureReason, problem: string | Diagnosis, options?: ErrorOptions) {
+    const diagnosis = typeof problem === 'string' ? { text: problem } : problem;
+    super(withGrant(diagnosis.text, diagnosis.grant), options);
     this.reason = reason;
+    this.diagnosis = diagnosis;
   }
 }
 
@@ -45,13 +49,18 @@ export function encodeFailure({ reason, message }: Pick<InitError, 'reason' | 'm
   return text.slice(0, new TextEncoder().encodeInto(text, room).read) + TRUNCATION_SUFFIX;
 }
 
-/** Returns the reason and the sanitised message, or undefined if the text is not a failure of our init container. */
-export function parseFailure(text: string): Pick<InitError, 'reason' | 'message'> | undefined {
+/** A failure as the controllers read it, with sanitised texts. */
+export interface Failure {
+  readonly reason: FailureReason;
+  readonly message: string;
+  readonly diagnosis?: Diagnosis;
+}
+
+/** Returns the failure, or undefined if the text is not a failure of our init container. */
+export function parseFailure(text: string): Failure | undefined {
   const separator = text.indexOf(': ');
   const reason = FAILURE_REASONS.find((known) => known === text.slice(0, separator));
-  return reason === undefined
-    ? undefined
-    : { reason, message: sanitizeKeepingGrant(text.slice(separator + 2)) };
+  return reason === undefined ? undefined : { reason, ...readDiagnosis(text.slice(separator + 2)) };
 }
 
 export interface DeliveredToken {

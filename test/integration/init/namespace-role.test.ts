@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Secret } from '../../../src/shared/base/secret.ts';
-import { splitGrant } from '../../../src/shared/wire/grant.ts';
 import type { Push } from '../../../src/shared/wire/push.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -55,7 +54,9 @@ async function answerOf(container: InitContainer, push: Push): Promise<string> {
   const reply = await container.push(push);
   assert.ok(reply.kind === 'answered');
   // An Event shows a grant whole, and cuts the rest.
-  assert.ok(splitGrant(reply.reason).text.length <= 200, `an Event would cut: ${reply.reason}`);
+  const [text = ''] = reply.reason.split('; to allow it, ');
+  assert.ok(text.length <= 200, `an Event would cut: ${reply.reason}`);
+  assert.equal(reply.diagnosis?.grant !== undefined, text !== reply.reason);
   return `${reply.result}, ${reply.tokenUsed ? 'used' : 'unused'}: ${reply.reason}`;
 }
 

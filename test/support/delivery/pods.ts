@@ -4,6 +4,7 @@ import type {
   RunningContainer,
 } from '../../../src/shared/kube/init-facts.ts';
 import type { PodFacts } from '../../../src/shared/kube/pod-facts.ts';
+import { readDiagnosis } from '../../../src/shared/wire/diagnosis.ts';
 import type { FailureReason } from '../../../src/shared/wire/termination.ts';
 
 /**
@@ -43,7 +44,9 @@ export class PodBuilder {
   saying(reason: FailureReason, message: string): PodBuilder {
     const pod = this.#pod;
     const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
-    return this.#but({ failure: { containerId: containerId(pod, last), reason, message } });
+    return this.#but({
+      failure: { containerId: containerId(pod, last), reason, ...readDiagnosis(message) },
+    });
   }
 
   /** The init container is running again, after its previous start ended with `exitCode`. */

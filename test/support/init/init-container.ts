@@ -94,7 +94,10 @@ export class InitContainer implements AsyncDisposable {
 
   async post(body: string): Promise<Reply> {
     const reply = await post({ host: this.host, port: this.port, body });
-    return parseReply(reply.status, reply.body);
+    const parsed = parseReply(reply.status, reply.body);
+    // The texts stay as they were sent, so that a test sees what a controller would cut.
+    if (parsed.kind === 'answered') return { ...parsed, reason: JSON.parse(reply.body).reason };
+    return parsed.kind === 'foreign' ? { ...parsed, text: reply.body } : parsed;
   }
 
   /** Returns the names of the files in the credentials directory. */

@@ -4,6 +4,7 @@
  */
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import type { VaultErrorKind } from '../../../shared/vault/client/vault-error.ts';
+import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
 import type { FailureReason } from '../../../shared/wire/termination.ts';
 import type { Ineligible } from '../eligibility.ts';
@@ -65,6 +66,7 @@ export type DeliveryReport =
       readonly reason: FailureReason;
       /** The init container's own message. */
       readonly detail: string;
+      readonly diagnosis?: Diagnosis;
       readonly isReported: boolean;
     }
   | (PodAndRole & {
@@ -131,7 +133,12 @@ export type DelayReason =
   | RoleProblem
   | { readonly kind: 'not-listening'; readonly address: string; readonly detail: string }
   /** The init container answered with something other than success. `detail` is its own message. */
-  | { readonly kind: 'answered'; readonly result: Result; readonly detail: string }
+  | {
+      readonly kind: 'answered';
+      readonly result: Result;
+      readonly detail: string;
+      readonly diagnosis?: Diagnosis;
+    }
   /** The answer did not come from kubernetes-vault-init, but from another program at that address. */
   | { readonly kind: 'foreign-answer'; readonly status: number; readonly detail: string }
   | { readonly kind: 'no-answer'; readonly address: string; readonly detail: string }

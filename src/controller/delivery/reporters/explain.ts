@@ -1,11 +1,11 @@
 import { shortened } from '../../../shared/base/bounded.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { ANNOTATION } from '../../../shared/kube/pod-facts.ts';
-import { describeGrant, splitGrant } from '../../../shared/wire/grant.ts';
-import { blamesOldKubelet } from '../../../shared/wire/old-kubelet.ts';
+import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
+import { describeGrant } from '../../../shared/wire/grant.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import type { FailureReason } from '../../../shared/wire/termination.ts';
+import type { Failure, FailureReason } from '../../../shared/wire/termination.ts';
 import type { Ineligible, IneligibleReason, RuleMismatch } from '../eligibility.ts';
 import { MISSING_CAUSES, MISSING_CAUSES_OF_REFERENCE } from '../missing-container.ts';
 import type {
@@ -44,7 +44,7 @@ export function explain(report: ProblemReport, setup?: KnownSetup): Explanation 
     case 'not-finished':
       return explainNotFinished(report.exitCode);
     case 'init-failed':
-      return explainInitFailure(report.reason, report.detail, report.pod, setup);
+      return explainInitFailure({ ...report, message: report.detail }, report.pod, setup);
     case 'interception':
       return explainInterception(report.certainty);
   }
@@ -206,10 +206,11 @@ export function explainDelay(
         remedy: 'check the init container, and the network policies between it and the controller',
       };
     case 'answered': {
-      const { says, remedy } = separateRemedy(reason.detail, pod, setup);
+      const { result, detail, diagnosis = { text: detail } } = reason;
+      const { says, remedy } = separateRemedy(diagnosis, pod, setup);
       return {
-        message: `the init container answered ${reason.result}: the pod says "${says}"`,
-        remedy: remedy ?? remedyForAnswer(reason.result, says, pod),
+        message: `the init container answered ${result}: the pod says "${says}"`,
+        remedy: remedy ?? remedyForAnswer(result, diagnosis, pod),
       };
     }
     case 'foreign-answer':
@@ -254,37 +255,27 @@ export function explainNotFinished(exitCode: number | undefined): Explanation {
   };
 }
 
-/** @param detail the init container's own message, already sanitised */
 export function explainInitFailure(
-  reason: FailureReason,
-  detail: string,
+  { reason, message, diagnosis = { text: message } }: Failure,
   pod: PodLogin,
   setup?: KnownSetup,
 ): Explanation {
-  const { says, remedy } = separateRemedy(detail, pod, setup);
+  const { says, remedy } = separateRemedy(diagnosis, pod, setup);
   return {
     message: `the init container ended with ${reason}: the pod says "${says}"`,
     remedy: remedy ?? remedyForLogin(reason, pod) ?? EXIT_REMEDIES[reason],
   };
 }
 
-/** Returns the pod's text, and a remedy if that text calls for a special one. */
+/** Returns the pod's text, and a remedy if the diagnosis calls for a special one. */
 function separateRemedy(
-  detail: string,
-  pod: PodLogin,
-  setup: KnownSetup | undefined,
-): ReturnType<typeof separateGrant> {
-  if (!blamesOldKubelet(detail)) return separateGrant(detail, pod, setup);
-  return { says: detail, remedy: 'do that, or move the pod to a newer node' };
-}
-
-/** Turns a grant in the pod's text into a remedy. The pod's owner controls that text, so it must be for the pod's namespace. */
-function separateGrant(
-  detail: string,
+  { text, grant, cause }: Diagnosis,
   pod: PodLogin,
   setup: KnownSetup | undefined,
 ): { readonly says: string; readonly remedy?: string } {
-  const { text, grant } = splitGrant(detail);
+  if (cause === 'old-kubelet')
+    return { says: text, remedy: 'do that, or move the pod to a newer node' };
+  // The pod's owner controls the grant, so it must be for the pod's namespace.
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace) {
     return { says: text };
   }
@@ -313,8 +304,8 @@ function remedyForLogin(reason: FailureReason | Result, pod: PodLogin): string |
 }
 
 /** The answer `write-failed` stands for any problem with a secret. It is a denial if the pod suggests a rule for a policy. */
-function remedyForAnswer(result: Result, says: string, pod: PodLogin): string {
-  if (result === 'write-failed' && says.includes(': path "')) {
+function remedyForAnswer(result: Result, { cause }: Diagnosis, pod: PodLogin): string {
+  if (result === 'write-failed' && cause === 'missing-rule') {
     return remedyForLogin('secret-denied', pod) ?? EXIT_REMEDIES['secret-denied'];
   }
   return remedyForLogin(result, pod) ?? ANSWER_REMEDIES[result];

@@ -1,5 +1,4 @@
 import type { Clock } from '../../../shared/base/clock.ts';
-import { blamesOldKubelet } from '../../../shared/wire/old-kubelet.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
 import { isNormalAtStart } from '../eligibility.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
@@ -121,8 +120,8 @@ export class PodReports {
     if (!this.#leadership.isLeading() || failure === undefined) return;
     if (pod.reportedFailure?.containerId === failure.containerId) return;
     pod.reportedFailure = failure;
-    const { reason, message: detail } = failure;
-    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), reason, detail, isReported });
+    const { containerId: _, message: detail, ...why } = failure;
+    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), ...why, detail, isReported });
   }
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
@@ -137,7 +136,7 @@ export class PodReports {
     if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
     // its termination message, which only the real container can write.
-    if (isExplained && blamesOldKubelet(failure.message)) return;
+    if (isExplained && failure.diagnosis?.cause === 'old-kubelet') return;
     // The answer to the push claimed success, but the init container did not succeed. Someone else may have intercepted
     // the token and sent that answer.
     const certainty = 'delivered-but-not-seen-to-finish';

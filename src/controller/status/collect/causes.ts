@@ -136,8 +136,8 @@ function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): 
     return { reason, severity, about, ...explainDelay(problem, pod.facts, setup) };
   }
   if (pod.facts.failure !== undefined) {
-    const { reason, message } = pod.facts.failure;
-    const explanation = explainInitFailure(reason, message, pod.facts, setup);
+    const { reason } = pod.facts.failure;
+    const explanation = explainInitFailure(pod.facts.failure, pod.facts, setup);
     return { reason, severity, about: app, ...explanation };
   }
   if (pod.kind === 'waiting') return BEING_SERVED;

@@ -5,6 +5,7 @@ import type { LogFields } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Push } from '../../../shared/wire/push.ts';
 import type { Answer } from '../../../shared/wire/push-answer.ts';
+import { withReason } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { Credential } from '../../credential-files.ts';
 import type { OwnPod } from '../../pod.ts';
@@ -96,9 +97,9 @@ function loginFromPush(
   const tokenUsed = credential.kind !== 'wrapped-secret-id';
   const cancelEarlyAnswer =
     pod.secrets && pod.clock.callAt(deadlineAt, () => accepted.answerEarly(STILL_READING));
-  const answer = (result: Answer['result'], reason: string) => {
+  const answer = (outcome: Omit<Answer, 'tokenUsed'>) => {
     cancelEarlyAnswer?.();
-    accepted.finish({ result, reason, tokenUsed });
+    accepted.finish({ ...outcome, tokenUsed });
     return flushAnswers(pod, server);
   };
   return {
@@ -111,8 +112,8 @@ function loginFromPush(
     accessors: accessorLogFields(credential, push),
     loggedInAt: pod.clock.now(),
     kubeletVersion: push.kubeletVersion,
-    reportSuccess: () => answer('exchanged', ''),
-    reportFailure: (reason) => answer('write-failed', reason),
+    reportSuccess: () => answer({ result: 'exchanged', reason: '' }),
+    reportFailure: (diagnosis) => answer({ result: 'write-failed', ...withReason(diagnosis) }),
     [Symbol.dispose]: () => target.release(),
   };
 }

@@ -1,5 +1,6 @@
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { isGrantable, withGrant } from '../../../shared/wire/grant.ts';
+import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
+import { isGrantable } from '../../../shared/wire/grant.ts';
 import type { VaultAccess } from '../../pod-secrets.ts';
 import { type Engine, endpointOf } from './engine.ts';
 import {
@@ -22,13 +23,16 @@ export function explainDenial(
   request: SecretRequest,
   engine: Engine | undefined,
   { role, serviceAccountLogin }: LoginInfo,
-): string {
+): Diagnosis {
   const rule = suggestRule(request, engine);
   if (serviceAccountLogin?.gets !== 'role-id') {
-    return `the policy of the ${serviceAccountLogin ? 'role' : 'AppRole'} ${role} needs: ${rule}`;
+    return missingRule(
+      `the policy of the ${serviceAccountLogin ? 'role' : 'AppRole'} ${role} needs: ${rule}`,
+    );
   }
   // All namespaces' roles share one policy, and a role for one app may have it too, so no advice may add a rule to that.
-  if (role.includes('.')) return `the AppRole ${role} needs, in a policy of its own: ${rule}`;
+  if (role.includes('.'))
+    return missingRule(`the AppRole ${role} needs, in a policy of its own: ${rule}`);
   return explainForNamespace(request, engine, role, serviceAccountLogin.folder);
 }
 
@@ -38,16 +42,20 @@ function explainForNamespace(
   engine: Engine | undefined,
   namespace: string,
   folder: string | undefined,
-): string {
+): Diagnosis {
   const path = withoutDataSegment(request.path, engine);
   const shown = sanitize(path);
   // On KV version 2, a folder and a grant cover the secrets' values, but not the other endpoints, such as metadata/.
   const isOtherEndpoint = engine?.kvVersion === 2 && path === request.path;
   if (folder !== undefined && path.startsWith(folder) && !isOtherEndpoint) {
-    return `Vault denies ${shown}, though it is in the pod's folder: the policy of the AppRole ${namespace} is missing or was changed, and kubernetes-vault doctor says what is wrong with it`;
+    return {
+      text: `Vault denies ${shown}, though it is in the pod's folder: the policy of the AppRole ${namespace} is missing or was changed, and kubernetes-vault doctor says what is wrong with it`,
+    };
   }
   if (isOtherEndpoint || !isGrantable(path)) {
-    return `no grant can allow ${shown}: use a role for one app, ${namespace}.APP, with a policy of its own: ${suggestRule(request, engine)}`;
+    return missingRule(
+      `no grant can allow ${shown}: use a role for one app, ${namespace}.APP, with a policy of its own: ${suggestRule(request, engine)}`,
+    );
   }
   const mount = engine?.mount ?? guessMount(path);
   const mayBeKv = engine ? engine.kvVersion !== undefined : !isOfDynamicEngine(request);
@@ -57,12 +65,17 @@ function explainForNamespace(
       ? `the namespace ${namespace} has no grant for ${shown}`
       : `${shown} is outside the pod's folder, ${folder}${meant ? ` (did you mean ${sanitize(meant)}?)` : ''}`;
   const isWrite = request.args !== undefined || (!mayBeKv && needsArguments(request));
-  return withGrant(problem, {
+  const grant = {
     namespace,
     read: isWrite ? [] : [path],
     write: isWrite ? [path] : [],
     mayNeedEngine: mayBeKv && !folder?.startsWith(mount),
-  });
+  };
+  return { text: problem, grant };
+}
+
+function missingRule(text: string): Diagnosis {
+  return { text, cause: 'missing-rule' };
 }
 
 /** Returns a path as folders and grants are written, without the `data/` of KV version 2. */

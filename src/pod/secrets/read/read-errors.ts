@@ -78,10 +78,8 @@ export function explainReadError(
   if (kind === 'denied') {
     const hint = isWriteOnly ? `${path} probably ${ADD_ARGUMENT_HINT}. ` : question;
     const otherwise = hint && `${hint}Otherwise, `;
-    return new InitError(
-      'secret-denied',
-      otherwise + explainDenial({ ...request, path: sentPath }, engine, loginInfo),
-    );
+    const denial = explainDenial({ ...request, path: sentPath }, engine, loginInfo);
+    return new InitError('secret-denied', { ...denial, text: otherwise + denial.text });
   }
   if (kind === 'missing') {
     const advice = engineMismatch(error)?.problem ?? MISSING_ADVICE;
@@ -120,6 +118,6 @@ function outageAdvice({ detail }: VaultError): string {
 /** Adapts an error to a Secret that the pod names. Such a pod may have no line in which to correct a path. */
 export function forReference(error: InitError, neededBy: string | undefined): InitError {
   if (neededBy === undefined) return error;
-  const message = error.message.replace(MISSING_ADVICE, 'create it, or correct the name');
-  return new InitError(error.reason, `${neededBy}: ${message}`);
+  const text = error.diagnosis.text.replace(MISSING_ADVICE, 'create it, or correct the name');
+  return new InitError(error.reason, { ...error.diagnosis, text: `${neededBy}: ${text}` });
 }

@@ -1,13 +1,12 @@
 import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
-import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import {
   isVaultError,
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
-import { splitGrant, withGrant } from '../../../shared/wire/grant.ts';
+import { mergeGrants } from '../../../shared/wire/grant.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { VaultAccess } from '../../pod-secrets.ts';
 import type { RetryDeps } from '../../retry.ts';
@@ -79,9 +78,12 @@ export class SecretReader {
     if (errors.length === 0) await Promise.all(secrets.filter(mayCreateLease).map(readAndStore));
     const [first] = errors;
     if (first === undefined) return;
-    // One grant at the end covers all denied paths.
-    const { text, grant } = splitGrant([...new Set(errors.map(messageOf))].join('; '));
-    throw new InitError(first.reason, withGrant(text, grant));
+    const all = errors.map(({ diagnosis }) => diagnosis);
+    throw new InitError(first.reason, {
+      text: [...new Set(all.map(({ text }) => text))].join('; '),
+      grant: mergeGrants(all.flatMap(({ grant }) => grant ?? [])),
+      cause: all.find(({ cause }) => cause)?.cause,
+    });
   }
 
   /**

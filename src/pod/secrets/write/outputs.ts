@@ -136,10 +136,10 @@ async function renderOutput(
     const isMissingKey = error instanceof MissingFieldError;
     if (isMissingKey && reference.optional) return [];
     const paths = requested.map(({ request }) => `, from ${sanitize(request.path)}`).join('');
-    const { reason, message } = toInitError(reference.neededBy + paths, error);
+    const { reason, diagnosis } = toInitError(reference.neededBy + paths, error);
     throw new InitError(
       reason,
-      isMissingKey ? `${message}: add the field, or correct the key` : message,
+      isMissingKey ? `${diagnosis.text}: add the field, or correct the key` : diagnosis,
     );
   }
 }

@@ -10,7 +10,8 @@ import {
 } from '../../../../src/controller/delivery/reporters/explain.ts';
 import { Secret } from '../../../../src/shared/base/secret.ts';
 import { compacted } from '../../../../src/shared/kube/events/events-api.ts';
-import { sanitizeKeepingGrant, withGrant } from '../../../../src/shared/wire/grant.ts';
+import { readDiagnosis } from '../../../../src/shared/wire/diagnosis.ts';
+import { withGrant } from '../../../../src/shared/wire/grant.ts';
 import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
 import { encodeFailure, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
@@ -19,7 +20,7 @@ const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
 
 /** The Event of a pod whose init container has ended with this message. */
 function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
-  const { reason, message: detail } =
+  const { message: detail, ...why } =
     parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
   const pod = {
     uid: 'u',
@@ -30,7 +31,7 @@ function eventOf(namespace: string, message: string, setup?: KnownSetup): string
     approle: namespace,
     usesNamespaceRole: true,
   };
-  const report = { kind: 'init-failed', pod, reason, detail, isReported: false } as const;
+  const report = { kind: 'init-failed', pod, ...why, detail, isReported: false } as const;
   return compacted(eventForReport(report, setup) ?? assert.fail()).message;
 }
 
@@ -72,7 +73,7 @@ test("the Event repeats no grant for another namespace, a folder, or Vault's own
 test('only a denial gets advice about grants and policies', () => {
   const remedyFor = (detail: string) =>
     explainDelay(
-      { kind: 'answered', result: 'write-failed', detail },
+      { kind: 'answered', result: 'write-failed', detail, ...readDiagnosis(detail) },
       { namespace: 'shop', usesNamespaceRole: true },
     ).remedy;
   assert.doesNotMatch(remedyFor('the value of PASSWORD has a single quote'), /grant|policy/);
@@ -82,7 +83,7 @@ test('only a denial gets advice about grants and policies', () => {
 
 test('a path with the wrapping token in it is dropped', () => {
   const message = lacking('shop', ['secret/hvs.wrapping']);
-  assert.equal(sanitizeKeepingGrant(message, [new Secret('hvs.wrapping')]), 'denied');
+  assert.equal(readDiagnosis(message, undefined, [new Secret('hvs.wrapping')]).message, 'denied');
 });
 
 test('remedies name the way in which Vault is managed', () => {

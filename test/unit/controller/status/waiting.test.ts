@@ -42,9 +42,15 @@ test('a remedy names the way in which Vault is managed', async () => {
   const rig = await leading([]);
   const facts = { ...WEB.facts(), usesNamespaceRole: true };
   const grant = { namespace: facts.namespace, read: ['secret/a'], write: [], mayNeedEngine: false };
+  const diagnosis = { text: 'denied', grant };
   const detail = withGrant('denied', grant);
-  const problem = { kind: 'answered', result: 'write-failed', detail } as const;
-  const failure = { containerId: 'c', reason: 'secret-denied', message: detail } as const;
+  const problem = { kind: 'answered', result: 'write-failed', detail, diagnosis } as const;
+  const failure = {
+    containerId: 'c',
+    reason: 'secret-denied',
+    message: detail,
+    diagnosis,
+  } as const;
   const pods = [
     { kind: 'ineligible', reason: 'namespace-not-allowed', detail: 'shop', facts, sinceMs: 0 },
     { kind: 'waiting', reason: 'write-failed', problem, facts, sinceMs: 0 },

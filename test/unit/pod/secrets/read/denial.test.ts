@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { explainDenial, type LoginInfo } from '../../../../../src/pod/secrets/read/denial.ts';
 import type { Engine } from '../../../../../src/pod/secrets/read/engine.ts';
+import { withGrant } from '../../../../../src/shared/wire/grant.ts';
 
 const kv = (mount: string): Engine => ({ type: 'kv', mount, namespace: '', kvVersion: 2 });
 
@@ -11,7 +12,9 @@ function loginWith(folder: string | undefined): LoginInfo {
 }
 
 function denial(path: string, engine?: Engine, folder?: string): string {
-  return explainDenial({ path, query: '', args: undefined }, engine, loginWith(folder));
+  const request = { path, query: '', args: undefined };
+  const { text, grant } = explainDenial(request, engine, loginWith(folder));
+  return withGrant(text, grant);
 }
 
 const FOLDER = 'secret/apps/shop/';
@@ -54,10 +57,8 @@ test('a path outside the folder gets a grant, and never a rule', () => {
 
 test('a request with arguments gets a grant to write', () => {
   const request = { path: 'ssh/roles/shop', query: '', args: { ttl: '1h' } };
-  assert.match(
-    explainDenial(request, undefined, loginWith(FOLDER)),
-    /- \{namespaces: \[shop\], write: \[ssh\/roles\/shop\]\}$/,
-  );
+  const { grant } = explainDenial(request, undefined, loginWith(FOLDER));
+  assert.deepEqual([grant?.read, grant?.write], [[], ['ssh/roles/shop']]);
 });
 
 test('what no grant can allow leads to a role for one app', () => {
@@ -82,11 +83,14 @@ test('a path in the folder blames the policy, also on a mount of two parts that 
 });
 
 test('where the policy allows nothing on a mount, the rule is given for KV version 2', () => {
-  assert.equal(
+  assert.deepEqual(
     explainDenial({ path: 'secret/shop/db', query: '', args: undefined }, undefined, {
       role: 'shop',
       serviceAccountLogin: undefined,
     }),
-    'the policy of the AppRole shop needs: path "secret/data/shop/db" { capabilities = ["read"] }, or without data/ if secret/ is not KV version 2',
+    {
+      text: 'the policy of the AppRole shop needs: path "secret/data/shop/db" { capabilities = ["read"] }, or without data/ if secret/ is not KV version 2',
+      cause: 'missing-rule',
+    },
   );
 });

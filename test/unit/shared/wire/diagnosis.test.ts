@@ -1,0 +1,104 @@
+/** What a failed init container tells a controller, in each mix of this version and 1.0.0-alpha.6. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Secret } from '../../../../src/shared/base/secret.ts';
+import type { Diagnosis } from '../../../../src/shared/wire/diagnosis.ts';
+import { oldKubeletProblem } from '../../../../src/shared/wire/old-kubelet.ts';
+import {
+  encodeAnswer,
+  LARGEST_ANSWER_BYTES,
+  parseReply,
+  withReason,
+} from '../../../../src/shared/wire/push-answer.ts';
+import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
+
+const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'], mayNeedEngine: true };
+const NOTHING = { grant: undefined, cause: undefined };
+const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = ["read"] }';
+
+/** Each diagnosis, with the sentence that 1.0.0-alpha.6 writes and looks for. Never change those sentences. */
+const CASES: Record<string, readonly [Diagnosis, string]> = {
+  'a grant': [
+    { text: 'denied', grant: GRANT },
+    'denied; to allow it, list each further KV engine under engines, and add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}',
+  ],
+  'an old kubelet': [
+    { text: oldKubeletProblem('v1.34.3', 'vault-env') ?? '', cause: 'old-kubelet' },
+    'vault-env needs kubelet 1.35, and this node has 1.34: upgrade the node, or ask for files with vault-secrets',
+  ],
+  'a missing rule': [{ text: RULE, cause: 'missing-rule' }, RULE],
+};
+
+const FAILED = { result: 'write-failed', tokenUsed: true } as const;
+const answerWith = (diagnosis: Diagnosis) => encodeAnswer({ ...FAILED, ...withReason(diagnosis) });
+
+function understood(body: string | object, secrets: Secret[] = []) {
+  const text = typeof body === 'string' ? body : JSON.stringify({ ...FAILED, ...body });
+  const reply = parseReply(507, text, secrets);
+  assert.ok(reply.kind === 'answered');
+  return { message: reply.reason, diagnosis: reply.diagnosis };
+}
+
+for (const [what, [diagnosis, sentence]] of Object.entries(CASES)) {
+  const expected = { message: sentence, diagnosis: { ...NOTHING, ...diagnosis } };
+
+  test(`${what} is understood from the fields of an answer, whatever its sentence says`, () => {
+    const reworded = { ...JSON.parse(answerWith(diagnosis)), reason: 'in other words' };
+    assert.deepEqual(understood(reworded), expected);
+  });
+
+  test(`${what} is understood from a released init container`, () => {
+    assert.deepEqual(understood({ reason: sentence }), expected);
+    const reason = 'secret-denied';
+    assert.deepEqual(parseFailure(`${reason}: ${sentence}`), { reason, ...expected });
+  });
+
+  test(`${what} reaches a released controller in its sentence, with nothing added`, () => {
+    assert.equal(JSON.parse(answerWith(diagnosis)).reason, sentence);
+    const error = new InitError('secret-denied', diagnosis);
+    assert.equal(encodeFailure(error), `secret-denied: ${sentence}`);
+  });
+}
+
+test('the text of a diagnosis is not searched', () => {
+  assert.deepEqual(understood(answerWith({ text: RULE })), { message: RULE, diagnosis: undefined });
+});
+
+test('the longest answer is one that a controller still reads', () => {
+  const grant = {
+    ...GRANT,
+    namespace: 'n'.repeat(63),
+    read: ['a/'.padEnd(176, 'a'), 'b/'.padEnd(176, 'b')],
+  };
+  const answer = answerWith({ text: '…'.repeat(5_000), grant, cause: 'missing-rule' });
+  assert.ok(Buffer.byteLength(answer) <= LARGEST_ANSWER_BYTES);
+});
+
+test('invalid and unknown fields are left out', () => {
+  for (const wrong of [
+    { cause: 'of-a-newer-version' },
+    { grant: 'all' },
+    { grant: { ...GRANT, namespace: 'shop], read: [sys/raw' } },
+    { grant: { ...GRANT, read: ['secret/*', 'sys/raw', 'a/../b', 'a/b\n', 7], write: 'pki/b' } },
+  ]) {
+    const diagnosis = { text: 'denied', ...wrong };
+    assert.deepEqual(understood({ diagnosis }), { message: 'denied', diagnosis: undefined });
+  }
+  for (const diagnosis of [null, 7, [], { text: 7 }]) {
+    assert.equal(understood({ reason: RULE, diagnosis }).diagnosis?.cause, 'missing-rule');
+  }
+});
+
+test('no field repeats the wrapping token or a control character', () => {
+  const token = 'wrapping-token';
+  for (const grant of [
+    { ...GRANT, read: [`secret/${token}`] },
+    { ...GRANT, namespace: token },
+  ]) {
+    const answer = answerWith({ text: `${token}\n`, grant, cause: 'old-kubelet' });
+    const read = understood(answer, [new Secret(token)]);
+    assert.equal(read.diagnosis?.text, '[secret]\\x0a');
+    assert.ok(!JSON.stringify(read).includes(token));
+  }
+});
