@@ -21,7 +21,10 @@ const onDemand = () => import('./command-line/on-demand.ts');
 
 const inputs = { environment: process.env, version: version(), readFile: readTextSync };
 const args = process.argv.slice(2);
-const commandLine = parseCommandLine(args, inputs);
+// The controller starts without the subcommands' definitions. Any other command line is parsed again, with them.
+const plain = parseCommandLine(args, inputs, () => {});
+const commandLine =
+  plain.kind === 'run' ? plain : parseCommandLine(args, inputs, (await onDemand()).addSubcommands);
 process.exitCode = await carryOut(commandLine);
 // A mistake in a flag ends the parsing before a command is chosen.
 const isSetup = commandLine.kind === 'exit' ? args.includes('setup') : commandLine.kind === 'setup';

@@ -1,10 +1,11 @@
 /** Writes the reference of the commands from their definitions, so that it says what `--help` says. */
 import type { Command, Option } from 'commander';
 import { defineProgram } from '../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
 import { replacePart } from './replace-part.ts';
 
 /** The program, and every command that its help lists. */
-export function allCommands(command = defineProgram('', () => {})): Command[] {
+export function allCommands(command = defineProgram('', addSubcommands, () => {})): Command[] {
   return [
     command,
     ...command

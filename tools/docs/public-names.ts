@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
 import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
 import { USAGE } from '../../src/pod/usage.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';
@@ -55,7 +56,7 @@ function flags(): string[] {
   return ['', 'doctor', 'doctor pod', 'inject', 'members', 'setup', 'status'].flatMap((command) => {
     const args = [...command.split(' ').filter(Boolean), '--help'];
     const inputs = { environment: {}, version: '', readFile: () => '' };
-    const result = parseCommandLine(args, inputs);
+    const result = parseCommandLine(args, inputs, addSubcommands);
     const help = result.kind === 'exit' ? result.output : '';
     return found(help, /^ {2}(?:-\w, )?(--[a-z-]+)/gm).map((flag) => `${command} ${flag}`.trim());
   });

@@ -31,6 +31,7 @@ import type { CommandLine } from './parse.ts';
 export { complete } from './complete.ts';
 export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
 export { runStatus } from './status.ts';
+export { addSubcommands } from './subcommands.ts';
 
 /** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
 export function choiceProblem(command: CommandLine, variables: Environment): string | undefined {

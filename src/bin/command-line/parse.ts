@@ -7,7 +7,7 @@ import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { withKubeconfigFlags } from './kubeconfig-flags.ts';
-import { addSubcommands, type Subcommand } from './subcommands.ts';
+import type { Subcommand } from './subcommands.ts';
 
 /** Print `output`, to standard error if the code is 2, and exit. */
 type Exit = { readonly kind: 'exit'; readonly code: 0 | 2; readonly output: string };
@@ -32,9 +32,16 @@ interface Inputs {
   readonly readFile: ReadFile;
 }
 
+/** The function in subcommands.ts. It is passed in, so that the controller starts without loading it. */
+type AddSubcommands = (program: Command, choose: (command: Subcommand) => void) => void;
+
 /** @param args without the paths of Node and of the script */
-export function parseCommandLine(args: readonly string[], inputs: Inputs): CommandLine {
-  const { chosen, flags } = parse(args, inputs.version);
+export function parseCommandLine(
+  args: readonly string[],
+  inputs: Inputs,
+  addSubcommands: AddSubcommands,
+): CommandLine {
+  const { chosen, flags } = parse(args, inputs.version, addSubcommands);
   const { kind } = chosen;
   if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
   const { config, context, kubeconfig } = flags;
@@ -58,13 +65,17 @@ function refusal(reason: string): Exit {
 /** The program takes its own options wherever they are, also after a subcommand. */
 type ProgramFlags = KubeconfigChoice & { readonly config?: string };
 
-function parse(args: readonly string[], version: string): { chosen: Chosen; flags: ProgramFlags } {
+function parse(
+  args: readonly string[],
+  version: string,
+  addSubcommands: AddSubcommands,
+): { chosen: Chosen; flags: ProgramFlags } {
   const printed: string[] = [];
   let chosen: Chosen = { kind: 'exit', code: 0, output: '' };
   const choose = (command: Chosen) => {
     chosen = command;
   };
-  const program = defineProgram(version, choose, (text) => printed.push(text));
+  const program = defineProgram(version, addSubcommands, choose, (text) => printed.push(text));
   try {
     program.parse(inOurNotation(args, program), { from: 'user' });
   } catch (error) {
@@ -77,6 +88,7 @@ function parse(args: readonly string[], version: string): { chosen: Chosen; flag
 /** Every command and flag. The help, the completion and docs/reference/commands.md all follow from this. */
 export function defineProgram(
   version: string,
+  addSubcommands: AddSubcommands,
   choose: (chosen: Chosen) => void,
   print: (text: string) => void = () => {},
 ): Command {

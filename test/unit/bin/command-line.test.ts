@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type CommandLine, parseCommandLine } from '../../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../../src/bin/command-line/subcommands.ts';
 import type { DoctorCommand } from '../../../src/cli/doctor/deps.ts';
 
 const IMAGE_CONFIG = '/kubernetes-vault/kubernetes-vault.yml';
@@ -13,15 +14,19 @@ interface World {
 }
 
 function parse(args: readonly string[], { files = FILES, local }: World = {}): CommandLine {
-  return parseCommandLine(args, {
-    environment: local === undefined ? {} : { KUBERNETES_VAULT_LOCAL_CONFIG: local },
-    version: '1.2.3',
-    readFile(path) {
-      const content = files[path];
-      if (content !== undefined) return content;
-      throw Object.assign(new Error(`ENOENT: no such file, open '${path}'`), { code: 'ENOENT' });
+  return parseCommandLine(
+    args,
+    {
+      environment: local === undefined ? {} : { KUBERNETES_VAULT_LOCAL_CONFIG: local },
+      version: '1.2.3',
+      readFile(path) {
+        const content = files[path];
+        if (content !== undefined) return content;
+        throw Object.assign(new Error(`ENOENT: no such file, open '${path}'`), { code: 'ENOENT' });
+      },
     },
-  });
+    addSubcommands,
+  );
 }
 
 const HERE = { configName: 'kubernetes-vault.yml', configText: 'here' };
@@ -124,14 +129,18 @@ for (const [code, says] of [
   ['EISDIR', /kubernetes-vault\.yml is a directory: name the file in it, or mount/],
 ] as const) {
   test(`a configuration that gives ${code} is not passed over`, () => {
-    const line = parseCommandLine([], {
-      environment: {},
-      version: '1.2.3',
-      readFile(path) {
-        if (path === IMAGE_CONFIG) return 'image';
-        throw Object.assign(new Error(code), { code });
+    const line = parseCommandLine(
+      [],
+      {
+        environment: {},
+        version: '1.2.3',
+        readFile(path) {
+          if (path === IMAGE_CONFIG) return 'image';
+          throw Object.assign(new Error(code), { code });
+        },
       },
-    });
+      addSubcommands,
+    );
     assert.ok(line.kind === 'exit' && line.code === 2);
     assert.match(line.output, says);
   });

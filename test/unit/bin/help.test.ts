@@ -1,10 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseCommandLine } from '../../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../../src/bin/command-line/subcommands.ts';
 import { allCommands, wordsOf } from '../../../tools/docs/commands.ts';
 
 function parse(...args: string[]) {
-  return parseCommandLine(args, { environment: {}, version: '1.2.3', readFile: () => '' });
+  return parseCommandLine(
+    args,
+    { environment: {}, version: '1.2.3', readFile: () => '' },
+    addSubcommands,
+  );
 }
 
 function outputOf(code: number, ...args: string[]): string {

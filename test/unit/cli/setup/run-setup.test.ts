@@ -5,6 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../../../src/bin/command-line/subcommands.ts';
 import { runSetup, shortClusterName } from '../../../../src/cli/setup/run-setup.ts';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
 import type { Environment } from '../../../../src/shared/base/user-text.ts';
@@ -49,7 +50,11 @@ async function setUp(
   cluster: unknown[] = CLUSTER,
 ) {
   const readFile = (path: string) => FILES[path] ?? assert.fail('no such file');
-  const line = parseCommandLine(['setup', ...args], { environment: {}, version: '', readFile });
+  const line = parseCommandLine(
+    ['setup', ...args],
+    { environment: {}, version: '', readFile },
+    addSubcommands,
+  );
   if (line.kind === 'exit') return { code: line.code, script: '', said: line.output };
   assert.equal(line.kind, 'setup');
   let [script, said] = ['', ''];

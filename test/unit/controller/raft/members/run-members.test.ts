@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseCommandLine } from '../../../../../src/bin/command-line/parse.ts';
+import { addSubcommands } from '../../../../../src/bin/command-line/subcommands.ts';
 import { runMembers } from '../../../../../src/controller/raft/members/run-members.ts';
 import { serveMembers } from '../../../../../src/controller/raft/members/serve-members.ts';
 import { systemClock } from '../../../../../src/shared/base/clock.ts';
@@ -12,7 +13,7 @@ const CONFIG = { configName: 'kv.yml', configText: atTheEnd('') };
 
 function parse(...args: string[]) {
   const readFile = (path: string) => `the text of ${path}`;
-  return parseCommandLine(args, { environment: {}, version: '1.2.3', readFile });
+  return parseCommandLine(args, { environment: {}, version: '1.2.3', readFile }, addSubcommands);
 }
 
 for (const [args, output, configName] of [
