@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ENV_VOLUME } from '../src/pod/secrets/plan/references.ts';
-import { ANNOTATION } from '../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../src/shared/wire/annotations.ts';
 import { encodeToken } from '../src/shared/wire/termination.ts';
 import { injected, policyWith, prepareInitContainer } from '../test/support/inject/inject.ts';
 import { builtProgram } from '../test/support/installation/programs.ts';

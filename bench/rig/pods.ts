@@ -1,4 +1,4 @@
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { DEFAULT_INIT_PORT } from '../../src/shared/wire/push.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { POD_ROLE } from './names.ts';

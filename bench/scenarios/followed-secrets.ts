@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { RECORDS_RBAC_RULE } from '../../src/controller/rollouts/records-api.ts';
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import {
   parseRecord,
   RECORD_CONFIG_MAP,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { freePorts } from '../support/installation/config.ts';
 import type { Image } from '../support/installation/image.ts';
 import { idle } from '../support/installation/image.ts';

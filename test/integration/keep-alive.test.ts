@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KEEP_ALIVE } from '../../src/controller/tokens/claim.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { examined } from '../support/installation/doctor.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
@@ -21,7 +21,7 @@ const ROLES = {
   limited: { token_period: '10s', token_explicit_max_ttl: '1h' },
 };
 
-const optOut = (pod: PodBuilder) => pod.withAnnotation(KEEP_ALIVE, 'false');
+const optOut = (pod: PodBuilder) => pod.withAnnotation(ANNOTATION.keepAlive, 'false');
 
 const home = await sharedInstallation({ roles: Object.keys(ROLES) });
 const { vault } = home.servers;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { idle, initProcess, initWithin, startingWhen } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { type PodWish, sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';

@@ -26,7 +26,7 @@ import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
-import { ANNOTATION } from '../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';

@@ -8,6 +8,7 @@ import { USAGE } from '../../src/pod/usage.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';
 import { knownKeys } from '../../src/shared/config/schema/configuration.ts';
 import { EVENT_REASONS } from '../../src/shared/kube/events/reasons.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { describedValues } from '../chart/values-file.ts';
 import { listedMetrics } from './metrics.ts';
 
@@ -27,6 +28,7 @@ export function publicNames(): Set<string> {
     'access-key': ACCESS_FILE.knownKeys().map(keyPath),
     schema: globSync('docs/*.schema.json', { cwd: ROOT }),
     flag: flags(),
+    annotation: Object.values(ANNOTATION),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),
     event: Object.entries(EVENT_REASONS).map(([reason, { type }]) => `${reason} ${type}`),

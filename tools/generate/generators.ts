@@ -4,6 +4,7 @@ import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/shared/base/version.ts';
 import { writeValuesSchema } from '../chart/write-values-schema.ts';
 import { withAdmittedPod } from '../docs/admitted-pod.ts';
+import { withAnnotationTables } from '../docs/annotations.ts';
 import { withCommands } from '../docs/commands.ts';
 import { withGeneratedParts } from '../docs/configuration.ts';
 import { withEventTables } from '../docs/events.ts';
@@ -54,6 +55,7 @@ export const GENERATORS: readonly Generator[] = [
   },
   { files: ACCESS_SCHEMA_FILE, rewrite: accessSchema },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
+  { files: 'docs/reference/annotations.md', rewrite: withAnnotationTables },
   { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/reference/events.md', rewrite: withEventTables },

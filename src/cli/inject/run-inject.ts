@@ -16,6 +16,7 @@ import {
   POLICY_GROUP,
   readVersion,
 } from '../../shared/kube/versions.ts';
+import { annotationsAskingFor } from '../../shared/wire/annotations.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
 import { meshOrderWarnings } from './mesh-order.ts';
@@ -68,9 +69,7 @@ interface InjectDeps {
 
 const EXIT = { done: 0, noCluster: 1, badInput: 2 } as const;
 
-const OWN_REQUEST_ANNOTATIONS = ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].map(
-  (key) => `pod.boostport.com/vault-${key}`,
-);
+const OWN_REQUEST_ANNOTATIONS = annotationsAskingFor('login', 'secrets', 'references');
 const AGENT_REQUEST_ANNOTATION = 'vault.hashicorp.com/agent-inject';
 
 const POLICY_FILE_ADVICE =

@@ -7,6 +7,7 @@
 import { parseReferences } from '../../pod/secrets/plan/references.ts';
 import { elements, type Fields, fields, listOf, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
 import type { PossibleAdditions } from './policy.ts';
 import { restoreMeshAnnotations } from './restore-mesh-annotations.ts';
 import { restoreReferences } from './restore-references.ts';
@@ -14,7 +15,6 @@ import { annotationsOf } from './workloads.ts';
 
 const OUR_NAME = 'kubernetes-vault';
 const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
-const OUR_PREFIX = 'pod.boostport.com/vault-';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
 const BACKUP_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
 const EXTRA_FOLDER_VOLUME = /^kubernetes-vault-folder-\d+$/;
@@ -86,7 +86,7 @@ export function uninject(pod: Fields, additions: PossibleAdditions): UninjectRes
  * container is the author's own.
  */
 function injectedContainer(pod: Fields): Fields | undefined {
-  const name = annotationsOf(pod)[`${OUR_PREFIX}init-container`];
+  const name = annotationsOf(pod)[ANNOTATION.initContainer];
   const container = listOf(fields(pod['spec']), 'initContainers').find(
     (candidate) => nameOf(candidate) === name,
   );
@@ -123,7 +123,7 @@ function removeAnnotations(
     ...policyAnnotations,
     ...(usedAgentAnnotations ? [`${AGENT_PREFIX}agent-inject-status`] : []),
     ...(usedAgentAnnotations && !usesOurAnnotations(annotations)
-      ? [`${OUR_PREFIX}approle`, `${OUR_PREFIX}role`]
+      ? annotationsAskingFor('login')
       : []),
   ];
   for (const key of added) Reflect.deleteProperty(annotations, key);
@@ -141,7 +141,7 @@ function restoreBackupExcludes(annotations: Fields, ourVolumes: readonly string[
 function usesOurAnnotations(annotations: Fields): boolean {
   return (
     !(`${AGENT_PREFIX}agent-inject` in annotations) ||
-    ['env', 'secrets', 'templates'].some((key) => OUR_PREFIX + key in annotations)
+    annotationsAskingFor('secrets').some((key) => key in annotations)
   );
 }
 

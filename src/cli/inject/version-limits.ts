@@ -2,6 +2,7 @@
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { variableOrigins } from '../../shared/kube/kubelet-versions.ts';
 import { type Feature, FIRST_MINOR, isTooOldFor } from '../../shared/kube/versions.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 
 /** Something that a pod uses, and that not every cluster has. */
 export interface Need {
@@ -38,7 +39,7 @@ const NEEDS = {
 export function needsOf(pod: Fields): Need[] {
   const spec = fields(pod['spec']);
   const annotations = fields(fields(pod['metadata'])['annotations']);
-  const onChange = text(annotations['pod.boostport.com/vault-on-change']);
+  const onChange = text(annotations[ANNOTATION.onChange]);
   const hasSidecar = elements(spec['initContainers'])
     .map(fields)
     .some(

@@ -8,8 +8,9 @@ import {
   isStartedSidecar,
   type RunningContainer,
 } from '../../shared/kube/init-facts.ts';
-import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { AGENT_INJECT, type UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
 import type { MissingCause } from './missing-container.ts';

@@ -1,11 +1,12 @@
 /** Explains why a pod that asks for secrets did not get our init container, and what to do about it in this cluster. */
 
 import { isKubeError } from '../../shared/kube/api/kube-error.ts';
-import { ANNOTATION, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { PolicyProbe, PolicyState } from '../../shared/kube/policy-probe.ts';
 import { SEARCH_LIMITS, type UnservedReference } from '../../shared/kube/unserved-reference.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { Ineligible } from './eligibility.ts';
 
 /**

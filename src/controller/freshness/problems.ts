@@ -1,5 +1,6 @@
 /** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { type Expiry, expiresSoon } from '../../shared/wire/expiry.ts';
 import {
   describeProblem,
@@ -9,7 +10,6 @@ import {
 } from '../../shared/wire/secret-problem.ts';
 import type { Explanation } from '../delivery/reporters/explain.ts';
 import { RISKS } from '../tokens/accessors.ts';
-import { KEEP_ALIVE } from '../tokens/claim.ts';
 import type { KeepAlive } from '../tokens/keep-alive.ts';
 import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
 
@@ -185,7 +185,7 @@ function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: numbe
     names: '',
     time: expiresAt,
     message: "the pod's token and its leases expire unless the app renews the token",
-    remedy: `${howToRenew}; if the app does renew it, set the annotation ${KEEP_ALIVE} to "false"`,
+    remedy: `${howToRenew}; if the app does renew it, set the annotation ${ANNOTATION.keepAlive} to "false"`,
     isOverdue: true,
     skipsEventsAndMetrics: true,
   };

@@ -11,7 +11,8 @@ import {
 } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { findByName } from '../../shared/kube/init-facts.ts';
-import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { isRevisionHash } from '../../shared/wire/revision-record.ts';
 import { type ParsedVersionReport, parseVersions } from '../../shared/wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';

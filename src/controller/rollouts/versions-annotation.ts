@@ -5,7 +5,7 @@
  */
 import { LONGEST_TEXT } from '../../shared/base/bounded.ts';
 import { type Fields, fields, text } from '../../shared/base/json.ts';
-import { ANNOTATION } from '../../shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { RecordedVersion } from '../../shared/wire/revision-record.ts';
 import { displayPath, type KvVersion } from '../../shared/wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';

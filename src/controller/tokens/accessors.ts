@@ -2,7 +2,8 @@ import { fields, text } from '../../shared/base/json.ts';
 import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../shared/vault/client/vault-error.ts';
-import { KEEP_ALIVE, type TokenClaim } from './claim.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type { TokenClaim } from './claim.ts';
 
 const VERBS = ['lookup', 'renew', 'revoke'] as const;
 const pathOf = (verb: string) => `auth/token/${verb}-accessor`;
@@ -14,7 +15,7 @@ export const ACCESSOR_PATHS = VERBS.map(pathOf);
 export const RISKS = {
   'no-accessor': [
     "the init container has not reported the accessor of the pod's token",
-    `update its image and remove its terminationMessagePath, or set ${KEEP_ALIVE}: "false"`,
+    `update its image and remove its terminationMessagePath, or set ${ANNOTATION.keepAlive}: "false"`,
   ],
   batch: [
     'the pod has a batch token, which cannot be renewed or revoked',
@@ -34,7 +35,7 @@ export const RISKS = {
   ],
   gone: [
     "Vault no longer knows the pod's token, which has expired, was revoked, or was lost in a restore of Vault",
-    `recreate the pod; if the app revokes its token on purpose, set the annotation ${KEEP_ALIVE} to "false"`,
+    `recreate the pod; if the app revokes its token on purpose, set the annotation ${ANNOTATION.keepAlive} to "false"`,
   ],
   failing: [
     "a request about the pod's token failed",

@@ -5,10 +5,9 @@ import { listAll } from '../../shared/kube/collections.ts';
 import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
 import { findByName, settingIn } from '../../shared/kube/init-facts.ts';
 import { decodePod, hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
 import { NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
-
-export const KEEP_ALIVE = 'pod.boostport.com/vault-keep-alive';
 
 /** What a pod says about its token. It can write anything there, so Vault must confirm it. */
 export interface TokenClaim
@@ -34,7 +33,7 @@ export function decodePodWithTokenClaim(json: unknown): PodWithTokenClaim | unde
   const pod = decodePod(json);
   if (pod === undefined) return undefined;
   const { metadata, spec, status } = fields(json);
-  const wanted = settingIn(fields(fields(metadata)['annotations'])[KEEP_ALIVE]);
+  const wanted = settingIn(fields(fields(metadata)['annotations'])[ANNOTATION.keepAlive]);
   if (parseBoolean(wanted ?? '') === false) {
     return { ...pod, claim: 'opted-out', skipsKeepAlive: true };
   }

@@ -1,17 +1,8 @@
 import { elements, type Fields, fields, isPresent, text, time } from '../base/json.ts';
+import { ANNOTATION } from '../wire/annotations.ts';
 import { decodeInit, type InitFacts, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
 import { type UnservedRequest, unservedRequest } from './unserved-request.ts';
-
-export const ANNOTATION = {
-  approle: 'pod.boostport.com/vault-approle',
-  role: 'pod.boostport.com/vault-role',
-  initContainer: 'pod.boostport.com/vault-init-container',
-  initPort: 'pod.boostport.com/vault-init-port',
-  onChange: 'pod.boostport.com/vault-on-change',
-  versions: 'pod.boostport.com/vault-versions',
-  warnings: 'pod.boostport.com/warnings',
-} as const;
 
 /** The fields of a pod that decide about its credential. */
 export interface PodFacts extends InitFacts {

@@ -6,11 +6,11 @@
 import { type Clock, pause } from '../base/clock.ts';
 import { type Fields, fields } from '../base/json.ts';
 import { type Environment, parseBoolean } from '../base/user-text.ts';
+import { ANNOTATION } from '../wire/annotations.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
-import { AS_SECRET, type UnservedReference } from './unserved-reference.ts';
-import type { RequestAnnotation } from './unserved-request.ts';
+import type { UnservedReference } from './unserved-reference.ts';
 import { findPolicyApi } from './versions.ts';
 
 /** What the policy would do now for a new pod of a namespace. */
@@ -65,7 +65,7 @@ export class PolicyProbe {
    */
   stateFor(
     namespace: string,
-    requests: readonly RequestAnnotation[],
+    requests: readonly string[],
     reference?: UnservedReference['kind'],
   ): Promise<PolicyState | KubeError> {
     const { clock } = this.#deps;
@@ -74,7 +74,7 @@ export class PolicyProbe {
       ...Object.fromEntries(requests.map((name) => [name, ''])),
       // An Event has no spec, so the policy takes this annotation for a reference: an empty value for a Secret that
       // the annotation defines, and any other for a Secret from-vault.NAME.
-      ...(reference && { [AS_SECRET]: reference === 'defined' ? '' : reference }),
+      ...(reference && { [ANNOTATION.asSecret]: reference === 'defined' ? '' : reference }),
     };
     const answer = this.#last.then(async () => {
       const known = this.#answers.get(key);

@@ -5,10 +5,9 @@
 
 import { shortened } from '../base/bounded.ts';
 import { elements, type Fields, fields, text } from '../base/json.ts';
+import { ANNOTATION } from '../wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../wire/from-vault.ts';
 import { namedSecrets } from './named-secrets.ts';
-
-export const AS_SECRET = 'pod.boostport.com/vault-as-secret';
 
 export interface UnservedReference {
   /** The Secret's name, not sanitised. If the pod names several, this is the first. */
@@ -26,7 +25,7 @@ export function unservedReference(
   annotations: Fields,
   spec: Fields,
 ): UnservedReference | undefined {
-  const lines = `\n${text(annotations[AS_SECRET]) ?? ''}`;
+  const lines = `\n${text(annotations[ANNOTATION.asSecret]) ?? ''}`;
   const starts = lines.match(/\n[ \t]*[a-z0-9][a-z0-9.-]*(?=\/)/g) ?? [];
   const defined = new Set(starts.map((start) => start.trim()));
   const name = namedSecrets(spec).find(

@@ -1,30 +1,23 @@
 /** Recognizes a pod that asks for secrets, with annotations or by a Secret's name, and which has no container that would fetch them. */
 
 import { elements, type Fields, fields, text } from '../base/json.ts';
+import { ANNOTATION, annotationsAskingFor } from '../wire/annotations.ts';
 import { findByName } from './init-facts.ts';
 import {
-  AS_SECRET,
   isTooLargeToSearch,
   type UnservedReference,
   unservedReference,
 } from './unserved-reference.ts';
 
 /** Any of these makes the admission policy add our init container. */
-const REQUESTS = [
-  'pod.boostport.com/vault-approle',
-  'pod.boostport.com/vault-role',
-  'pod.boostport.com/vault-env',
-  'pod.boostport.com/vault-secrets',
-  'pod.boostport.com/vault-templates',
-] as const;
+const REQUESTS = annotationsAskingFor('login', 'secrets');
+const LOGINS = annotationsAskingFor('login');
 
 export const AGENT_INJECT = 'vault.hashicorp.com/agent-inject';
 
-export type RequestAnnotation = (typeof REQUESTS)[number] | typeof AGENT_INJECT;
-
 export interface UnservedRequest {
   /** The names of the annotations that ask: some of ours, that of the Vault Agent Injector, or none beside a `reference`. */
-  readonly annotations: readonly RequestAnnotation[];
+  readonly annotations: readonly string[];
   /** A webhook or another policy added them during admission, after our policy had run. */
   readonly isAnnotatedLate: boolean;
   readonly reference?: UnservedReference;
@@ -37,14 +30,14 @@ export function unservedRequest(metadata: Fields, spec: Fields): UnservedRequest
   const reference = unservedReference(all, spec);
   const asksUs = ours.length > 0 || reference !== undefined;
   if (!asksUs && !waitsForAgent(all, spec)) return undefined;
-  const annotations: RequestAnnotation[] = asksUs ? ours : [AGENT_INJECT];
+  const annotations = asksUs ? ours : [AGENT_INJECT];
   // Any init container of ours serves a role, but only one that mounts the annotations serves the others.
-  const isRoleOnly = annotations.every((key) => key.endsWith('role'));
+  const isRoleOnly = annotations.every((key) => LOGINS.includes(key));
   if (hasOurContainer(spec, isRoleOnly ? LOGIN_VARIABLES : ['ANNOTATIONS_PATH'])) return undefined;
-  const keys = reference?.kind === 'defined' ? [...annotations, AS_SECRET] : annotations;
+  const keys = reference?.kind === 'defined' ? [...annotations, ANNOTATION.asSecret] : annotations;
   const isAnnotatedLate = keys.length > 0 && isAddedInAdmission(keys, metadata);
   if (reference === undefined) return { annotations, isAnnotatedLate };
-  const blocker = ours.length > 0 || AS_SECRET in all ? undefined : blockerIn(all, spec);
+  const blocker = ours.length > 0 || ANNOTATION.asSecret in all ? undefined : blockerIn(all, spec);
   return {
     annotations,
     isAnnotatedLate,
@@ -60,7 +53,8 @@ function blockerIn(annotations: Fields, spec: Fields): UnservedReference['blocke
 
 /** A chart may render an empty list of secrets, which asks for nothing. An empty role is a mistake to report. */
 function isBlankList(key: string, value: unknown): boolean {
-  return /-(env|secrets)$/.test(key) && typeof value === 'string' && !/\S/.test(value);
+  const isList = key === ANNOTATION.env || key === ANNOTATION.secrets;
+  return isList && typeof value === 'string' && !/\S/.test(value);
 }
 
 /**
@@ -73,7 +67,7 @@ function waitsForAgent(annotations: Fields, spec: Fields): boolean {
   return (
     /^(true|True|TRUE|t|T|1)$/.test(text(annotations[AGENT_INJECT]) ?? '') &&
     !['initContainers', 'containers'].some((key) => elements(spec[key]).some(isAgent)) &&
-    !('pod.boostport.com/vault-agent-annotations' in annotations)
+    !(ANNOTATION.agentAnnotations in annotations)
   );
 }
 

@@ -1,4 +1,4 @@
-import { ANNOTATION } from '../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { until } from '../../support/until.ts';
 import { mintAsGo, OLD_PORT, pushAsGo } from './go-push.ts';

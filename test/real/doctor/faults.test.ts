@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ANNOTATION } from '../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { assertFinds, examined, type Visit } from '../../support/installation/doctor.ts';
 import { idle } from '../../support/installation/image.ts';
 import { type PodWish, sharedInstallation } from '../../support/installation/installation.ts';

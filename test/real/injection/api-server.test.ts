@@ -7,7 +7,8 @@ import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
 import { systemClock } from '../../../src/shared/base/clock.ts';
 import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
 import { createKubeClient } from '../../../src/shared/kube/api/kube-client.ts';
-import { ANNOTATION, decodePod } from '../../../src/shared/kube/pod-facts.ts';
+import { decodePod } from '../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import {
   type KubeObject,

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { ANNOTATION } from '../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { type PodDescription, type PodJson, podJson } from './pod-json.ts';
 
 /**

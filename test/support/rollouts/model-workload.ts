@@ -1,6 +1,6 @@
 import { hash as digest } from 'node:crypto';
 import type { Clock } from '../../../src/shared/base/clock.ts';
-import { ANNOTATION } from '../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
 import type { VersionReport } from '../../../src/shared/wire/versions.ts';

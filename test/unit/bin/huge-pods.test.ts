@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
 import type { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
-import { KEEP_ALIVE } from '../../../src/controller/tokens/claim.ts';
 import { fields } from '../../../src/shared/base/json.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
-import { ANNOTATION, type PodEvent } from '../../../src/shared/kube/pod-facts.ts';
+import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { encodeFailure, encodeToken } from '../../../src/shared/wire/termination.ts';
 import { atTheEnd } from '../../support/config/config-text.ts';
 import { settingsOf } from '../../support/config/load.ts';
@@ -96,7 +96,7 @@ const ASKING = aPod({ name: 'shop-frontend-web-5d4f-abcde' })
   .withAnnotation(ANNOTATION.onChange, 'rollout')
   .withAnnotation(ANNOTATION.versions, 'secret/default/api version 1')
   .withAnnotation(ANNOTATION.warnings, 'an annotation has no effect')
-  .withAnnotation(KEEP_ALIVE, 'true');
+  .withAnnotation(ANNOTATION.keepAlive, 'true');
 const STARTED = ASKING.withIp('10.0.0.7').withInitRunning();
 const SIDECAR = STARTED.withVaultRole('web').nativeSidecar().withInitRestarted().sidecarStarted();
 
@@ -207,7 +207,7 @@ function withLongLists(value: unknown): unknown {
 
 function withLongTexts(pod: PodJson, fill: string): unknown {
   const long = (key: string, value: unknown) =>
-    ['value', 'message', KEEP_ALIVE].includes(key)
+    ['value', 'message', ANNOTATION.keepAlive].includes(key)
       ? `${String(value)}${fill.repeat(HUGE)}x`
       : value;
   return JSON.parse(JSON.stringify(pod), long);

@@ -31,6 +31,6 @@ const NEVER_ON_A_POD = ['vault-policy-api', 'vault-stored-policy', 'guard-check'
 test('the tables list each annotation that the source names', () => {
   const source = [...sources('src/**/*.ts').values()].join('\n');
   const named = new Set(found(source, /pod\.boostport\.com\/([a-z-]*[a-z])(?![a-z-])/g));
-  assert.ok(named.has('vault-keep-alive'));
+  assert.ok(named.has('vault-on-change'));
   assert.deepEqual([...named.difference(new Set([...listed, ...NEVER_ON_A_POD]))], []);
 });

@@ -21,8 +21,9 @@ import {
   isStartedSidecar,
   type RunningContainer,
 } from '../../../shared/kube/init-facts.ts';
-import { ANNOTATION, hasEnded, type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
+import { hasEnded, type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
 import { hasOurContainer, type UnservedRequest } from '../../../shared/kube/unserved-request.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import type { PodRules } from '../deps.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';

@@ -4,7 +4,6 @@ import { type Accessors, RISKS, vaultAccessors } from '../../../controller/token
 import {
   decodePodWithTokenClaim,
   isWorthChecking,
-  KEEP_ALIVE,
   type PodWithTokenClaim,
   type TokenClaim,
   terminationMessageOf,
@@ -19,6 +18,7 @@ import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
 import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { parseToken } from '../../../shared/wire/termination.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
@@ -133,7 +133,8 @@ async function examineLeftAlone(
   accessor: string,
 ): Promise<Finding> {
   const it = about('pod.token');
-  const why = claim === 'opted-out' ? `it opts out with ${KEEP_ALIVE}` : 'it logs in by itself';
+  const why =
+    claim === 'opted-out' ? `it opts out with ${ANNOTATION.keepAlive}` : 'it logs in by itself';
   if ((await vault.timeLeft(accessor)) !== undefined) {
     return it.ok(`its token is valid; the controllers do not renew it, because ${why}`);
   }

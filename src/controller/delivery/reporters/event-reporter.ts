@@ -1,6 +1,6 @@
 import { formatDuration } from '../../../shared/base/duration.ts';
 import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
-import { ANNOTATION } from '../../../shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { isNormalAtStart } from '../eligibility.ts';
 import { type DelayReason, type DeliveryReport, waitReasonOf } from './delivery-report.ts';

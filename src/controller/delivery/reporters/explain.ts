@@ -1,6 +1,6 @@
 import { shortened } from '../../../shared/base/bounded.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
-import { ANNOTATION } from '../../../shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
 import { describeGrant } from '../../../shared/wire/grant.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';

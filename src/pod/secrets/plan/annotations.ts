@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
+import type { AnnotationName } from '../../../shared/wire/annotations.ts';
 import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
@@ -38,7 +39,7 @@ export function readAnnotations(
   const hasOtherSecrets = environment['TEMPLATES_PATH'] || environment['SECRET_REFERENCES'];
   if (ownAnnotations.size + agentAnnotations.size === 0 && !hasOtherSecrets)
     report('ANNOTATIONS_PATH', 'names a folder without annotations');
-  const parseOwnAnnotation = (name: string): readonly SecretFile[] => {
+  const parseOwnAnnotation = (name: AnnotationName): readonly SecretFile[] => {
     const { files, problems } = parseAnnotation(
       name,
       ownAnnotations.get(name)?.trimStart() ?? '',
@@ -59,7 +60,7 @@ function readAnnotationFolder(folder: string): Annotations {
 }
 
 function parseAnnotation(
-  annotation: string,
+  annotation: AnnotationName,
   text: string,
   environment: Environment,
 ): ParsedSecrets {

@@ -7,7 +7,8 @@ import {
 } from '../../../../src/controller/delivery/eligibility.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { type AuthorizationRule, compileGlob } from '../../../../src/shared/base/pattern.ts';
-import { ANNOTATION, decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { anyCharacter } from '../../../support/any-character.ts';
 import { aPod, type PodBuilder } from '../../../support/delivery/pods.ts';
 

@@ -7,7 +7,7 @@ import {
   problemsWithSidecar,
   type TokenKeepAlive,
 } from '../../../../src/controller/freshness/problems.ts';
-import { KEEP_ALIVE } from '../../../../src/controller/tokens/claim.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import type { Expiry } from '../../../../src/shared/wire/expiry.ts';
 import { PROBLEM_REASONS, type SecretProblem } from '../../../../src/shared/wire/secret-problem.ts';
 import { encodeToken } from '../../../../src/shared/wire/termination.ts';
@@ -43,7 +43,12 @@ for (const [what, pod, minutes, expected] of [
   ['a token that nothing uses', ended({ use: 'none' }), 59, undefined],
   ['leases whose token has expired', ended({ use: 'leases' }), 999, 'secret-not-renewed'],
   ['an older init container', STARTED.withInitEnded(0).running(), 0, 'unknown'],
-  ['a token that the app renews', ended().withAnnotation(KEEP_ALIVE, 'false'), 59, undefined],
+  [
+    'a token that the app renews',
+    ended().withAnnotation(ANNOTATION.keepAlive, 'false'),
+    59,
+    undefined,
+  ],
   ['a pod that is being deleted', ended().deleting(), 59, undefined],
   ['a young secret', ended({ secretTtlSeconds: 900 }), 9, 'secret-expires'],
   ['young leases', ended({ use: 'leases', secretTtlSeconds: 86_400 }), 9, 'secret-expires'],

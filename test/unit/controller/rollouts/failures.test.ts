@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { decodeWatchedPod } from '../../../../src/bin/controller/watched-pod.ts';
 import { isCrashing } from '../../../../src/controller/rollouts/rollout-pod.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
-import { ANNOTATION } from '../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { API, aRunningWorkload } from '../../../support/rollouts/rollout-world.ts';
 

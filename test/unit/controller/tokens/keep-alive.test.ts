@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KEEP_ALIVE } from '../../../../src/controller/tokens/claim.ts';
-import { ANNOTATION } from '../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { NO_TOKEN } from '../../../../src/shared/wire/termination.ts';
 import { DAY, TokenWorld } from '../../../support/keep-alive.ts';
 import type { PodBuilder } from '../../../support/kube/pods.ts';
@@ -96,7 +95,7 @@ test('a second token of a pod is renewed instead of the first', async () => {
 
 test('pods that opt out, have a sidecar or log in by themselves cause no request', async () => {
   const { world, pod, leader, pass } = setUp();
-  leader.see(pod.withAnnotation(KEEP_ALIVE, 'false'));
+  leader.see(pod.withAnnotation(ANNOTATION.keepAlive, 'false'));
   leader.see(world.pod('sidecar').nativeSidecar());
   leader.see(world.pod('own-login').withInitEnded(0, NO_TOKEN));
   await pass(DAY);

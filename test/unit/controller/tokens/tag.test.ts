@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { vaultCredentialSource } from '../../../../src/controller/delivery/credential-source.ts';
 import { podRef } from '../../../../src/controller/delivery/delivery.ts';
-import { decodePodWithTokenClaim, KEEP_ALIVE } from '../../../../src/controller/tokens/claim.ts';
+import { decodePodWithTokenClaim } from '../../../../src/controller/tokens/claim.ts';
 import { text } from '../../../../src/shared/base/json.ts';
 import type { VaultClient } from '../../../../src/shared/vault/client/vault-client.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { namedRole } from '../../../support/delivery/roles.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
@@ -42,7 +43,11 @@ for (const [what, json, isTagged] of [
   ['RETRIEVE_TOKEN=false', withRetrieveToken('false'), false],
   ['a sidecar', pod.nativeSidecar().build(), false],
   ['the two containers of a Job', pod.followedBy(aPod().annotated('web')), false],
-  ['the annotation that opts out', pod.withAnnotation(KEEP_ALIVE, 'false').build(), false],
+  [
+    'the annotation that opts out',
+    pod.withAnnotation(ANNOTATION.keepAlive, 'false').build(),
+    false,
+  ],
 ] as const) {
   test(`the secret_id of a pod with ${what} has ${isTagged ? 'its' : 'no'} UID`, async () => {
     assert.deepEqual(await tagsFor(json), isTagged ? ['kv_uid'] : []);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { sameStart } from '../../../../src/shared/kube/init-facts.ts';
-import { ANNOTATION, decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
 
 function factsOf(pod: PodBuilder): PodFacts {

@@ -9,7 +9,7 @@ import {
 import { inBackground } from '../../../../src/shared/base/background.ts';
 import type { KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
 import { EventRecorder } from '../../../../src/shared/kube/events/recorder.ts';
-import { ANNOTATION } from '../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import { PROBE_WARNING_PREFIX } from '../../../../src/shared/wire/secret-problem.ts';

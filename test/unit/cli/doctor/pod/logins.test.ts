@@ -5,7 +5,8 @@ import { checkPods, rolesOfWaiting } from '../../../../../src/cli/doctor/pod/wai
 import { systemClock as clock } from '../../../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
-import { ANNOTATION, decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
+import { decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
 import { aPod, type PodBuilder } from '../../../../support/kube/pods.ts';
 

@@ -10,7 +10,7 @@ import { systemClock } from '../../../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
 import { FinalKubeError } from '../../../../../src/shared/kube/api/kube-error.ts';
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
-import { ANNOTATION } from '../../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
 import { aPod, type PodBuilder } from '../../../../support/delivery/pods.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
 import { inMemoryKube } from '../../../../support/kube/in-memory-kube.ts';

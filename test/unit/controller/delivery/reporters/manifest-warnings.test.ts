@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventForReport } from '../../../../../src/controller/delivery/reporters/event-reporter.ts';
-import { ANNOTATION, decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
+import { decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
+import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
 import { leading, Rig } from '../../../../support/delivery/rig.ts';
 
 /** Shows the controller a new pod with this metadata. */
