@@ -26,8 +26,11 @@ spec:
       expression: 'true'
     - name: annotated
       expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
+  # `kubernetes-vault inject` reads these variables by name.
+  # keep env pod agent asksAgent role problems unsupported sizes login keepsRole patch
+  # keep agentFlags address isOtherVault tls account caConfigMap borrowed
   variables:
-    # include pieces/settings.yaml
+    # include pieces/settings.yaml whole
 
     # include pieces/pod.yaml
 

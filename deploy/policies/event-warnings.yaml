@@ -28,7 +28,7 @@ spec:
         object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
         object.spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.'))
   variables:
-    # include pieces/settings.yaml
+    # include pieces/settings.yaml whole
     # include pieces/ignored-annotations.yaml
 
     # THE PATCH. A copy of a pod may have the annotation already.

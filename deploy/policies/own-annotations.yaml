@@ -70,12 +70,14 @@ spec:
       expression: 'true'
     - name: annotated
       expression: |-
-        (has(object.metadata.annotations) && ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret']
+        (has(object.metadata.annotations) && ${askForAnything}
           .exists(key, 'pod.boostport.com/vault-' + key in object.metadata.annotations)) ||
         # include pieces/names-from-vault.cel
+  # `kubernetes-vault inject` reads these variables by name. Only that of 1.0.0-alpha.4 reads the last five.
+  # keep asksUs problems patch env pod role asksAgent warnings
   variables:
     # ---- 1. SETTINGS
-    # include pieces/settings.yaml
+    # include pieces/settings.yaml whole
     # Whether the controllers roll out workloads.
     - name: rollouts
       expression: 'true'
@@ -99,7 +101,7 @@ spec:
     # The annotations that the init container reads, each from a file of the same name.
     - name: projectedAnnotations
       expression: |-
-        ['env', 'secrets', 'templates', 'as-secret']
+        ${askForSecretsOrReferences}
           .filter(key, key in ['env', 'secrets'] ? size(variables.lines[key]) > 0
             : key in variables.ourAnnotations && (key == 'templates' || variables.hasReferences))
           .map(key, 'pod.boostport.com/vault-' + key)

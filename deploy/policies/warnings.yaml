@@ -28,8 +28,10 @@ spec:
           dyn(object).spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')) ||
           # include pieces/names-from-vault.cel
         )
+  # `kubernetes-vault inject` reads these variables by name.
+  # keep warnings remarks
   variables:
-    # include pieces/settings.yaml
+    # include pieces/settings.yaml whole
     # include pieces/ignored-annotations.yaml
 
     # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
@@ -37,7 +39,7 @@ spec:
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
-            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers|as-secret)$') ||
+            key in ${misplacedKeys} ||
             (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
               dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
             ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +

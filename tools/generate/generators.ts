@@ -12,7 +12,7 @@ import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
 import { withSteps } from '../docs/quick-start-steps.ts';
 import { withTests } from '../docs/scenario-table.ts';
-import { policyFrom } from '../policies/assemble.ts';
+import { POLICIES, policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
 import { QUICK_START_POLICIES } from './quick-start-policies.ts';
@@ -25,7 +25,6 @@ export interface Generator {
 }
 
 const CHART = 'deploy/helm/kubernetes-vault';
-const POLICIES = `${CHART}/files/injection`;
 const read = (path: string) => readFileSync(path, 'utf8');
 
 /** Every file that follows from others, in whole or in part. A new one needs a new row. */
@@ -34,16 +33,10 @@ export const GENERATORS: readonly Generator[] = [
   { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
   { files: 'docs/start/install.md', rewrite: (text) => withPrintedVersion(text, version()) },
   // The policies and their page come before the image tags, which their sources get only in the same run.
-  { files: `${POLICIES}/policy.yaml`, rewrite: () => policyFrom('own-annotations.yaml') },
-  {
-    files: `${POLICIES}/agent-annotations/policy.yaml`,
-    rewrite: () => policyFrom('agent-annotations.yaml'),
-  },
-  { files: `${POLICIES}/warnings.yaml`, rewrite: () => policyFrom('warnings.yaml') },
-  {
-    files: `${POLICIES}/event-warnings/policy.yaml`,
-    rewrite: () => policyFrom('event-warnings.yaml'),
-  },
+  ...Object.entries(POLICIES).map(([source, file]) => ({
+    files: `${CHART}/files/injection/${file}`,
+    rewrite: () => policyFrom(source),
+  })),
   { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
   {
     files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',

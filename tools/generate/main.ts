@@ -15,7 +15,7 @@ import { GENERATORS } from './generators.ts';
 import { regenerate } from './regenerate.ts';
 import { reusedVersionProblem } from './version.ts';
 
-const outdated = regenerate('.', GENERATORS);
+const outdated = outdatedFiles();
 
 if (process.argv.includes('--check')) {
   for (const path of outdated.keys()) console.error(`${path} is out of date: run 'make generate'`);
@@ -38,6 +38,17 @@ if (process.argv.includes('--check')) {
     console.log(
       "skipped the chart's golden files: they need Helm (run 'make servers', or set HELM)",
     );
+  }
+}
+
+/** A generator reports a mistake in its input with a plain Error, whose stack would only hide the message. */
+function outdatedFiles(): Map<string, string> {
+  try {
+    return regenerate('.', GENERATORS);
+  } catch (error) {
+    if (!(error instanceof Error && error.constructor === Error)) throw error;
+    console.error(error.message);
+    process.exit(1);
   }
 }
 

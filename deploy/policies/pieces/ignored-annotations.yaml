@@ -21,21 +21,13 @@
 - name: misspelt
   expression: |-
     variables.annotations.map(key, string(key)).filter(key,
-      !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
-      !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions|as-secret)$') &&
-      !key.matches(r'^pod\.boostport\.com/vault-(requests|limits)-(cpu|memory|ephemeral-storage)$') &&
-      !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
+      !(key in ${knownKeys}) &&
       (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
         (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
 # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
 - name: spellingHints
   expression: |-
-    [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
-      ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
-      ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
-      ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
-      ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
-      ['containers', 'con|ainer'], ['init-port', 'port']]
+    ${spellingHints}
 - name: unknownAnnotations
   expression: |-
     variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +

@@ -2,15 +2,7 @@
 # which is why these checks are not left to the init container. First, the format that each annotation must have.
 - name: formats
   expression: |-
-    [
-      {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-      {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-      {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-      {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-      {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-      {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-      {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
-    ]
+    ${formats}
 - name: formatProblems
   expression: |-
     variables.formats.map(format,

@@ -3,7 +3,7 @@
   expression: |-
     variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
       (size(variables.namespaceRoles) > 0 &&
-        (['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
+        (${askForSecrets}.exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
 # The role is empty if the pod uses the role of its namespace.
 - name: role
   expression: |-

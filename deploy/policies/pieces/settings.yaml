@@ -1,6 +1,6 @@
 # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
 # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
-# Overlays patch the settings by their position, so a new one goes last.
+# Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
 - name: image
   expression: "'kubernetes-vault-init:1.0.0-alpha.7'"
 - name: env

@@ -135,6 +135,11 @@ export const SERVED = {
   docker: ourPod({ env: ENV, folder: '/run/secrets' }),
   job: ourPod({ env: ENV }, { restartPolicy: 'Never', securityContext: { runAsUser: 0 } }),
   sized: ourPod({ 'requests-memory': '1Gi', 'limits-cpu': '5m', 'limits-ephemeral-storage': '1G' }),
+  sizedOtherwise: ourPod({
+    'requests-cpu': '50m',
+    'limits-memory': '0',
+    'requests-ephemeral-storage': '1Mi',
+  }),
   onItsOwnPort: ourPod({ env: ENV, 'init-port': '50001' }, { hostNetwork: true }),
   agent: agentPod(
     {
@@ -190,6 +195,11 @@ export const UNTOUCHED = {
   foreign: pod('', { 'example.com/vault-env': 'prod', 'boostport.com/team': 'a' }, {}),
   ownInitContainer: ourPod({ 'init-container': 'app' }),
   agentOff: agentPod({ 'agent-inject': 'false' }),
+  agentDisabled: pod(
+    '',
+    { ...agentPod().metadata.annotations, 'pod.boostport.com/vault-agent-annotations': 'disabled' },
+    {},
+  ),
   agentInjected: agentPod({ 'agent-inject-status': 'injected' }),
 };
 

@@ -91,11 +91,13 @@ spec:
               (has(c.envFrom) && c.envFrom.exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
             volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
               (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
+  # `kubernetes-vault inject` reads these variables by name. Only that of 1.0.0-alpha.4 reads the last five.
+  # keep asksUs problems patch env pod role asksAgent warnings
   variables:
     # ---- 1. SETTINGS
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
-    # Overlays patch the settings by their position, so a new one goes last.
+    # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.7'"
     - name: env
@@ -500,13 +502,13 @@ spec:
     - name: formats
       expression: |-
         [
-          {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'key': '^(renew)$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'key': '^(on-change)$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'key': '^(folder)$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'key': '^(templates)$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'key': '^(refresh)$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'key': '^(requests-cpu|limits-cpu)$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'key': '^(requests-memory|limits-memory|requests-ephemeral-storage|limits-ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
     - name: formatProblems
       expression: |-

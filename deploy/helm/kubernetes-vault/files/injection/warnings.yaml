@@ -46,10 +46,12 @@ spec:
               volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
                 (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
         )
+  # `kubernetes-vault inject` reads these variables by name.
+  # keep warnings remarks
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
-    # Overlays patch the settings by their position, so a new one goes last.
+    # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.7'"
     - name: env
@@ -144,10 +146,6 @@ spec:
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
-    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
-    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
-    - name: definesEmptyDefaults
-      expression: has(request.operation)
 
     # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
@@ -257,26 +255,6 @@ spec:
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
             : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
 
-    # The patch. A volume keeps its name, and becomes an emptyDir. That also happens in a pod with a mistake, because the
-    # kubelet would otherwise wait for the Secret, and never start the container that explains the mistake.
-    - name: referenceVolumePatch
-      expression: |-
-        variables.volumeReferences.map(v, {v.path + '/' + v.kind: dyn(null), v.path + '/emptyDir': dyn({'medium': 'Memory'})})
-    # A variable stays in its place, and comes from a file in a volume that no app mounts. The kubelet skips an empty value
-    # there, so a required variable is first defined as empty. Each such entry moves the later ones down by one.
-    - name: referenceEnvPatch
-      expression: |-
-        variables.envReferences.map(r, {r.path + string(r.index) + '/valueFrom': dyn({'fileKeyRef': {
-          'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(r.secret + '#' + r.key), 'optional': dyn(true)}})}) +
-        variables.containers.filter(c, variables.definesEmptyDefaults).map(c,
-          variables.envReferences.filter(r, r.path == c.path + '/env/' && !r.optional)
-            .transformList(moved, r, {r.path + string(r.index + moved): dyn({'name': r.variable})})).flatten()
-    # Our containers write to the volumes at /var/run/kubernetes-vault/volumes/NAME.
-    - name: referenceMounts
-      expression: |-
-        (variables.volumeReferences.map(v, string(v.name)) + (size(variables.envReferences) == 0 ? [] : ['kubernetes-vault-env']))
-          .map(name, {'name': name, 'mountPath': '/var/run/kubernetes-vault/volumes/' + name})
-
     # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
@@ -316,10 +294,6 @@ spec:
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
           .join(',').findAll(r'[\w.-]+', 100).distinct()
-    - name: optionalEnvNames
-      expression: |-
-        variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
-          .join(',').findAll(r'[\w.-]+', 100)
     - name: hasAnnotatedSecrets
       expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
     # The warnings also see pods after their references have been rewritten.
@@ -452,13 +426,13 @@ spec:
     - name: formats
       expression: |-
         [
-          {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+          {'key': '^(renew)$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'key': '^(on-change)$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'key': '^(folder)$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'key': '^(templates)$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'key': '^(refresh)$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'key': '^(requests-cpu|limits-cpu)$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'key': '^(requests-memory|limits-memory|requests-ephemeral-storage|limits-ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
         ]
     - name: formatProblems
       expression: |-
@@ -858,21 +832,31 @@ spec:
     - name: misspelt
       expression: |-
         variables.annotations.map(key, string(key)).filter(key,
-          !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
-          !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions|as-secret)$') &&
-          !key.matches(r'^pod\.boostport\.com/vault-(requests|limits)-(cpu|memory|ephemeral-storage)$') &&
-          !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
+          !(key in [
+            'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
+            'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
+            'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
+            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh',
+            'pod.boostport.com/vault-keep-alive', 'pod.boostport.com/vault-requests-cpu',
+            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
+            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
+            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
+            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
+            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+          ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
     # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
     - name: spellingHints
       expression: |-
-        [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
+        [
+          ['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
           ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
           ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
           ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
-          ['containers', 'con|ainer'], ['init-port', 'port']]
+          ['containers', 'con|ainer'], ['init-port', 'port']
+        ]
     - name: unknownAnnotations
       expression: |-
         variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
@@ -1044,7 +1028,12 @@ spec:
       expression: |-
         (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
           .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
-            key.matches(r'^pod\.boostport\.com/vault-(approle|role|env|secrets|templates|folder|renew|on-change|containers|as-secret)$') ||
+            key in [
+              'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-env',
+              'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates', 'pod.boostport.com/vault-as-secret',
+              'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers', 'pod.boostport.com/vault-on-change',
+              'pod.boostport.com/vault-renew'
+            ] ||
             (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
               dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
             ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +

@@ -34,10 +34,13 @@ spec:
       expression: 'true'
     - name: annotated
       expression: has(object.metadata.annotations) && 'vault.hashicorp.com/agent-inject' in object.metadata.annotations
+  # `kubernetes-vault inject` reads these variables by name.
+  # keep env pod agent asksAgent role problems unsupported sizes login keepsRole patch
+  # keep agentFlags address isOtherVault tls account caConfigMap borrowed
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
-    # Overlays patch the settings by their position, so a new one goes last.
+    # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.7'"
     - name: env
@@ -126,10 +129,6 @@ spec:
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
-    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
-    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
-    - name: definesEmptyDefaults
-      expression: has(request.operation)
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: agent

@@ -38,7 +38,7 @@ spec:
   variables:
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
     # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
-    # Overlays patch the settings by their position, so a new one goes last.
+    # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
     - name: image
       expression: "'kubernetes-vault-init:1.0.0-alpha.7'"
     - name: env
@@ -133,10 +133,6 @@ spec:
     # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
     - name: canInject
       expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
-    # The kubelet skips an empty value in a file of variables, so the policy first defines such a variable as empty.
-    # `kubernetes-vault inject`, whose request has no operation, must not: server-side apply refuses a name that appears twice.
-    - name: definesEmptyDefaults
-      expression: has(request.operation)
 
     # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
     # is pointed at a volume in memory, and the init container gets a description of what to write there.
@@ -184,15 +180,6 @@ spec:
           variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
 
-    # The references in `env`, with their positions, and the volumes that have a reference.
-    - name: envReferences
-      expression: |-
-        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
-          !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
-            'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
-            'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
-            'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
-          }]).flatten()).flatten()
     - name: volumeReferences
       expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
     # The containers that mount one of those volumes, with the init containers last.
@@ -209,63 +196,6 @@ spec:
           v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))
             .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
 
-    # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
-    # text is quoted, and src/pod/secrets/plan/references.ts checks it.
-    - name: referencesJson
-      expression: |-
-        '{"folder":' + strings.quote(variables.fromVault) +
-        ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
-        ',"env":[' + variables.envReferences.map(r,
-          '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
-          ',"optional":' + string(r.optional) + '}').join(',') +
-        '],"volumes":[' + variables.volumeReferences.map(v,
-          '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
-          ',"sources":[' + v.sources.map(s,
-            '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
-              '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
-              (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
-        '],"readers":[' + variables.volumeReaders.map(c,
-          '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
-          '],"runAsNonRoot":' + string(c.spec.?securityContext.?runAsNonRoot.orValue(variables.podSecurityContext.?runAsNonRoot.orValue(false))) +
-          ',"rootReadsAll":' + string(c.rootReadsAll) +
-          ',"mounts":[' + c.spec.volumeMounts.map(mount,
-            '[' + strings.quote(mount.?name.orValue('')) + ',' + strings.quote(mount.?mountPath.orValue('')) + ']').join(',') + ']}').join(',') +
-        ']}'
-
-    # What can't be served. A variable of a process holds at most 128 KiB, which limits the description.
-    - name: referenceProblems
-      expression: |-
-        !variables.hasReferences ? []
-        : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
-            .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or with lines in vault-env')).flatten() +
-          variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume and a folder of their own') +
-          variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
-            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
-          (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
-            : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
-
-    # The patch. A volume keeps its name, and becomes an emptyDir. That also happens in a pod with a mistake, because the
-    # kubelet would otherwise wait for the Secret, and never start the container that explains the mistake.
-    - name: referenceVolumePatch
-      expression: |-
-        variables.volumeReferences.map(v, {v.path + '/' + v.kind: dyn(null), v.path + '/emptyDir': dyn({'medium': 'Memory'})})
-    # A variable stays in its place, and comes from a file in a volume that no app mounts. The kubelet skips an empty value
-    # there, so a required variable is first defined as empty. Each such entry moves the later ones down by one.
-    - name: referenceEnvPatch
-      expression: |-
-        variables.envReferences.map(r, {r.path + string(r.index) + '/valueFrom': dyn({'fileKeyRef': {
-          'volumeName': dyn('kubernetes-vault-env'), 'path': dyn('env'), 'key': dyn(r.secret + '#' + r.key), 'optional': dyn(true)}})}) +
-        variables.containers.filter(c, variables.definesEmptyDefaults).map(c,
-          variables.envReferences.filter(r, r.path == c.path + '/env/' && !r.optional)
-            .transformList(moved, r, {r.path + string(r.index + moved): dyn({'name': r.variable})})).flatten()
-    # Our containers write to the volumes at /var/run/kubernetes-vault/volumes/NAME.
-    - name: referenceMounts
-      expression: |-
-        (variables.volumeReferences.map(v, string(v.name)) + (size(variables.envReferences) == 0 ? [] : ['kubernetes-vault-env']))
-          .map(name, {'name': name, 'mountPath': '/var/run/kubernetes-vault/volumes/' + name})
-
     # Whether the pod asks for something that this installation offers.
     - name: asksUs
       expression: |-
@@ -276,12 +206,6 @@ spec:
     - name: role
       expression: |-
         'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
-    - name: port
-      expression: |-
-        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
     # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
@@ -305,10 +229,6 @@ spec:
       expression: |-
         variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
           .join(',').findAll(r'[\w.-]+', 100).distinct()
-    - name: optionalEnvNames
-      expression: |-
-        variables.lines.env.map(line, line.findAll(r'^[^=\[]*\[[^\]]*optional', 1).map(text, text.split('[')[0])).flatten()
-          .join(',').findAll(r'[\w.-]+', 100)
     - name: hasAnnotatedSecrets
       expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
     # The warnings also see pods after their references have been rewritten.
@@ -318,9 +238,6 @@ spec:
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
     - name: rollsOutOnChange
       expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
-    # Whether the pod reads the versions of secrets that the leader has recorded for its revision.
-    - name: keepsVersions
-      expression: variables.rollsOutOnChange && variables.rollouts
     - name: isSidecar
       expression: |-
         'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
@@ -338,28 +255,6 @@ spec:
     # The apps are the containers that get the secrets.
     - name: apps
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
-    # A pod that has nothing but references gets no folder, so that each container sees only what it names.
-    - name: appsWithFolder
-      expression: |-
-        !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
-          ? variables.apps : []
-    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
-    # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
-    # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
-    # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
-    # a period of 10 seconds and a threshold of 3.
-    - name: restartedApps
-      expression: |-
-        variables.apps.filter(c, variables.restartsOnChange && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
-          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
-            'container': dyn(c),
-            'probe': dyn(probe),
-            'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
-            'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
-            'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
-            'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
-              [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
-          })[0])
 
     # The mode of a file that has none of its own. Helm reads an unquoted 0440 as a number, and writes it in decimal: 288.
     - name: defaultMode
@@ -436,91 +331,10 @@ spec:
     - name: runAsGroup
       expression: variables.groupForFiles
 
-    # This part only produces text. The init container fails with that text, and `kubectl apply` prints it as a warning,
-    # which is why these checks are not left to the init container. First, the format that each annotation must have.
-    - name: formats
-      expression: |-
-        [
-          {'key': '^renew$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
-          {'key': '^on-change$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
-          {'key': '^folder$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
-          {'key': '^templates$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
-          {'key': '^refresh$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
-          {'key': '^(requests|limits)-cpu$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
-          {'key': '^(requests|limits)-(memory|ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
-        ]
-    - name: formatProblems
-      expression: |-
-        variables.formats.map(format,
-          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
-            .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
-    - name: roleIdAdvice
-      expression: |-
-        ', or set the annotation pod.boostport.com/vault-role-id' +
-        (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role")
-    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
-    - name: takenNames
-      expression: |-
-        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
-        variables.pod.spec.?volumes.orValue([])
-          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
-          .map(volume, volume.?name.orValue(''))
-          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
-            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
-            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
-          .map(name, 'volume ' + name)
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
         : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
-    # Where the request doesn't fit the settings, or the rest of the pod.
-    - name: conflicts
-      expression: |-
-        variables.osProblems +
-        (variables.loginMethod != 'approle' || variables.roleId != '' ? []
-          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
-            ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
-        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
-        variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
-          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
-        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
-        variables.containers
-          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
-          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
-            ': choose another one with pod.boostport.com/vault-init-port')
-    - name: loginProblems
-      expression: |-
-        variables.loginMethod == 'role' && size(variables.login) == 0
-          ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
-        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
-        : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
-          ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
-    - name: onChangeProblems
-      expression: |-
-        !variables.restartsOnChange && !variables.rollsOutOnChange ? []
-        : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
-          variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-            .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
-        : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
-        : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-          ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
-        : variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-            .map(app, 'vault-on-change would end the container ' + app.container.name +
-              ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
-          variables.restartedApps
-            .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
-              app.action.?protocol.orValue('HTTP1') != 'HTTP1')
-            .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
-              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
-    # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
-    - name: problems
-      expression: |-
-        variables.conflicts +
-        (size(variables.apps) * size(variables.envNames) <= 2000 ? []
-          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
-        variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
@@ -847,21 +661,31 @@ spec:
     - name: misspelt
       expression: |-
         variables.annotations.map(key, string(key)).filter(key,
-          !key.matches(r'^pod\.boostport\.com/vault-(approle|env|secrets|renew|keep-alive|role-id|containers|on-change)$') &&
-          !key.matches(r'^pod\.boostport\.com/vault-(role|folder|templates|refresh|versions|as-secret)$') &&
-          !key.matches(r'^pod\.boostport\.com/vault-(requests|limits)-(cpu|memory|ephemeral-storage)$') &&
-          !key.matches(r'^pod\.boostport\.com/(vault-init-port|vault-init-container|vault-agent-annotations|warnings)$') &&
+          !(key in [
+            'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
+            'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
+            'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
+            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh',
+            'pod.boostport.com/vault-keep-alive', 'pod.boostport.com/vault-requests-cpu',
+            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
+            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
+            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
+            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
+            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+          ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
     # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
     - name: spellingHints
       expression: |-
-        [['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
+        [
+          ['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
           ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
           ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
           ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
-          ['containers', 'con|ainer'], ['init-port', 'port']]
+          ['containers', 'con|ainer'], ['init-port', 'port']
+        ]
     - name: unknownAnnotations
       expression: |-
         variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
