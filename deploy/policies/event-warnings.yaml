@@ -34,7 +34,7 @@ spec:
     # THE PATCH. A copy of a pod may have the annotation already.
     - name: text
       expression: |-
-        (variables.osProblems.filter(problem, variables.asksUs || variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)) +
+        (variables.osProblems.filter(problem, variables.asksUs || variables.hasFailedInjection) +
           variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
           .flatten().join('\n')

@@ -52,33 +52,72 @@ spec:
         [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
           r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
           r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
-    - name: malformedLines
+    - name: foldedLineAdvice
+      expression: "'this looks like several lines in one, so give each its own line, and in YAML write | instead of >'"
+    # The cases are a line that asks for all fields, a line with several names, and a line with one name.
+    - name: malformedVariables
       expression: |-
-        ['env', 'secrets'].map(key, variables.lines[key].map(line,
-          (key == 'env' && !line.contains('{{') &&
-            line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
+        variables.lines.env.map(line,
+          (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
             ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
               'for all fields, ask for a .env file in vault-secrets']
-            : key == 'env' && line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
+            : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
               && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
-            : !line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
-              : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
-            ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
-              : 'write FILE = PATH, such as db.json = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
-              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
-          ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
-        ).flatten()).flatten()
-
+            : !line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)')
+            ? ['write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: malformedFiles
+      expression: |-
+        variables.lines.secrets.map(line,
+          (!line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)') ? ['write FILE = PATH, such as db.json = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
     - name: malformedDefinitions
       expression: |-
         ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
           .map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
             ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
-              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
           ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+
+    # REMARKS, which don't make `kubernetes-vault inject` refuse a manifest.
+    - name: lateAnnotations
+      expression: |-
+        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: write them into the manifest'] : []
+    # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
+    - name: missingAnnotations
+      expression: |-
+        request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
+          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
+          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+            'add --keep-annotations'] : []
+    - name: hasSidecar
+      expression: |-
+        (variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
+        (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar)
+    # Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
+    - name: sharedHostPort
+      expression: |-
+        variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) && variables.hasSidecar
+          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
+            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
+    # A workload's pod comes back from a backup without its owner, which adopts it later.
+    - name: isPodOfWorkload
+      expression: |-
+        request.kind.kind == 'Pod' &&
+        ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({}))
+    - name: impossibleRollout
+      expression: |-
+        !variables.rollsOutOnChange || !variables.rollouts || variables.isPodOfWorkload ? []
+        : request.kind.kind in ['Pod', 'Job', 'CronJob']
+          ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
+        : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
+          .filter(name, name in ['Recreate', 'OnDelete'])
+          .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')
 
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
@@ -87,32 +126,10 @@ spec:
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformedLines + variables.malformedDefinitions
+        variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions
     - name: remarks
       expression: |-
-        (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
-          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
-            'policies had run: write them into the manifest'] : []) +
-        // The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
-        (request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
-          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
-          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
-            'add --keep-annotations'] : []) +
-        // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
-        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
-          ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
-            (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar))
-          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
-            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []) +
-        (!variables.rollsOutOnChange || !variables.rollouts ? []
-          // A workload's pod comes back from a backup without its owner, which adopts it later.
-          : request.kind.kind == 'Pod' &&
-            ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({})) ? []
-          : request.kind.kind in ['Pod', 'Job', 'CronJob']
-            ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
-          : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
-            .filter(name, name in ['Recreate', 'OnDelete'])
-            .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')) +
+        variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort + variables.impossibleRollout +
         variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles
     - name: messages
       expression: variables.warnings + variables.remarks

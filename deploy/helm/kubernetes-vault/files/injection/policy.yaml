@@ -557,24 +557,30 @@ spec:
         : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
         : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
           ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: rolloutProblems
+      expression: |-
+        (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+        variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+    - name: restartedAppProblems
+      expression: |-
+        variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+          .map(app, 'vault-on-change would end the container ' + app.container.name +
+            ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+        variables.restartedApps
+          .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+            app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+          .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+            ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
     - name: onChangeProblems
       expression: |-
         !variables.restartsOnChange && !variables.rollsOutOnChange ? []
         : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
-          variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-            .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+        : variables.rollsOutOnChange ? variables.rolloutProblems
         : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
         : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
           ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
-        : variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-            .map(app, 'vault-on-change would end the container ' + app.container.name +
-              ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
-          variables.restartedApps
-            .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
-              app.action.?protocol.orValue('HTTP1') != 'HTTP1')
-            .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
-              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+        : variables.restartedAppProblems
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
     - name: problems
       expression: |-

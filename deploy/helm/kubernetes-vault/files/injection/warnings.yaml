@@ -481,24 +481,30 @@ spec:
         : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
         : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
           ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: rolloutProblems
+      expression: |-
+        (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+        variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+    - name: restartedAppProblems
+      expression: |-
+        variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+          .map(app, 'vault-on-change would end the container ' + app.container.name +
+            ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+        variables.restartedApps
+          .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+            app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+          .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+            ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
     - name: onChangeProblems
       expression: |-
         !variables.restartsOnChange && !variables.rollsOutOnChange ? []
         : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
-        : variables.rollsOutOnChange ? (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
-          variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-            .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+        : variables.rollsOutOnChange ? variables.rolloutProblems
         : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
         : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
           ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
-        : variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-            .map(app, 'vault-on-change would end the container ' + app.container.name +
-              ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
-          variables.restartedApps
-            .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
-              app.action.?protocol.orValue('HTTP1') != 'HTTP1')
-            .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
-              ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+        : variables.restartedAppProblems
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
     - name: problems
       expression: |-
@@ -901,50 +907,86 @@ spec:
             ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
               !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
         ].filter(key, key != '')
+    # Whether the pod has our init container only to explain a mistake.
+    - name: hasFailedInjection
+      expression: variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)
+
     # The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
-    - name: unservedReferences
+    - name: pullSecretsFromVault
       expression: |-
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
           .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
           .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
-            'create it with kubectl or External Secrets, under another name') +
-        [variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
-          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))].filter(names, size(names) > 0)
-          .filter(names, !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env))
-          .map(names, 'the Secret ' + names[0] + ' is not served from Vault: ' + (
-            !(names[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
-            : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
-              ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
-            : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
-              'name it in the original manifest, or run `kubernetes-vault inject` again'
-            : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
-            : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle')) +
-        variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env) &&
+            'create it with kubectl or External Secrets, under another name')
+    - name: unservedSecrets
+      expression: |-
+        variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
+          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
+    # This is about the first of those Secrets, so it may be read only if there is one.
+    - name: whyUnserved
+      expression: |-
+        !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+        : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
+          ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
+        : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
+          'name it in the original manifest, or run `kubernetes-vault inject` again'
+        : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+        : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle'
+    - name: unusedDefinitions
+      expression: |-
+        variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.hasFailedInjection &&
           !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
           .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
-    - name: ignoredAnnotations
+    - name: unservedReferences
       expression: |-
-        variables.unknownAnnotations + variables.unservedReferences +
-        (variables.agentAnnotations && variables.injector_asksAgent
-          ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
-            .map(why, 'left to the Vault Agent Injector, because ' + why)
-          : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
-            ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-          : variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 || 'agent-annotations' in variables.ourAnnotations ? []
-          // A pod with an init container of its own can log in without an AppRole.
-          : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
-            ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
-            ? ['role' in variables.ourAnnotations && size(variables.login) == 0
-              ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
-              : size(variables.namespaceRoles) > 0 && variables.canInject
-                ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
-              : 'the pod names no AppRole: add pod.boostport.com/vault-approle']
-          : size(variables.changedAnnotations) > 0
-            ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
-              ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
-          : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
-            ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
-          : [])
+        variables.pullSecretsFromVault +
+        (size(variables.unservedSecrets) == 0 || variables.hasFailedInjection ? []
+          : ['the Secret ' + variables.unservedSecrets[0] + ' is not served from Vault: ' + variables.whyUnserved]) +
+        variables.unusedDefinitions
+
+    # Why the pod's request as a whole has no effect.
+    - name: leftToInjector
+      expression: |-
+        (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
+          .map(why, 'left to the Vault Agent Injector, because ' + why)
+    - name: hasAppRoleAsLabel
+      expression: |-
+        !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+    # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
+    - name: needsNoExplanation
+      expression: |-
+        variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 ||
+        'agent-annotations' in variables.ourAnnotations
+    # A pod with an init container of its own can log in without an AppRole.
+    - name: lacksLogin
+      expression: |-
+        !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
+          ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
+    - name: whyNoLogin
+      expression: |-
+        'role' in variables.ourAnnotations && size(variables.login) == 0
+          ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
+        : size(variables.namespaceRoles) > 0 && variables.canInject
+          ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
+    - name: unfollowedAnnotations
+      expression: |-
+        size(variables.changedAnnotations) > 0
+          ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
+            ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
+        : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+        : []
+    - name: ignoredRequest
+      expression: |-
+        variables.agentAnnotations && variables.injector_asksAgent ? variables.leftToInjector
+        : variables.hasAppRoleAsLabel ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
+        : variables.needsNoExplanation ? []
+        : variables.lacksLogin ? [variables.whyNoLogin]
+        : variables.unfollowedAnnotations
+
+    - name: ignoredAnnotations
+      expression: variables.unknownAnnotations + variables.unservedReferences + variables.ignoredRequest
     # Annotations that give way to another one, or to the platform's settings.
     - name: ineffectiveAnnotations
       expression: |-
@@ -1046,33 +1088,72 @@ spec:
         [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
           r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
           r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
-    - name: malformedLines
+    - name: foldedLineAdvice
+      expression: "'this looks like several lines in one, so give each its own line, and in YAML write | instead of >'"
+    # The cases are a line that asks for all fields, a line with several names, and a line with one name.
+    - name: malformedVariables
       expression: |-
-        ['env', 'secrets'].map(key, variables.lines[key].map(line,
-          (key == 'env' && !line.contains('{{') &&
-            line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
+        variables.lines.env.map(line,
+          (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
             ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
               'for all fields, ask for a .env file in vault-secrets']
-            : key == 'env' && line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
+            : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
               && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
-            : !line.matches(key == 'env' ? r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)'
-              : r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
-            ? [key == 'env' ? 'write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password'
-              : 'write FILE = PATH, such as db.json = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
-              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
-          ).map(advice, 'vault-' + key + ' has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)
-        ).flatten()).flatten()
-
+            : !line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)')
+            ? ['write NAME = PATH#FIELD, such as DB_PASSWORD = secret/shop/db#password']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: malformedFiles
+      expression: |-
+        variables.lines.secrets.map(line,
+          (!line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)') ? ['write FILE = PATH, such as db.json = database/creds/shop']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
     - name: malformedDefinitions
       expression: |-
         ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
           .map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
             ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = database/creds/shop']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
-              ? ['this looks like several lines in one, so give each its own line, and in YAML write | instead of >'] : []
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
           ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+
+    # REMARKS, which don't make `kubernetes-vault inject` refuse a manifest.
+    - name: lateAnnotations
+      expression: |-
+        has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
+          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: write them into the manifest'] : []
+    # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
+    - name: missingAnnotations
+      expression: |-
+        request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
+          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
+          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+            'add --keep-annotations'] : []
+    - name: hasSidecar
+      expression: |-
+        (variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
+        (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar)
+    # Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
+    - name: sharedHostPort
+      expression: |-
+        variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) && variables.hasSidecar
+          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
+            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
+    # A workload's pod comes back from a backup without its owner, which adopts it later.
+    - name: isPodOfWorkload
+      expression: |-
+        request.kind.kind == 'Pod' &&
+        ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({}))
+    - name: impossibleRollout
+      expression: |-
+        !variables.rollsOutOnChange || !variables.rollouts || variables.isPodOfWorkload ? []
+        : request.kind.kind in ['Pod', 'Job', 'CronJob']
+          ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
+        : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
+          .filter(name, name in ['Recreate', 'OnDelete'])
+          .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')
 
     # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
     - name: warnings
@@ -1081,32 +1162,10 @@ spec:
         (variables.asksUs ? variables.problems
           : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
             .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformedLines + variables.malformedDefinitions
+        variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions
     - name: remarks
       expression: |-
-        (has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
-          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
-            'policies had run: write them into the manifest'] : []) +
-        // The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
-        (request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
-          ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
-          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
-            'add --keep-annotations'] : []) +
-        // Two such pods would share one port on the node, and the scheduler would leave the second one Pending.
-        (variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) &&
-          ((variables.asksUs && variables.isSidecar) || variables.containers.exists(c, 'KEEP_RENEWING' in c.env) ||
-            (variables.agentAnnotations && variables.injector_asksAgent && variables.injector_isSidecar))
-          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
-            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []) +
-        (!variables.rollsOutOnChange || !variables.rollouts ? []
-          // A workload's pod comes back from a backup without its owner, which adopts it later.
-          : request.kind.kind == 'Pod' &&
-            ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({})) ? []
-          : request.kind.kind in ['Pod', 'Job', 'CronJob']
-            ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
-          : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
-            .filter(name, name in ['Recreate', 'OnDelete'])
-            .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')) +
+        variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort + variables.impossibleRollout +
         variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles
     - name: messages
       expression: variables.warnings + variables.remarks

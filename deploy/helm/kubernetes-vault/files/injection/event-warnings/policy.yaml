@@ -730,50 +730,86 @@ spec:
             ? variables.injector_agent.filter(key, key.matches('^agent-inject-(secret|template|file|perms)-') &&
               !('vault.hashicorp.com/' + key in variables.projectedAnnotations)).sort()[?0].orValue('') : ''
         ].filter(key, key != '')
+    # Whether the pod has our init container only to explain a mistake.
+    - name: hasFailedInjection
+      expression: variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)
+
     # The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
-    - name: unservedReferences
+    - name: pullSecretsFromVault
       expression: |-
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
           .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
           .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
-            'create it with kubectl or External Secrets, under another name') +
-        [variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
-          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))].filter(names, size(names) > 0)
-          .filter(names, !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env))
-          .map(names, 'the Secret ' + names[0] + ' is not served from Vault: ' + (
-            !(names[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
-            : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
-              ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
-            : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
-              'name it in the original manifest, or run `kubernetes-vault inject` again'
-            : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
-            : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle')) +
-        variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env) &&
+            'create it with kubectl or External Secrets, under another name')
+    - name: unservedSecrets
+      expression: |-
+        variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))
+          .filter(name, !(variables.asksUs && variables.hasReferences && name in variables.vaultSecrets))
+    # This is about the first of those Secrets, so it may be read only if there is one.
+    - name: whyUnserved
+      expression: |-
+        !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+        : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
+          ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
+        : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
+          'name it in the original manifest, or run `kubernetes-vault inject` again'
+        : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+        : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle'
+    - name: unusedDefinitions
+      expression: |-
+        variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.hasFailedInjection &&
           !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
           .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
-    - name: ignoredAnnotations
+    - name: unservedReferences
       expression: |-
-        variables.unknownAnnotations + variables.unservedReferences +
-        (variables.agentAnnotations && variables.injector_asksAgent
-          ? (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
-            .map(why, 'left to the Vault Agent Injector, because ' + why)
-          : !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
-            ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
-          : variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 || 'agent-annotations' in variables.ourAnnotations ? []
-          // A pod with an init container of its own can log in without an AppRole.
-          : !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
-            ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
-            ? ['role' in variables.ourAnnotations && size(variables.login) == 0
-              ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
-              : size(variables.namespaceRoles) > 0 && variables.canInject
-                ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
-              : 'the pod names no AppRole: add pod.boostport.com/vault-approle']
-          : size(variables.changedAnnotations) > 0
-            ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
-              ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
-          : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
-            ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
-          : [])
+        variables.pullSecretsFromVault +
+        (size(variables.unservedSecrets) == 0 || variables.hasFailedInjection ? []
+          : ['the Secret ' + variables.unservedSecrets[0] + ' is not served from Vault: ' + variables.whyUnserved]) +
+        variables.unusedDefinitions
+
+    # Why the pod's request as a whole has no effect.
+    - name: leftToInjector
+      expression: |-
+        (variables.injector_unsupported.map(what, what + ' is not supported') + variables.injector_problems)
+          .map(why, 'left to the Vault Agent Injector, because ' + why)
+    - name: hasAppRoleAsLabel
+      expression: |-
+        !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+    # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
+    - name: needsNoExplanation
+      expression: |-
+        variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 ||
+        'agent-annotations' in variables.ourAnnotations
+    # A pod with an init container of its own can log in without an AppRole.
+    - name: lacksLogin
+      expression: |-
+        !('approle' in variables.ourAnnotations) && !variables.containers.exists(c, c.name == variables.ourAnnotations[?'init-container'].orValue('') &&
+          ['VAULT_ROLE', 'VAULT_ROLE_ID_LOGIN', 'INJECTION_PROBLEMS'].exists(name, name in c.env))
+    - name: whyNoLogin
+      expression: |-
+        'role' in variables.ourAnnotations && size(variables.login) == 0
+          ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
+        : size(variables.namespaceRoles) > 0 && variables.canInject
+          ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
+    - name: unfollowedAnnotations
+      expression: |-
+        size(variables.changedAnnotations) > 0
+          ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
+            ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
+        : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
+          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+        : []
+    - name: ignoredRequest
+      expression: |-
+        variables.agentAnnotations && variables.injector_asksAgent ? variables.leftToInjector
+        : variables.hasAppRoleAsLabel ? ['pod.boostport.com/vault-approle has no effect as a label: move it to the annotations']
+        : variables.needsNoExplanation ? []
+        : variables.lacksLogin ? [variables.whyNoLogin]
+        : variables.unfollowedAnnotations
+
+    - name: ignoredAnnotations
+      expression: variables.unknownAnnotations + variables.unservedReferences + variables.ignoredRequest
     # Annotations that give way to another one, or to the platform's settings.
     - name: ineffectiveAnnotations
       expression: |-
@@ -855,7 +891,7 @@ spec:
     # THE PATCH. A copy of a pod may have the annotation already.
     - name: text
       expression: |-
-        (variables.osProblems.filter(problem, variables.asksUs || variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)) +
+        (variables.osProblems.filter(problem, variables.asksUs || variables.hasFailedInjection) +
           variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,300}', 1) : [])
           .flatten().join('\n')
