@@ -27,35 +27,48 @@ export interface Generator {
 const CHART = 'deploy/helm/kubernetes-vault';
 const read = (path: string) => readFileSync(path, 'utf8');
 
-/** Every file that follows from others, in whole or in part. A new one needs a new row. */
-export const GENERATORS: readonly Generator[] = [
-  { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
-  { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
-  { files: 'docs/start/install.md', rewrite: (text) => withPrintedVersion(text, version()) },
-  // The policies and their page come before the image tags, which their sources get only in the same run.
+/** The files of which no line is written by hand. */
+const WHOLE_FILES: readonly Generator[] = [
   ...Object.entries(POLICIES).map(([source, file]) => ({
     files: `${CHART}/files/injection/${file}`,
     rewrite: () => policyFrom(source),
   })),
-  { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
-  {
-    files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',
-    rewrite: (text) => withImageTags(text, version()),
-  },
   {
     files: `${CHART}/values.schema.json`,
     rewrite: () => writeValuesSchema(read(`${CHART}/values.yaml`)),
   },
   { files: ACCESS_SCHEMA_FILE, rewrite: accessSchema },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
+  ...QUICK_START_POLICIES,
+  { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
+];
+
+/** Every file that follows from others, in whole or in part. A new one needs a new row. */
+export const GENERATORS: readonly Generator[] = [
+  // The policies and their page come before the image tags, which their sources get only in the same run.
+  ...WHOLE_FILES,
+  { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
+  { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
+  { files: 'docs/start/install.md', rewrite: (text) => withPrintedVersion(text, version()) },
+  { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
+  {
+    files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',
+    rewrite: (text) => withImageTags(text, version()),
+  },
   { files: 'docs/reference/annotations.md', rewrite: withAnnotationTables },
   { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/reference/events.md', rewrite: withEventTables },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
-  ...QUICK_START_POLICIES,
   { files: 'docs/start/quick-start.md', rewrite: withSteps },
   { files: 'docs/scenarios.md', rewrite: withTests },
-  { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
+  { files: '.gitattributes', rewrite: gitAttributes },
   { files: PROMISED_NAMES, rewrite: withNewNames },
 ];
+
+/** GitHub folds these files in a pull request, so that a reviewer reads their sources. */
+function gitAttributes(): string {
+  const paths = [...WHOLE_FILES.map(({ files }) => files), 'test/real/chart/golden/*'];
+  const lines = paths.sort().map((path) => `/${path} linguist-generated\n`);
+  return `# Written by make generate, from tools/generate/generators.ts.\n${lines.join('')}`;
+}
