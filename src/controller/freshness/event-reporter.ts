@@ -1,7 +1,7 @@
+import { FairQueue } from '../../shared/base/fair-queue.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { EventReason } from '../../shared/kube/events/reasons.ts';
-import { FairQueue } from '../delivery/queue/fair-queue.ts';
 import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
 

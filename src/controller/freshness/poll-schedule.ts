@@ -1,4 +1,4 @@
-import { FairQueue } from '../delivery/queue/fair-queue.ts';
+import { FairQueue } from '../../shared/base/fair-queue.ts';
 import type { PodIdentity } from './running-pod.ts';
 
 /** The shortest time between two routine polls of one sidecar. */

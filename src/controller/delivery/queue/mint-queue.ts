@@ -1,10 +1,10 @@
 import { type Backoff, backoffDelay } from '../../../shared/base/backoff.ts';
 import type { Timing } from '../../../shared/base/clock.ts';
+import { FairQueue, type Ticket } from '../../../shared/base/fair-queue.ts';
 import { TokenBucket } from '../../../shared/base/token-bucket.ts';
 import type { CredentialSource, VaultFailure } from '../credential-source.ts';
 import type { DeliveryReport, RoleProblem, VaultProblem } from '../reporters/delivery-report.ts';
 import { qualifiedName, type Role } from '../role.ts';
-import { FairQueue, type Ticket } from './fair-queue.ts';
 
 export interface MintTicket extends Ticket {
   /** The queues group tickets by `role`, which is the `qualifiedName` of this role. */

@@ -1,6 +1,6 @@
+import { FairQueue } from '../../../shared/base/fair-queue.ts';
 import type { Delivery, LeadershipGuard } from '../delivery.ts';
 import { qualifiedName } from '../role.ts';
-import { FairQueue } from './fair-queue.ts';
 import { FairSemaphore } from './limits.ts';
 import { MintQueue, type MintTicket, type QueueDeps } from './mint-queue.ts';
 

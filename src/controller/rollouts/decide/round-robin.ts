@@ -1,4 +1,4 @@
-import { FairQueue } from '../../delivery/queue/fair-queue.ts';
+import { FairQueue } from '../../../shared/base/fair-queue.ts';
 
 /**
  * Picks up to `limit` items, one from each namespace in turn, so that a tenant with many items cannot delay the

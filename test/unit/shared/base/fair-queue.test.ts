@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
-import { FairQueue, type Ticket } from '../../../../../src/controller/delivery/queue/fair-queue.ts';
+import { FairQueue, type Ticket } from '../../../../src/shared/base/fair-queue.ts';
 
 function queueOf(...places: readonly string[]): FairQueue {
   const queue = new FairQueue();
