@@ -4,7 +4,7 @@ import { type Clock, every } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { PushTarget } from '../delivery/pusher.ts';
-import { EventReporter, type EventReporterDeps } from './event-reporter.ts';
+import { type EventReporter, type EventReporterDeps, eventReporter } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {
   canExpire,
@@ -82,7 +82,7 @@ export class Checker implements Disposable {
     this.#deps = deps;
     this.#pods = pods;
     setMaxListeners(0, this.#stop.signal);
-    this.#events = new EventReporter(deps);
+    this.#events = eventReporter(deps);
     const tickWhileLeading = () => {
       if (term.isValid(clock.now())) this.#tick();
       this.#planTick();
@@ -141,7 +141,7 @@ export class Checker implements Disposable {
 
   /** Without sidecars or Events there are no ticks, because waking up is most of what an idle process costs. */
   #planTick(): void {
-    if (this.#schedule.isEmpty && !this.#events.hasQueuedEvents) return;
+    if (this.#schedule.isEmpty && !this.#events.hasDue) return;
     this.#ticker.set(this.#deps.clock.now() + TICK_MS);
   }
 
@@ -156,7 +156,7 @@ export class Checker implements Disposable {
       if (pod.target === undefined) this.#schedule.markPolled(pod, true, now);
       else void this.#poll(uid, pod.target);
     }
-    this.#events.writeEvents(now);
+    this.#events.reportDue(now);
   }
 
   async #poll(uid: string, target: PushTarget): Promise<void> {
@@ -207,7 +207,8 @@ export class Checker implements Disposable {
     if (problems.length === 0 && !this.#podsWithProblems.has(pod.uid)) return;
     if (problems.length === 0) this.#podsWithProblems.delete(pod.uid);
     else this.#podsWithProblems.set(pod.uid, { pod, problems });
-    this.#events.update(pod, problems, clock.now());
+    const reported = problems.filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
+    this.#events.update(pod, reported, clock.now());
     this.#planTick();
   }
 

@@ -57,7 +57,7 @@ export class Reconciler implements Disposable {
   readonly #events: EventReporter;
   readonly #recorder: Recorder;
   readonly #loop: Disposable;
-  readonly #workloads = new TrackedWorkloads();
+  readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped));
   #havePodsChanged = true;
 
   constructor(deps: ReconcilerDeps, pods: ReadonlyMap<string, RolloutPod>, term: Term) {

@@ -12,6 +12,11 @@ import { secretsOf } from './vault-view.ts';
 export class TrackedWorkloads {
   /** The keys are `NAMESPACE/KIND/NAME`. */
   readonly #workloads = new Map<string, TrackedWorkload>();
+  readonly #onDrop: (workload: TrackedWorkload) => void;
+
+  constructor(onDrop: (workload: TrackedWorkload) => void) {
+    this.#onDrop = onDrop;
+  }
 
   all(): TrackedWorkload[] {
     return [...this.#workloads.values()];
@@ -38,7 +43,10 @@ export class TrackedWorkloads {
     for (const [key, workload] of this.#workloads) {
       const { owner, revisions } = workload;
       const own = podsByWorkload.get(workload) ?? [];
-      if (own.length === 0 && revisions.length === 0) this.#workloads.delete(key);
+      if (own.length === 0 && revisions.length === 0) {
+        this.#workloads.delete(key);
+        this.#onDrop(workload);
+      }
       workload.setPods(own, now);
       const worked = revisions.findLast(({ hasWorked }) => hasWorked);
       const hasReport = own.some(({ versionReport }) => versionReport !== undefined);

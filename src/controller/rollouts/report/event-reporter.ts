@@ -1,11 +1,12 @@
+import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import type { Logger } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import { leadersNotice, type PodNotice } from '../../../shared/kube/events/events-api.ts';
 import type { EventReason } from '../../../shared/kube/events/reasons.ts';
+import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { hasFailedWith } from '../decide/evaluate.ts';
 import { differingVersions } from '../decide/revisions.ts';
-import { roundRobin } from '../decide/round-robin.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
@@ -20,8 +21,6 @@ export interface EventReporterDeps {
 
 /** The Event recorder is rate-limited. This leaves it capacity for Events about waiting pods and stale secrets. */
 const MAX_WARNINGS_PER_SECOND = 3;
-/** Kubernetes deletes an Event after an hour, so a warning that still applies is written again before that. */
-const REPEAT_MS = 30 * 60_000;
 
 /**
  * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
@@ -42,11 +41,26 @@ const EVENT_REASON_BY_REASON: Readonly<Record<string, EventReason>> = {
   'record-full': 'VaultVersionsNotRecorded',
 };
 
+interface Subject extends Ticket {
+  readonly workload: TrackedWorkload;
+}
+
+interface Warning extends Condition {
+  readonly eventReason: EventReason;
+}
+
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
 export class EventReporter {
   readonly #deps: EventReporterDeps;
-  /** When each warning that still applies was last written (ms, monotonic), by `conditionKey`. */
-  readonly #writtenAt = new WeakMap<TrackedWorkload, Map<string, number>>();
+  readonly #warnings = new StandingProblems<Subject, Warning>({
+    maxPerSecond: MAX_WARNINGS_PER_SECOND,
+    keyOf: ({ state, reason, subject }) => `${state} ${reason} ${subject}`,
+    needsAction: () => true,
+    report: ({ workload }, { eventReason, state, reason, message, remedy }, isNew) => {
+      if (isNew) this.#deps.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
+      this.#write(workload, eventReason, reason, `${capitalizeFirstWord(message)}: ${remedy}`);
+    },
+  });
 
   constructor(deps: EventReporterDeps) {
     this.#deps = deps;
@@ -79,41 +93,16 @@ export class EventReporter {
     this.#write(workload, 'VaultVersionKept', current.hash, text);
   }
 
-  /** Call this once a second. Warnings beyond the rate limit are left for a later call. */
+  /** Call this once a second. Only these workloads get a warning, and the rate limit may leave it for a later call. */
   writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
-    const due = workloads.flatMap((workload) =>
-      this.#takeDueWarnings(workload, now).map((condition) => ({ workload, condition })),
-    );
-    const batch = roundRobin(
-      due,
-      ({ workload }) => workload.owner.namespace,
-      MAX_WARNINGS_PER_SECOND,
-    );
-    for (const { workload, condition } of batch) {
-      const { state, reason, message, remedy } = condition;
-      const writtenAt = this.#writtenAt.get(workload) ?? new Map<string, number>();
-      if (!writtenAt.has(conditionKey(condition))) {
-        this.#deps.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
-      }
-      writtenAt.set(conditionKey(condition), now);
-      this.#writtenAt.set(workload, writtenAt);
-      const eventReason = EVENT_REASON_BY_REASON[reason] ?? EVENT_REASON_BY_STATE[state];
-      if (eventReason === undefined) continue;
-      const text = `${capitalizeFirstWord(message)}: ${remedy}`;
-      this.#write(workload, eventReason, reason, text);
-    }
+    for (const workload of workloads)
+      this.#warnings.update(subjectOf(workload), warningsOf(workload), now);
+    const upToDate = new Set(workloads);
+    this.#warnings.reportDue(now, ({ workload }) => upToDate.has(workload));
   }
 
-  /** Returns the warnings that are new or have to be repeated, and forgets those that no longer apply. */
-  #takeDueWarnings(workload: TrackedWorkload, now: number): Condition[] {
-    const warnings = conditionsOf(workload).filter(({ state }) => EVENT_REASON_BY_STATE[state]);
-    const writtenAt = this.#writtenAt.get(workload);
-    if (writtenAt === undefined) return warnings;
-    const keys = warnings.map(conditionKey);
-    for (const key of writtenAt.keys()) if (!keys.includes(key)) writtenAt.delete(key);
-    return warnings.filter(
-      (warning) => (writtenAt.get(conditionKey(warning)) ?? -Infinity) + REPEAT_MS <= now,
-    );
+  forget(workload: TrackedWorkload): void {
+    this.#warnings.forget(subjectOf(workload).uid);
   }
 
   /**
@@ -130,15 +119,21 @@ export class EventReporter {
       ? { ...owner, uid: fetchedWorkload.uid }
       : firstPod && { uid: firstPod.uid, namespace: owner.namespace, name: firstPod.name };
     if (involvedObject === undefined) return;
-    // With the same `sharedId`, a new leader updates the previous leader's Event instead of creating a duplicate.
-    const sharedId = `${reason} ${topic}`;
-    const notice = { pod: involvedObject, reason, topic, sharedId, message };
-    this.#deps.write({ ...notice, urgency: 'usual' });
+    this.#deps.write(leadersNotice(involvedObject, reason, topic, message));
   }
 }
 
-function conditionKey({ state, reason, subject }: Condition): string {
-  return `${state} ${reason} ${subject}`;
+function subjectOf(workload: TrackedWorkload): Subject {
+  const { namespace, kind, name } = workload.owner;
+  return { namespace, role: '', uid: `${namespace}/${kind}/${name}`, workload };
+}
+
+function warningsOf(workload: TrackedWorkload): Warning[] {
+  return conditionsOf(workload).flatMap((condition) => {
+    const usual = EVENT_REASON_BY_STATE[condition.state];
+    if (usual === undefined) return [];
+    return { ...condition, eventReason: EVENT_REASON_BY_REASON[condition.reason] ?? usual };
+  });
 }
 
 /** Leaves the message unchanged if it begins with a Vault path, because paths are case-sensitive. */

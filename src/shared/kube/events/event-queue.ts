@@ -103,18 +103,18 @@ export class EventQueue {
   }
 }
 
-/** A map that forgets the entry that was set longest ago when it has more than `most`. */
+/** A map that forgets the entry that was set longest ago when it has more than `maxSize`. */
 export class RecentMap<V> extends Map<string, V> {
-  readonly #most: number;
+  readonly #maxSize: number;
 
-  constructor(most: number) {
+  constructor(maxSize: number) {
     super();
-    this.#most = most;
+    this.#maxSize = maxSize;
   }
 
   override set(key: string, value: V): this {
     this.delete(key);
-    const [oldest] = this.size < this.#most ? [] : this.keys();
+    const [oldest] = this.size < this.#maxSize ? [] : this.keys();
     if (oldest !== undefined) this.delete(oldest);
     return super.set(key, value);
   }

@@ -28,6 +28,16 @@ export interface PodNotice {
   readonly urgency: 'urgent' | 'usual' | 'patient';
 }
 
+/** A notice that a new leader may write again. It then updates its predecessor's Event instead of adding a duplicate. */
+export function leadersNotice(
+  pod: PodNotice['pod'],
+  reason: EventReason,
+  topic: string,
+  message: string,
+): PodNotice {
+  return { pod, reason, topic, sharedId: `${reason} ${topic}`, message, urgency: 'usual' };
+}
+
 export interface EventsApi {
   readonly client: KubeClient;
   /** The component that reports the Events, and its pod if known. */
