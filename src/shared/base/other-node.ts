@@ -6,10 +6,11 @@
 import type { LookupAddress } from 'node:dns';
 import type { Agent, ClientRequest } from 'node:http';
 import type { LookupFunction } from 'node:net';
+import type { Clock } from './clock.ts';
 import { closeIdle } from './connection-limit.ts';
 
 /** More than the nodes of Vault and of the API server together, with two address families each. */
-const MOST_REMEMBERED = 32;
+const MAX_REMEMBERED = 32;
 
 /** The IP addresses that were left, the latest last. All clients share them, because some live for one request only. */
 let left: readonly string[] = [];
@@ -49,6 +50,45 @@ export function followNode(request: ClientRequest, pool?: Agent): () => void {
     // closing the others would only give the load balancer more chances to choose it.
     if (hasServed && pool !== undefined) closeIdle(pool);
     if (address === undefined) return;
-    left = [...left.filter((one) => one !== address), address].slice(-MOST_REMEMBERED);
+    left = [...left.filter((one) => one !== address), address].slice(-MAX_REMEMBERED);
   };
+}
+
+/** The kernel still accepts connections for a node that hangs, but the TLS handshake does not end. */
+const QUICK_CONNECT_MS = 2_000;
+
+/** Gets the time that it may spend on connecting, or undefined if it should wait as long as usual. */
+export type Attempt<T> = (connectMs: number | undefined) => Promise<T>;
+
+/** Attempts are counted from 1, and times are on the monotonic clock. */
+interface AttemptRules {
+  readonly isLast: (attempts: number) => boolean;
+  /** No attempt begins later. */
+  readonly until: number;
+  /** A handshake is only cut short if that happens by this time. */
+  readonly quickUntil?: number;
+  /** Hears of every failure. Returns whether another node may serve the request, and whether it is safe to ask. */
+  readonly mayRepeat: (error: unknown, attempts: number) => boolean;
+}
+
+/**
+ * Repeats a request at once, in the hope of another node. Only the last attempt waits for a slow handshake, so that
+ * nodes that hang leave time for others.
+ * @throws the error of the last attempt
+ */
+export async function onAnyNode<T>(
+  clock: Clock,
+  rules: AttemptRules,
+  attempt: Attempt<T>,
+): Promise<T> {
+  const { until, quickUntil = Infinity, mayRepeat } = rules;
+  for (let attempts = 1; ; attempts += 1) {
+    const isLast = rules.isLast(attempts);
+    const isQuick = !isLast && clock.now() + QUICK_CONNECT_MS <= quickUntil;
+    try {
+      return await attempt(isQuick ? QUICK_CONNECT_MS : undefined);
+    } catch (error) {
+      if (!mayRepeat(error, attempts) || isLast || clock.now() >= until) throw error;
+    }
+  }
 }

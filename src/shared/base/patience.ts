@@ -1,15 +1,16 @@
 /** Retries for work that has no loop of its own, such as a command that a person waits for. */
 import { type Clock, pause } from './clock.ts';
 import { formatDuration } from './duration.ts';
+import { type Attempt, onAnyNode } from './other-node.ts';
 
 /** If one of three nodes is bad and a load balancer chooses at random, all attempts fail once in 700 times. */
-const MOST_ATTEMPTS = 6;
+const MAX_ATTEMPTS = 6;
 /** No attempt begins later, so a server that never answers costs two deadlines of 10 s. */
 const ATTEMPTS_MS = 15_000;
 /** For the rate limits of all requests together. */
-const LONGEST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 /** Vault sends Retry-After only if it is configured to, and rounds it down. Its quotas count by the second by default. */
-const SHORTEST_PAUSE_MS = 1_000;
+const MIN_PAUSE_MS = 1_000;
 const PROGRESS_EVERY_MS = 5_000;
 
 /** What the errors of requests to Vault and to the API server have in common. */
@@ -21,12 +22,10 @@ interface Failure extends Error {
 }
 
 /**
- * Runs a request that is safe to repeat. `isLast` marks the last of the attempts that are allowed in a row.
+ * Runs a request that is safe to repeat.
  * @throws the error of the last attempt
  */
 export type Patience = <T>(attempt: Attempt<T>) => Promise<T>;
-
-type Attempt<T> = (isLast: boolean) => Promise<T>;
 
 /**
  * Repeats a request at once after a failure that another node may not have, and waits for a rate limit.
@@ -35,26 +34,18 @@ type Attempt<T> = (isLast: boolean) => Promise<T>;
  */
 export function patience(server: string, clock: Clock, progress: (line: string) => void): Patience {
   const waitForLimit = rateLimitQueue(server, clock, progress);
+  const isLast = (attempts: number) => attempts === MAX_ATTEMPTS;
+  const mayRepeat = (error: unknown) => isRetryable(error) && !isThrottled(error);
   return async (attempt) => {
+    const send = () =>
+      onAnyNode(clock, { isLast, mayRepeat, until: clock.now() + ATTEMPTS_MS }, attempt);
     try {
-      return await onAnyNode(clock, attempt);
+      return await send();
     } catch (error) {
       if (!isThrottled(error)) throw error;
-      return await waitForLimit(error, () => onAnyNode(clock, attempt));
+      return await waitForLimit(error, send);
     }
   };
-}
-
-async function onAnyNode<T>(clock: Clock, attempt: Attempt<T>): Promise<T> {
-  const until = clock.now() + ATTEMPTS_MS;
-  for (let attempts = 1; ; attempts += 1) {
-    try {
-      return await attempt(attempts === MOST_ATTEMPTS);
-    } catch (error) {
-      const mayPass = isRetryable(error) && !isThrottled(error);
-      if (!mayPass || attempts === MOST_ATTEMPTS || clock.now() >= until) throw error;
-    }
-  }
 }
 
 type Throttled = Failure & { readonly kind: 'throttled' };
@@ -69,18 +60,18 @@ function isThrottled(error: unknown): error is Throttled {
 
 /** Throttled requests are repeated one at a time: together they would use up the quota again, which pods may share. */
 function rateLimitQueue(server: string, clock: Clock, progress: (line: string) => void) {
-  const longest = formatDuration(LONGEST_WAIT_MS);
+  const longest = formatDuration(MAX_WAIT_MS);
   let queue: Promise<unknown> = Promise.resolve();
   let waitedMs = 0;
   let reportAtMs = 0;
   let notBefore = 0;
   const note = ({ retryAfterMs = 0 }: Throttled) => {
-    notBefore = Math.max(notBefore, clock.now() + Math.max(SHORTEST_PAUSE_MS, retryAfterMs));
+    notBefore = Math.max(notBefore, clock.now() + Math.max(MIN_PAUSE_MS, retryAfterMs));
   };
   const wait = async (error: Throttled) => {
     const ms = notBefore - clock.now();
     if (ms <= 0) return;
-    if (waitedMs + ms > LONGEST_WAIT_MS) {
+    if (waitedMs + ms > MAX_WAIT_MS) {
       const remedy = 'raise the limit, or try again later';
       if (reportAtMs !== Infinity)
         progress(`${server}'s rate limit lasts over ${longest}: ${remedy}`);

@@ -8,7 +8,7 @@ import {
   parseJson,
   parseTenantJson,
 } from './api/json-stream.ts';
-import { type KubeClient, LARGEST_OBJECT_BYTES } from './api/kube-client.ts';
+import { type KubeClient, MAX_OBJECT_BYTES } from './api/kube-client.ts';
 import {
   asKubeError,
   type KubeError,
@@ -58,7 +58,7 @@ export async function listPage<T>(
   const { client, path, selectors, listDeadlineMs: deadlineMs } = collection;
   const name = `list ${collection.name}`;
   const query = { ...selectors, ...parameters };
-  const scanner = listScanner(LARGEST_OBJECT_BYTES);
+  const scanner = listScanner(MAX_OBJECT_BYTES);
   try {
     for await (const chunk of client.stream({ name, path, query, deadlineMs, signal })) {
       for (const element of scanner.push(chunk)) {
@@ -146,7 +146,7 @@ export async function watchOnce<T>(
   const name = `watch ${collection.name}`;
   const signal = AbortSignal.any([stop, silence.signal]);
   const request = { name, path: collection.path, query, deadlineMs: undefined, signal, onAccepted };
-  const lines = lineSplitter(LARGEST_OBJECT_BYTES);
+  const lines = lineSplitter(MAX_OBJECT_BYTES);
   try {
     expectData();
     for await (const chunk of collection.client.stream(request)) {

@@ -64,12 +64,8 @@ export async function examineVault(
   }
 
   let token: Secret | undefined;
-  const options = { ...connection, ca, address, namespace, token: () => token };
-  const direct = atEnd.adopt(createVaultClient(options, clock), (one) => one.close());
-  const client: VaultClient = {
-    ...direct,
-    send: (...call) => patiently(() => direct.send(...call)),
-  };
+  const options = { ...connection, ca, address, namespace, token: () => token, patiently };
+  const client = atEnd.adopt(createVaultClient(options, clock), (one) => one.close());
   try {
     token = await obtainToken(client, deps);
   } catch (error) {

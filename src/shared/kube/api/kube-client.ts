@@ -37,7 +37,7 @@ export interface KubeRequest {
   /** Time limit for the whole response, in milliseconds. Undefined for a watch. */
   readonly deadlineMs: number | undefined;
   /** Time limit for the TCP and TLS handshakes, if not the usual 10 s. */
-  readonly connectMs?: number;
+  readonly connectMs?: number | undefined;
   readonly signal?: AbortSignal;
   /** Called after a 2xx status. A watch may have no events for minutes after it. */
   readonly onAccepted?: () => void;
@@ -60,12 +60,10 @@ export interface KubeClient {
 }
 
 /** etcd limits an object to 1.5 MB. In JSON, escaping can make it several times larger. */
-export const LARGEST_OBJECT_BYTES = 16 * 1024 * 1024;
-const LARGEST_REFUSAL_BYTES = 64 * 1024;
+export const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
+const MAX_REFUSAL_BYTES = 64 * 1024;
 /** Time limit for the TCP and TLS handshakes. */
 const CONNECT_DEADLINE_MS = 10_000;
-/** The kernel still accepts connections for a server that hangs, but the TLS handshake does not end. */
-const QUICK_CONNECT_MS = 2_000;
 /**
  * Node then sends a TCP keepalive probe each second and gives up after 10: a dead peer is noticed
  * after 25 s.
@@ -94,7 +92,7 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
     stream: (request) => connections.stream(request),
     async json(request) {
       try {
-        const bytes = byteCollector('the answer', LARGEST_OBJECT_BYTES);
+        const bytes = byteCollector('the answer', MAX_OBJECT_BYTES);
         for await (const part of connections.stream(request)) bytes.add(part);
         return (request.parse ?? parseJson)(bytes.take());
       } catch (error) {
@@ -109,10 +107,10 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
 /** For commands, whose requests change nothing and have no retries of their own. A body that breaks off stays an error. */
 export function patientKubeClient(client: KubeClient, patiently: Patience): KubeClient {
   return {
-    json: (request) => patiently((isLast) => client.json(attemptAt(request, isLast))),
+    json: (request) => patiently((connectMs) => client.json({ ...request, connectMs })),
     async *stream(request) {
-      const { first, rest } = await patiently(async (isLast) => {
-        const chunks = client.stream(attemptAt(request, isLast));
+      const { first, rest } = await patiently(async (connectMs) => {
+        const chunks = client.stream({ ...request, connectMs });
         return { first: await chunks.next(), rest: chunks };
       });
       try {
@@ -124,11 +122,6 @@ export function patientKubeClient(client: KubeClient, patiently: Patience): Kube
     },
     close: () => client.close(),
   };
-}
-
-/** Only the last attempt waits for a slow handshake, so that servers that hang leave time for others. */
-function attemptAt(request: KubeRequest, isLast: boolean): KubeRequest {
-  return isLast ? request : { ...request, connectMs: QUICK_CONNECT_MS };
 }
 
 interface Reply {
@@ -264,7 +257,7 @@ async function refusal(
   answer: IncomingMessage,
 ): Promise<KubeError> {
   const [code = 0, retryAfter] = [answer.statusCode, answer.headers['retry-after']];
-  const body = await readHead(answer, LARGEST_REFUSAL_BYTES);
+  const body = await readHead(answer, MAX_REFUSAL_BYTES);
   // A proxy may answer with plain text or nothing instead of a Status object.
   const status = body.startsWith('{') ? fieldsIn(body) : { message: body };
   const secrets = access.token === undefined ? [] : [access.token];

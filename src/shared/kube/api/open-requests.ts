@@ -20,8 +20,8 @@ interface Entry {
   readonly abort: (reason: Error) => void;
   /** Monotonic, in milliseconds. */
   quietUntil: number;
-  /** Set while the request is suspected of being dead. */
-  acquit: Cancel | undefined;
+  /** Set while the request is suspected of being dead, and a timer is about to end it. */
+  cancelEnd: Cancel | undefined;
 }
 
 /**
@@ -43,16 +43,16 @@ export class OpenRequests {
 
   add(name: string, abort: Entry['abort']): OpenRequest {
     const clock = this.#clock;
-    const entry: Entry = { name, abort, quietUntil: clock.now() + BUSY_MS, acquit: undefined };
+    const entry: Entry = { name, abort, quietUntil: clock.now() + BUSY_MS, cancelEnd: undefined };
     this.#open.add(entry);
     return {
       heard(quietMs) {
-        entry.acquit?.();
-        entry.acquit = undefined;
+        entry.cancelEnd?.();
+        entry.cancelEnd = undefined;
         entry.quietUntil = clock.now() + quietMs;
       },
       [Symbol.dispose]: () => {
-        entry.acquit?.();
+        entry.cancelEnd?.();
         this.#open.delete(entry);
       },
     };
@@ -64,12 +64,12 @@ export class OpenRequests {
     for (const [name, { at }] of this.#ended)
       if (at + REMEMBERED_MS < now) this.#ended.delete(name);
     const suspects = [...this.#open]
-      .filter(({ quietUntil, acquit }) => quietUntil < sentAt && acquit === undefined)
+      .filter(({ quietUntil, cancelEnd }) => quietUntil < sentAt && cancelEnd === undefined)
       .map((entry) => ({ entry, count: this.#ended.get(entry.name)?.count ?? 0 }));
     for (const { entry, count } of suspects) {
       const endAt = entry.quietUntil + (GRACE_MS[Math.min(count, GRACE_MS.length - 1)] ?? 0);
       if (endAt <= now) this.#end(entry, count);
-      else entry.acquit = this.#clock.callAt(endAt, () => this.#end(entry, count));
+      else entry.cancelEnd = this.#clock.callAt(endAt, () => this.#end(entry, count));
     }
   }
 

@@ -100,7 +100,7 @@ async function fetchOver(trust: AgentOptions, place: CaMounts, clock: Clock): Pr
   const agents = vaultAgents({ ...place.connection, ...trust });
   try {
     const texts: string[] = [];
-    const { mounts, patiently = (attempt) => attempt(true) } = place;
+    const { mounts, patiently = (attempt) => attempt(undefined) } = place;
     for (const mount of mounts)
       texts.push(await patiently(() => fetchMount(agents, place, mount, clock)));
     return caBundle(texts);

@@ -1,11 +1,10 @@
 /** What a client does when one node of Vault says "not here, not now", and others may share its address. */
 import type { Clock } from '../../base/clock.ts';
+import { type Attempt, onAnyNode } from '../../base/other-node.ts';
 import { FinalVaultError, RetryableVaultError, type VaultError } from './vault-error.ts';
 
 /** If one of three nodes is bad and a load balancer chooses at random, all attempts fail once in 81 times. */
-const MOST_ATTEMPTS = 4;
-/** The kernel still accepts connections for a node that hangs, but the TLS handshake does not end. */
-const CONNECT_MS = 2_000;
+const MAX_ATTEMPTS = 4;
 /** A sealed node, one that is overloaded, or a proxy that cannot reach its node. */
 const TURNED_AWAY: readonly (number | undefined)[] = [502, 503];
 
@@ -18,15 +17,8 @@ export function leavesNode(error: VaultError | undefined): boolean {
   return error.detail.includes('wrapping token is not valid');
 }
 
-/**
- * Runs the attempts at one request.
- * @param attempt gets the time that it may spend on connecting, if that is less than all that is left
- */
-type Failover = <T>(
-  path: string,
-  deadlineAt: number,
-  attempt: (connectMs: number | undefined) => Promise<T>,
-) => Promise<T>;
+/** Runs the attempts at one request. */
+type Failover = <T>(path: string, deadlineAt: number, attempt: Attempt<T>) => Promise<T>;
 
 /**
  * Repeats a request at once if a node has turned it away, so that one bad node causes no backoff and no warning on a
@@ -40,8 +32,6 @@ export function failover(
   /** The words of a node that is known to be bad while another one works. */
   let knownRefusal: string | undefined;
   return async (path, deadlineAt, attempt) => {
-    // A server that is only slow to connect keeps at least half of the time for its last attempt.
-    const halfTime = (clock.now() + deadlineAt) / 2;
     let passed: RetryableVaultError | undefined;
     const served = () => {
       isDown = false;
@@ -49,26 +39,27 @@ export function failover(
       knownRefusal = passed.detail;
       onFailover?.(passed);
     };
-    for (let attempts = 1; ; attempts += 1) {
-      const isLast = isDown || attempts === MOST_ATTEMPTS;
-      const hasTime = clock.now() + CONNECT_MS <= halfTime;
-      try {
-        const result = await attempt(!isLast && hasTime ? CONNECT_MS : undefined);
-        served();
-        return result;
-      } catch (error) {
+    const rules = {
+      isLast: (attempts: number) => isDown || attempts === MAX_ATTEMPTS,
+      until: deadlineAt,
+      // A server that is only slow to connect keeps at least half of the time for its last attempt.
+      quickUntil: (clock.now() + deadlineAt) / 2,
+      mayRepeat(error: unknown, attempts: number) {
         if (error instanceof FinalVaultError) served();
-        if (!(error instanceof RetryableVaultError) || !mayRepeat(error, path, knownRefusal))
-          throw error;
-        isDown ||= attempts === MOST_ATTEMPTS;
-        if (isLast || clock.now() >= deadlineAt) throw error;
+        if (!(error instanceof RetryableVaultError) || !isSafeToRepeat(error, path, knownRefusal))
+          return false;
+        isDown ||= attempts === MAX_ATTEMPTS;
         passed = error;
-      }
-    }
+        return true;
+      },
+    };
+    const result = await onAnyNode(clock, rules, attempt);
+    served();
+    return result;
   };
 }
 
-function mayRepeat(error: RetryableVaultError, path: string, knownRefusal?: string): boolean {
+function isSafeToRepeat(error: RetryableVaultError, path: string, knownRefusal?: string): boolean {
   const { kind, maybeDone, status, detail } = error;
   if (kind !== 'unavailable' && kind !== 'unreachable') return false;
   if (!maybeDone) return true;

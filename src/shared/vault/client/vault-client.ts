@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import type { Patience } from '../../base/patience.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
 import { StrictFields } from '../../base/strict-fields.ts';
@@ -26,6 +27,8 @@ export interface VaultClientOptions extends Omit<AgentOptions, 'unverified'> {
   readonly onEnd?: (error: unknown, request: VaultRequest) => void;
   /** Hears of a node that failed a request, after another node has served it. */
   readonly onFailover?: (error: RetryableVaultError) => void;
+  /** For a command, whose requests are all safe to repeat. It replaces the failover, and each attempt has its own deadline. */
+  readonly patiently?: Patience;
 }
 
 export interface VaultRequest {
@@ -66,9 +69,9 @@ export interface VaultClient {
 
 /** @throws NoCertificatesError if `ca` holds no certificate */
 export function createVaultClient(options: VaultClientOptions, clock: Clock): VaultClient {
-  const { address, namespace, onEnd } = options;
+  const { address, namespace, onEnd, patiently } = options;
   const agents = options.agents ?? vaultAgents(options);
-  const onAnyNode = failover(clock, options.onFailover);
+  const withFailover = failover(clock, options.onFailover);
   let last = { index: '', until: 0 };
   const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
     const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = callOptions;
@@ -77,18 +80,22 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const required = request.upToDate && clock.now() < last.until ? requiring(last.index) : {};
     const headers = { ...headersOf(request, token, namespace), ...required };
     const body = request.body === undefined ? undefined : encodeBody(request.body);
-    const deadlineAt = clock.now() + deadlineMs;
     const secrets = secretsOf(request, token);
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
-    const call = { method, headers, body, deadlineAt, signal, leavesNode: leaves };
-    return await onAnyNode(path, deadlineAt, async (connectMs) => {
-      const sendTo = (url: URL) => roundTrip(clock, agents, { ...call, url, connectMs });
+    const call = { method, headers, body, signal, leavesNode: leaves };
+    const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
+      const sendTo = (url: URL) =>
+        roundTrip(clock, agents, { ...call, url, deadlineAt, connectMs });
       const answer = await exchange(name, secrets, urlOf(address, request), sendTo);
       const { index, date } = answer;
       if (date !== undefined) onDate?.(date);
       if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
       return checkAnswer(name, answer, secrets, path);
-    });
+    };
+    if (patiently)
+      return await patiently((connectMs) => attempt(clock.now() + deadlineMs, connectMs));
+    const deadlineAt = clock.now() + deadlineMs;
+    return await withFailover(path, deadlineAt, (connectMs) => attempt(deadlineAt, connectMs));
   };
   return {
     async send(request, callOptions) {

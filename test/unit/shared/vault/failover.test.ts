@@ -1,7 +1,9 @@
 /** Several nodes of Vault behind one address, of which one is bad. */
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { patience } from '../../../../src/shared/base/patience.ts';
 import { Secret } from '../../../../src/shared/base/secret.ts';
 import {
   createVaultClient,
@@ -181,6 +183,15 @@ test('while all nodes are sealed, only the first request is repeated', async () 
     attempts.push(server.requests.length - before);
   }
   assert.deepEqual(attempts, [4, 1, 1, 1, 4]);
+});
+
+test("a command's request gets six attempts, without a failover inside each", async () => {
+  await using server = await answeringServer(() => SEALED);
+  const patiently = patience('Vault', systemClock, assert.fail);
+  await assert.rejects(
+    createVaultClient({ address: server.origin, patiently }, systemClock).send(MINT),
+  );
+  assert.equal(server.requests.length, 6);
 });
 
 for (const host of ['127.0.0.1', 'localhost']) {
