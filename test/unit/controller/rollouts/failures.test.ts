@@ -82,6 +82,21 @@ test('a pod that was deleted while the watch was broken is forgotten', async () 
   assert.deepEqual(world.conditions(), []);
 });
 
+test('a workload that is deleted and created again gets its warning again', async () => {
+  const { world, web, kv, passes } = await aRunningWorkload();
+  web.isOverQuota = true;
+  kv.put(API);
+  await passes(700);
+  world.workloads.pop();
+  world.relist();
+  await passes(120);
+  world.events();
+  world.workloads.push(web);
+  world.relist();
+  await passes(700);
+  assert.match(world.events().join(), /VaultRolloutStuck/);
+});
+
 test('an Event says which pod of a StatefulSet to delete', async () => {
   const { world, web, kv, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
   kv.put(API, 'bad');
