@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { get as httpGet, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { get as httpsGet, type RequestOptions } from 'node:https';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import type { PushTarget } from '../../controller/delivery/pusher.ts';
+import type { PushTarget } from '../../controller/delivery/eligibility.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import {
   type FailedConnection,

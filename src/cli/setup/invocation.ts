@@ -1,13 +1,7 @@
 /** How `setup` was called. Vault remembers that, so that a later run with a forgotten flag takes nothing away. */
 import { quoted } from '../../shared/base/shell-quote.ts';
 import type { SetupCommand, SetupOptions } from './options/options.ts';
-
-export interface Invocation {
-  /** The command line, without the flags that choose the cluster or the output. */
-  readonly command: string;
-  /** The flags about which this run says nothing, not even in its access file. */
-  readonly omitted: readonly string[];
-}
+import type { Invocation } from './plan.ts';
 
 /** The flags whose absence only the remembered command reveals. For the others, the mounts and roles do. */
 const GUARDED = {

@@ -1,6 +1,13 @@
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../../shared/kube/versions.ts';
-import type { Invocation } from './invocation.ts';
+
+/** How `setup` was called. */
+export interface Invocation {
+  /** The command line, without the flags that choose the cluster or the output. */
+  readonly command: string;
+  /** The flags about which this run says nothing, not even in its access file. */
+  readonly omitted: readonly string[];
+}
 
 /** Gives namespaces access to paths outside of their folders. */
 export interface Grant {

@@ -9,13 +9,19 @@ import {
   type RunningContainer,
 } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import type { PolicyState } from '../../shared/kube/policy-probe.ts';
+import type { UnservedReference } from '../../shared/kube/unserved-reference.ts';
 import { AGENT_INJECT, type UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
-import type { MissingCause } from './missing-container.ts';
-import type { PushTarget } from './pusher.ts';
 import type { Role } from './role.ts';
+
+/** The address at which a pod's init container listens. */
+export interface PushTarget {
+  readonly ip: string;
+  readonly port: number;
+}
 
 /** A pod whose init container is waiting for a credential, and is allowed to have one. */
 export interface EligiblePod extends PushTarget {
@@ -67,6 +73,18 @@ export interface Ineligible {
   /** A Secret from Vault that the pod without our init container names. It is already sanitised. */
   readonly secret?: string;
 }
+
+/**
+ * Why a pod lacks our init container. The cause is `unknown` until the API server has been asked, or if that request
+ * fails. `serves` means that the admission policy would add the container to a new pod.
+ */
+export type MissingCause =
+  | Exclude<PolicyState, 'login-off'>
+  | 'vault-role-off'
+  | 'no-role'
+  | 'from-vault-off'
+  | NonNullable<UnservedReference['blocker']>
+  | 'unknown';
 
 /** The key that excludes the pod, in the authorization rule that comes closest to allowing it. */
 export type RuleMismatch =

@@ -2,24 +2,12 @@
 
 import { isKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
-import type { PolicyProbe, PolicyState } from '../../shared/kube/policy-probe.ts';
-import { SEARCH_LIMITS, type UnservedReference } from '../../shared/kube/unserved-reference.ts';
+import type { PolicyProbe } from '../../shared/kube/policy-probe.ts';
+import { SEARCH_LIMITS } from '../../shared/kube/unserved-reference.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type { Ineligible } from './eligibility.ts';
-
-/**
- * The cause is `unknown` until the API server has been asked, or if that request fails. `serves` means that the
- * admission policy would add the container to a new pod.
- */
-export type MissingCause =
-  | Exclude<PolicyState, 'login-off'>
-  | 'vault-role-off'
-  | 'no-role'
-  | 'from-vault-off'
-  | NonNullable<UnservedReference['blocker']>
-  | 'unknown';
+import type { Ineligible, MissingCause } from './eligibility.ts';
 
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
 

@@ -19,11 +19,7 @@ import {
 } from '../../shared/wire/push-answer.ts';
 import { PROBE_WARNING_PREFIX } from '../../shared/wire/secret-problem.ts';
 import type { WrappingToken } from './credential-source.ts';
-
-export interface PushTarget {
-  readonly ip: string;
-  readonly port: number;
-}
+import type { PushTarget } from './eligibility.ts';
 
 /** The result of a probe. `detail` is already sanitised. */
 export type ProbeOutcome =

@@ -2,7 +2,8 @@ import { type GetTextOptions, getText } from '../../shared/base/get-text.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import { EXPIRY_PATH, parseExpiry } from '../../shared/wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
-import { type PushTarget, TLS_FOR_PODS } from '../delivery/pusher.ts';
+import type { PushTarget } from '../delivery/eligibility.ts';
+import { TLS_FOR_PODS } from '../delivery/pusher.ts';
 import type { SidecarAnswer } from './problems.ts';
 
 /**

@@ -3,7 +3,7 @@ import { inBackground } from '../../shared/base/background.ts';
 import { type Clock, every } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
-import type { PushTarget } from '../delivery/pusher.ts';
+import type { PushTarget } from '../delivery/eligibility.ts';
 import { type EventReporter, type EventReporterDeps, eventReporter } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {

@@ -9,12 +9,12 @@ import { findByName } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
 import { hasVersions } from '../../shared/wire/versions.ts';
+import type { PushTarget } from '../delivery/eligibility.ts';
 import {
   checkEligibility,
   type EligibilityOptions,
   pushTargetOf,
 } from '../delivery/eligibility.ts';
-import type { PushTarget } from '../delivery/pusher.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
 
 export interface PodIdentity extends Pick<PodFacts, 'uid' | 'namespace' | 'name'> {

@@ -4,13 +4,11 @@ import type {
   WrappingToken,
 } from '../../../src/controller/delivery/credential-source.ts';
 import { DeliveryController } from '../../../src/controller/delivery/delivery-controller.ts';
-import type { EligibilityOptions } from '../../../src/controller/delivery/eligibility.ts';
 import type {
-  ProbeOutcome,
-  Pusher,
-  PushOutcome,
+  EligibilityOptions,
   PushTarget,
-} from '../../../src/controller/delivery/pusher.ts';
+} from '../../../src/controller/delivery/eligibility.ts';
+import type { ProbeOutcome, Pusher, PushOutcome } from '../../../src/controller/delivery/pusher.ts';
 import type {
   DeliveryReport,
   PodRef,

@@ -1,4 +1,4 @@
-import type { PushTarget } from '../../../controller/delivery/pusher.ts';
+import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';

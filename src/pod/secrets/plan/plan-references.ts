@@ -8,7 +8,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import type { ReportProblem } from './annotations.ts';
-import type { PlannedFile } from './plan.ts';
+import type { PlannedFile } from './planned-file.ts';
 import { type FileOwner, modeFor, mountPointsIn, readersOf } from './reference-volumes.ts';
 import {
   ENV_VOLUME,

@@ -8,7 +8,7 @@ import { EnvironmentReader, type Problem, parseTimeout } from '../../variables.t
 import { mergeRequested, type RequestedSecret } from '../read/request.ts';
 import { parseRestartableContainers, type RestartableContainer } from '../refresh/app-probe.ts';
 import type { Delimiters } from '../template/scan.ts';
-import { parseTemplate, type Template } from '../template/template.ts';
+import { parseTemplate } from '../template/template.ts';
 import { agentRootOf, usesPlainFiles } from './agent-files.ts';
 import {
   KUBELET_ENV_FILE,
@@ -16,30 +16,9 @@ import {
   type ReportProblem,
   readAnnotations,
 } from './annotations.ts';
-import {
-  fileProblem,
-  overlap,
-  parseSecrets,
-  type SecretFile,
-  type SecretSource,
-} from './grammar.ts';
+import { fileProblem, overlap, parseSecrets, type SecretFile } from './grammar.ts';
 import { NO_REFERENCES, type PlannedReferences, planReferences } from './plan-references.ts';
-
-export interface PlannedFile extends Omit<SecretFile, 'source'> {
-  readonly source:
-    | SecretSource
-    | { readonly kind: 'template'; readonly template: Template }
-    | { readonly kind: 'variables'; readonly variables: readonly PlannedFile[] }
-    /** The files of a volume that replaces a Secret. They are updated together, or not at all. */
-    | { readonly kind: 'volume'; readonly name: string; readonly files: readonly PlannedFile[] };
-  /** Set if the file holds a key of a Secret that the pod names. */
-  readonly reference?: {
-    /** Begins each error, as in "the container web needs the key password of from-vault.db". */
-    readonly neededBy: string;
-    /** Whether the file is left out if the Secret lacks the key. */
-    readonly optional: boolean;
-  };
-}
+import type { PlannedFile } from './planned-file.ts';
 
 /** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
 export interface SecretPlan {
