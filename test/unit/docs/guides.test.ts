@@ -164,9 +164,11 @@ test('the guide to the init container lists all of its variables, and no others'
   assert.deepEqual(rows.toSorted(), variables.toSorted());
 });
 
-test('the files and folders in CONTRIBUTING exist', () => {
+test('the files and folders in the pages for contributors exist', () => {
   const pattern = /(?:`|tools\/node )((?:src|test|tools|docs|e2e)\/[\w./-]+)/g;
-  const paths = found(read('CONTRIBUTING.md'), pattern);
+  const paths = ['CONTRIBUTING.md', 'ARCHITECTURE.md', 'test/README.md'].flatMap((page) =>
+    found(read(page), pattern),
+  );
   assert.ok(paths.length > 20, paths.join(' '));
   assertEach(paths, (path) => existsSync(new URL(path, ROOT)));
 });
