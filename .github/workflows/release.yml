@@ -12,6 +12,11 @@ defaults:
     shell: bash
 
 jobs:
+  tests:
+    uses: ./.github/workflows/nightly.yml
+    permissions:
+      contents: read
+
   # Runs npm and our build without the right to publish anything.
   build:
     runs-on: ubuntu-24.04
@@ -55,7 +60,7 @@ jobs:
           retention-days: 7
 
   publish:
-    needs: build
+    needs: [tests, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
