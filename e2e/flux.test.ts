@@ -107,6 +107,28 @@ describe('Flux', {
     });
   }
 
+  test('an undo to a revision that a restart has made lasts', async () => {
+    const app = await start('restarted');
+    await app.kubectl('rollout', 'restart', app.target);
+    await rolledOut(app.namespace, app.target);
+    await app.put('typo');
+    await app.event(stuckOn(2));
+    const earlier = new Set((await app.pods()).map(({ metadata }) => metadata.name));
+    await app.kubectl('rollout', 'restart', app.target);
+    const { metadata } = await app.until('the restart has made a pod', async () =>
+      (await app.pods()).find((pod) => !earlier.has(pod.metadata.name)),
+    );
+    await app.until('that pod has crashed', async () =>
+      (await app.pods()).some(
+        (pod) =>
+          pod.metadata.uid === metadata.uid && pod.status.containerStatuses?.[0]?.restartCount,
+      ),
+    );
+    await app.follows(stuckOn(2), UNDO);
+    await app.event(HELD_BACK);
+    await lasts(app, 'first');
+  });
+
   test('restart takes a version that was held back, and it stays even when all annotations go', async () => {
     const app = await start('early');
     await app.kubectl('create', 'configmap', 'database', '--from-literal=REJECTS=second');

@@ -15,10 +15,10 @@ import {
   remedyForRefusedRecord,
 } from '../../src/controller/rollouts/report/refusal-remedies.ts';
 import {
+  claimAnnotations,
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
-  reclaimVersionsAnnotation,
   WORKLOADS_RBAC_RULE,
 } from '../../src/controller/rollouts/workloads-api.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
@@ -41,6 +41,7 @@ import { composed, kubectl } from './manifests/kubectl.ts';
 
 const KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
 const ACCOUNT = 'kv-kubernetes-vault';
+const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 const ON = ['--set=rollouts.enabled=true'];
 const PATCH = { verb: 'patch', group: 'apps', resource: 'deployments' };
 const { signal } = new AbortController();
@@ -176,24 +177,28 @@ test('kubectl apply keeps the annotation, also on the server, and kubectl replac
   assert.equal(await currentAnnotation(), '');
 });
 
-test('they can become a co-owner of an annotation that kubectl has set, which starts no rollout', async () => {
-  const owner = ownerOf('StatefulSet');
-  await edit(
-    'statefulset',
-    'web',
-    inTemplate({ metadata: { annotations: { [ANNOTATION.versions]: 'undone' } } }),
-  );
-  const before = await getWorkload(controller, owner, signal);
-  assert.ok(before.isAnnotationOfKubectl);
-  assert.partialDeepStrictEqual(
-    await reclaimVersionsAnnotation(controller, owner, before, signal),
-    {
-      isAnnotationOfKubectl: false,
+for (const kind of KINDS) {
+  test(`in a ${kind}, they can become a co-owner of what an undo and a restart have set, but cannot restart it`, async () => {
+    const owner = ownerOf(kind);
+    const annotated = (annotations: object) => inTemplate({ metadata: { annotations } });
+    const expected = { [ANNOTATION.versions]: 'undone', [RESTARTED_AT]: 'then' };
+    await edit(kind, 'web', annotated(expected));
+    const before = await getWorkload(controller, owner, signal);
+    assert.deepEqual(before.annotationsToClaim, expected);
+    const after = await claimAnnotations(controller, owner, before, signal);
+    assert.partialDeepStrictEqual(after, {
+      annotationsToClaim: undefined,
       template: before.template,
       patchedAt: undefined,
-    },
-  );
-});
+    });
+    for (const value of ['now', null]) {
+      const restart = patch(pathOf(kind), annotated({ [RESTARTED_AT]: value }));
+      await assert.rejects(restart, { detail: REFUSED });
+    }
+    await run('rollout', 'restart', kind, 'web');
+    assert.ok((await getWorkload(controller, owner, signal)).annotationsToClaim);
+  });
+}
 
 test('the right ends at the watched namespace, and the guard also holds where another role grants more', async () => {
   assert.ok(!(await isAllowed(kube, ACCOUNT, { ...PATCH, namespace: 'shop' })));

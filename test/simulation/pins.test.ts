@@ -40,6 +40,40 @@ test('under Flux, an undo lasts even if the template in Git has never run by its
   assert.deepEqual(state(), ['second', 'outdated held-back']);
 });
 
+for (const written of [[], ['second']]) {
+  test(`under Flux, an undo to a revision that a restart has made lasts, after ${written.length} rollouts`, async () => {
+    const { web, kv, passes, state } = await after(written);
+    web.isSyncedByFlux = true;
+    const take = async (...steps: readonly (() => unknown)[]) => {
+      for (const step of steps) {
+        step();
+        await passes(40);
+      }
+    };
+    // The new release is restarted before it has had a pod, so the leader knows no revision without the annotation.
+    web.deploy('next');
+    await take(() => web.restart());
+    const restarted = web.template;
+    await take(
+      () => kv.put(API, 'bad'),
+      () => web.restart(),
+      () => web.setTemplate(restarted),
+      () => web.sync(),
+    );
+    assert.deepEqual(state(), [written[0] ?? 'first', 'outdated held-back']);
+    assert.deepEqual(web.template, restarted);
+  });
+}
+
+test('under Flux, an annotation that is too long to keep is left to kubectl', async () => {
+  const { world, web, passes } = await after([]);
+  web.isSyncedByFlux = true;
+  web.setTemplate({ ...web.template, restartedAt: 'x'.repeat(5_000) });
+  await passes(40);
+  assert.deepEqual(world.conditions(), ['current']);
+  assert.ok(!world.requests.includes('patch a Deployment'));
+});
+
 test('under Flux, the way back from a release leads through Git', async () => {
   const { world, web, kv, passes } = await after([]);
   web.isSyncedByFlux = true;
@@ -181,11 +215,4 @@ test('while a rollout is stuck, a deleted record is back within one interval, an
   web.evict(web.pods.at(-1));
   await passes(20);
   assert.deepEqual(web.serving(), ['first']);
-});
-
-test('a pod from a backup gets ten minutes to be adopted before it is reported', async () => {
-  const { world, passes } = await aRunningWorkload({ kind: 'Pod', replicas: 1, isRestored: true });
-  assert.deepEqual(world.events(), []);
-  await passes(900);
-  assert.deepEqual(world.conditions(), ['unfollowed no-workload']);
 });

@@ -184,6 +184,7 @@ class Storm {
     if (event.includes('VaultRolloutComplete')) {
       const hashes = new Set(web.pods.map(({ template }) => web.hashOf(template)));
       assert.deepEqual([...hashes], [web.hashOf(web.template)], 'the rollout is not complete');
+      assert.ok(web.serving().length >= web.spec.replicas, 'not all pods are ready');
     }
     if (event.includes('keeps the earlier value'))
       assert.ok(this.#hasWorked.has(web.hashOf(web.template)), 'there is no earlier value');

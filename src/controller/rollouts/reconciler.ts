@@ -17,10 +17,10 @@ import { TrackedWorkloads } from './tracked-workloads.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import {
+  claimAnnotations,
   getWorkload,
   isGuarded,
   patchVersionsAnnotation,
-  reclaimVersionsAnnotation,
 } from './workloads-api.ts';
 
 export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
@@ -75,7 +75,7 @@ export class Reconciler implements Disposable {
   }
 
   workloads(): TrackedWorkload[] {
-    return this.#workloads.withPods();
+    return this.#workloads.all().filter((workload) => workload.isReportable());
   }
 
   [Symbol.dispose](): void {
@@ -107,7 +107,7 @@ export class Reconciler implements Disposable {
         // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
         const now = clock.now();
         const recentlyFetched = workloads.filter(
-          (workload) => workload.pods.length > 0 && !workload.needsFetch(now, intervalMs),
+          (workload) => workload.isReportable() && !workload.needsFetch(now, intervalMs),
         );
         this.#events.writeWarnings(recentlyFetched, now);
       }
@@ -153,29 +153,26 @@ export class Reconciler implements Disposable {
     try {
       const facts = await getWorkload(this.#deps.kube, workload.owner, signal);
       workload.setFacts(facts, this.#deps.clock.wallClock());
-      await this.#reclaimAnnotation(workload, signal);
+      await this.#claimAnnotations(workload, signal);
       return true;
     } catch (error) {
       const { retryable, kind, detail } = asKubeError(error);
       // A temporary error is retried without a log line, because the pod watch already reports API server outages.
       if (retryable) workload.fetchedAt = undefined;
-      else if (kind === 'notFound') workload.blocker = { reason: 'no-workload' };
+      else if (kind === 'notFound') workload.setMissing(this.#deps.clock.wallClock());
       else workload.blocker = { reason: 'refused', detail };
       return false;
     }
   }
 
-  /** Makes the result of `kubectl rollout undo` outlast Flux's next sync. */
-  async #reclaimAnnotation(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
+  /** Makes the result of `kubectl rollout undo` or `restart` outlast Flux's next sync. */
+  async #claimAnnotations(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
     const { kube, clock } = this.#deps;
     const { owner, facts, blocker } = workload;
-    if (facts?.syncedBy !== 'Flux' || !facts.isAnnotationOfKubectl || blocker) return;
+    if (facts?.syncedBy !== 'Flux' || !facts.annotationsToClaim || blocker) return;
     try {
       if (!(await isGuarded(kube, owner, signal)) || !this.#term.isValid(clock.now())) return;
-      workload.setFacts(
-        await reclaimVersionsAnnotation(kube, owner, facts, signal),
-        clock.wallClock(),
-      );
+      workload.setFacts(await claimAnnotations(kube, owner, facts, signal), clock.wallClock());
     } catch (error) {
       // A refusal would also meet the next rollout, which reports it.
       const { kind, retryable } = asKubeError(error);
@@ -219,11 +216,7 @@ export class Reconciler implements Disposable {
     if (state === previousState) return;
     workload.lastTransitionAt = this.#deps.clock.wallClock();
     const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
-    const isComplete =
-      state === 'current' &&
-      status.isReady &&
-      !workload.facts?.isScaledToZero &&
-      workload.blocker === undefined;
+    const isComplete = state === 'current' && status.isComplete && workload.blocker === undefined;
     if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
   }
 

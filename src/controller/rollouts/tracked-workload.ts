@@ -19,6 +19,7 @@ const INITIAL_STATUS: WorkloadStatus = {
   vault: new Map(),
   versionsAnnotation: '',
   isReady: true,
+  isComplete: false,
   hasCompleted: false,
   comparison: undefined,
 };
@@ -28,6 +29,12 @@ const INITIAL_STATUS: WorkloadStatus = {
  * an endless series of unfinished rollouts would fill etcd.
  */
 const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
+
+/**
+ * How long pods may lack the workload that has made them before that is reported. Velero restores the pods first, without
+ * owner references, then the ReplicaSets, and then the workloads. A workload that is deleted also goes before its pods.
+ */
+const MISSING_WORKLOAD_GRACE_MS = 600_000;
 
 /** The annotation that this leader has set last, and how many times in a row it has had to set that same one. */
 interface LastPatch {
@@ -63,6 +70,8 @@ export class TrackedWorkload implements ObservedWorkload {
   /** The pods or the facts have changed since `status` was computed. */
   isDirty = false;
   #lastPatch: LastPatch | undefined;
+  /** When the workload was first and last found to be missing, in milliseconds since the Unix epoch. */
+  #missing: { readonly since: number; readonly until: number } | undefined;
 
   constructor(owner: Owner, now: number) {
     this.owner = owner;
@@ -74,6 +83,8 @@ export class TrackedWorkload implements ObservedWorkload {
 
   setPods(pods: readonly RolloutPod[], now: number): void {
     if (pods.length + this.pods.length > 0) this.lastSeenAt = now;
+    // Only a workload gives its pods a revision.
+    if (this.owner.kind === 'Pod' && pods[0]?.revision) this.setMissing(now);
     const isUnchanged =
       pods.length === this.pods.length && pods.every((pod, index) => pod === this.pods[index]);
     if (isUnchanged) return;
@@ -101,6 +112,19 @@ export class TrackedWorkload implements ObservedWorkload {
     this.facts = facts;
     this.isDirty = true;
     this.blocker = facts.blockedBy && { reason: facts.blockedBy };
+    this.#missing = undefined;
+  }
+
+  setMissing(now: number): void {
+    this.blocker = { reason: 'no-workload' };
+    this.#missing = { since: this.#missing?.since ?? now, until: now };
+  }
+
+  /** Whether the workload gets Warning Events, and appears in the status and the metrics. */
+  isReportable(): boolean {
+    const missing = this.#missing;
+    const mayReturn = missing && missing.until < missing.since + MISSING_WORKLOAD_GRACE_MS;
+    return this.pods.length > 0 && !mayReturn;
   }
 
   setRecordProblem(problem: RecordProblem | undefined): void {
@@ -150,7 +174,7 @@ export class TrackedWorkload implements ObservedWorkload {
       vault: viewOfVault(this, lookUp),
       isStopped:
         pods.every(({ isTerminating }) => isTerminating) &&
-        (facts.isScaledToZero || this.lastSeenAt + KEEP_REVISIONS_MS <= now),
+        (facts.desiredPods === 0 || this.lastSeenAt + KEEP_REVISIONS_MS <= now),
       reverted: isReverted ? versionsIn(this.#revertedChanges(patch, tracked)) : [],
     });
   }
@@ -191,8 +215,10 @@ export class TrackedWorkload implements ObservedWorkload {
     const isDue = this.fetchedAt + intervalMs <= now;
     // Only a fetch shows that a workload without pods has been deleted.
     if (pods.length === 0) return isDue && revisions.length > 0;
+    const current = currentRevision(revisions, facts);
+    // Until its rollout is complete, the number of replicas matters, and that can change without a sign in the pods.
     const isWorking =
-      revisions.length === 0 || currentRevision(revisions, facts)?.hasFailed === false;
+      revisions.length === 0 || (current?.completedAt !== undefined && !current.hasFailed);
     const isHealthy = status.progress.state === 'current' && blocker === undefined && isWorking;
     return !isHealthy && isDue;
   }

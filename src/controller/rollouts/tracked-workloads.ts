@@ -1,5 +1,5 @@
 import type { RevisionRecord } from '../../shared/wire/revision-record.ts';
-import { MAX_REVISIONS, STUCK_AFTER_MS } from './decide/revisions.ts';
+import { MAX_REVISIONS } from './decide/revisions.ts';
 import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
 import type { Owner, RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
@@ -22,10 +22,6 @@ export class TrackedWorkloads {
     return [...this.#workloads.values()];
   }
 
-  withPods(): TrackedWorkload[] {
-    return this.all().filter(({ pods }) => pods.length > 0);
-  }
-
   /** Takes over the revisions that earlier leaders have recorded. */
   restore(records: ReadonlyMap<string, RevisionRecord>, now: number): void {
     for (const [namespace, { workloads }] of records) {
@@ -38,8 +34,7 @@ export class TrackedWorkloads {
 
   /** Gives each workload its pods, and drops those that have neither pods nor revisions. */
   setPods(pods: Iterable<RolloutPod>, settings: GrantSettings, now: number): void {
-    const settled = [...pods].filter((pod) => !awaitsAdoption(pod, now));
-    const podsByWorkload = Map.groupBy(settled, ({ owner }) => this.#getOrAdd(owner, now));
+    const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
     for (const [key, workload] of this.#workloads) {
       const { owner, revisions } = workload;
       const own = podsByWorkload.get(workload) ?? [];
@@ -73,11 +68,6 @@ export class TrackedWorkloads {
     this.#workloads.set(key, workload);
     return workload;
   }
-}
-
-/** A workload's pod comes back from a backup without its owner, which is restored later. */
-function awaitsAdoption({ owner, revision, createdAt }: RolloutPod, now: number): boolean {
-  return owner.kind === 'Pod' && revision !== '' && now < createdAt + STUCK_AFTER_MS;
 }
 
 function keyOf({ namespace, kind, name }: Owner): string {

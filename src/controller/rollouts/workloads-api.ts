@@ -3,7 +3,7 @@
  * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
  */
 import { hash } from 'node:crypto';
-import { bounded } from '../../shared/base/bounded.ts';
+import { bounded, LONGEST_TEXT } from '../../shared/base/bounded.ts';
 import { count, type Fields, fields, listOf, text, time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
@@ -34,11 +34,15 @@ export interface WorkloadFacts {
   readonly controlledBy: string | undefined;
   /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
   readonly patchedAt: number | undefined;
-  /** kubectl owns that annotation and we don't, as after `kubectl rollout undo`. */
-  readonly isAnnotationOfKubectl: boolean;
+  /**
+   * The template's annotations that start rollouts. Undefined unless kubectl owns one of them and we don't, as after
+   * `kubectl rollout undo` or `restart`.
+   */
+  readonly annotationsToClaim: Fields | undefined;
   /** The tool that puts the pod template back to what Git says. */
   readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
-  readonly isScaledToZero: boolean;
+  /** The number of replicas, or of nodes for a DaemonSet. */
+  readonly desiredPods: number;
   readonly blockedBy: BlockingSetting | undefined;
   /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
   readonly isOrderedStatefulSet: boolean;
@@ -130,28 +134,28 @@ export async function patchVersionsAnnotation(
 }
 
 /**
- * Becomes a co-owner of the annotation `vault-versions`, without changing it. At each sync, Flux removes the fields that
- * only kubectl owns, and `kubectl rollout undo` has no flag for another field manager.
+ * Becomes a co-owner of the annotations that start rollouts, without changing them, so the guard allows it. At each sync,
+ * Flux removes the fields that only kubectl owns, and `kubectl rollout undo` has no flag for another field manager.
  * @throws KubeError, of kind `conflict` if the workload has changed since that resource version
  * @throws the abort reason if the signal is aborted
  */
-export async function reclaimVersionsAnnotation(
+export async function claimAnnotations(
   kube: Kube,
   owner: Owner,
-  { resourceVersion, versionsAnnotation }: WorkloadFacts,
+  { resourceVersion, annotationsToClaim = {} }: WorkloadFacts,
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
   const applied = {
     apiVersion: 'apps/v1',
     kind: owner.kind,
     metadata: { name: owner.name, resourceVersion },
-    ...templateAnnotationsPatch({ [ANNOTATION.versions]: versionsAnnotation }),
+    ...templateAnnotationsPatch(annotationsToClaim),
   };
   const answer = await patch(kube, owner, applied, {}, signal, 'application/apply-patch+yaml');
   return decodeWorkload(owner, answer);
 }
 
-function templateAnnotationsPatch(annotations: Readonly<Record<string, string>>): Fields {
+function templateAnnotationsPatch(annotations: Fields): Fields {
   return { spec: { template: { metadata: { annotations } } } };
 }
 
@@ -194,7 +198,6 @@ function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
   const ourPatch = managers.find(
     ({ manager, operation }) => manager === FIELD_MANAGER && operation !== 'Apply',
   );
-  const annotationOwners = managers.filter(ownsVersionsAnnotation).map(({ manager }) => manager);
   // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: text(metadata['uid']) ?? '',
@@ -204,18 +207,32 @@ function decodeWorkload({ kind }: Owner, json: unknown): WorkloadFacts {
     updatedPods: countUpdatedPods(metadata, status),
     controlledBy: owner && sanitize(`${text(owner['kind'])}/${text(owner['name'])}`),
     patchedAt: time(ourPatch?.['time']),
-    isAnnotationOfKubectl:
-      annotationOwners.some((manager) => text(manager)?.startsWith('kubectl')) &&
-      !annotationOwners.includes(FIELD_MANAGER),
+    annotationsToClaim: findAnnotationsToClaim(template, managers),
     syncedBy: managers.map(({ manager }) => SYNC_TOOLS.get(manager)).find(Boolean),
-    isScaledToZero: (spec['replicas'] ?? status['desiredNumberScheduled']) === 0,
+    desiredPods: count(spec['replicas'] ?? status['desiredNumberScheduled']) ?? 1,
     blockedBy: findBlockingSetting(spec, template),
     isOrderedStatefulSet: kind === 'StatefulSet' && spec['podManagementPolicy'] !== 'Parallel',
   });
 }
 
-function ownsVersionsAnnotation({ fieldsV1 }: Fields): boolean {
-  const path = ['spec', 'template', 'metadata', 'annotations', ANNOTATION.versions];
+/** Returns all of them or none, because an apply gives up the fields that it leaves out. */
+function findAnnotationsToClaim(template: Fields, managers: readonly Fields[]): Fields | undefined {
+  const present = [ANNOTATION.versions, RESTARTED_AT].flatMap((name) => {
+    const value = text(fields(template['annotations'])[name]);
+    // A longer value would be cut, and an apply of that would be a change.
+    return value === undefined || value.length > LONGEST_TEXT ? [] : [[name, value] as const];
+  });
+  const isOfKubectl = (name: string) => {
+    const owners = managers.filter((one) => ownsAnnotation(one, name)).map((one) => one['manager']);
+    return (
+      owners.some((one) => text(one)?.startsWith('kubectl')) && !owners.includes(FIELD_MANAGER)
+    );
+  };
+  return present.some(([name]) => isOfKubectl(name)) ? Object.fromEntries(present) : undefined;
+}
+
+function ownsAnnotation({ fieldsV1 }: Fields, name: string): boolean {
+  const path = ['spec', 'template', 'metadata', 'annotations', name];
   return path.reduce((owned, key) => fields(owned)[`f:${key}`], fieldsV1) !== undefined;
 }
 

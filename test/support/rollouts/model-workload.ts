@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { hash as digest } from 'node:crypto';
 import type { Clock } from '../../../src/shared/base/clock.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
@@ -16,8 +17,6 @@ export interface WorkloadSpec {
   /** From a pod's creation until its init container reads, and until it is ready. */
   readonly readsAfterMs: number;
   readonly readyAfterMs: number;
-  /** A `Pod` has the labels of its former workload. */
-  readonly isRestored?: boolean;
   /** Replaces parts of what the init containers report. */
   readonly report?: Partial<VersionReport>;
   /** More of the object's `spec` and `metadata`. */
@@ -55,11 +54,12 @@ export interface ModelDeps {
 /** With the value `late`, an app is ready for 15 seconds, exits, and is started again after 10. */
 const LATE = { readyMs: 15_000, downMs: 10_000 };
 
-const OWNED = { 'f:annotations': { [`f:${ANNOTATION.versions}`]: {} } };
-const KUBECTL = {
-  manager: 'kubectl',
-  fieldsV1: { 'f:spec': { 'f:template': { 'f:metadata': OWNED } } },
+/** The annotations that start a rollout, by their names in `Template`. */
+const STARTERS = {
+  versionsAnnotation: ANNOTATION.versions,
+  restartedAt: 'kubectl.kubernetes.io/restartedAt',
 };
+type Starter = keyof typeof STARTERS;
 
 const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
@@ -79,9 +79,13 @@ export class ModelWorkload {
   isOverQuota = false;
   /** New pods stay pending. */
   hasNoNode = false;
+  /** The pods have no owner references. */
+  hasOrphans = false;
+  /** The API server has the pods, but not the workload. */
+  isMissing = false;
   isSyncedByFlux = false;
   /** The annotations of the template that only kubectl owns. */
-  readonly ofKubectl = new Set<'versionsAnnotation' | 'restartedAt'>();
+  readonly ofKubectl = new Set<Starter>();
   spec: WorkloadSpec;
   readonly #deps: ModelDeps;
   readonly #hashes = new WeakMap<Template, string>();
@@ -128,6 +132,12 @@ export class ModelWorkload {
   sync(): void {
     const removed = Object.fromEntries([...this.ofKubectl].map((key) => [key, undefined]));
     if (this.ofKubectl.size > 0) this.setTemplate({ ...this.template, ...removed });
+  }
+
+  /** A server-side apply that changes nothing, and so shares the ownership of these annotations. */
+  coOwn(annotations: Readonly<Record<string, string>>): void {
+    assert.partialDeepStrictEqual(annotationsOf(this.template), annotations);
+    for (const key of this.ofKubectl) if (STARTERS[key] in annotations) this.ofKubectl.delete(key);
   }
 
   scale(replicas: number): void {
@@ -231,7 +241,7 @@ export class ModelWorkload {
         managedFields: [
           ours,
           this.isSyncedByFlux && { manager: 'kustomize-controller' },
-          this.ofKubectl.has('versionsAnnotation') && KUBECTL,
+          { manager: 'kubectl', fieldsV1: ownedFields(this.ofKubectl) },
         ].filter(Boolean),
         ...metadata,
       },
@@ -254,10 +264,11 @@ export class ModelWorkload {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
         labels: {
           [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']:
-            kind === 'Pod' && !this.spec.isRestored ? undefined : hash,
+            kind === 'Pod' ? undefined : hash,
         },
         annotations: annotationsOf(template),
-        ownerReferences: kind === 'Pod' ? [] : [{ ...owner, apiVersion, controller: true }],
+        ownerReferences:
+          kind === 'Pod' || this.hasOrphans ? [] : [{ ...owner, apiVersion, controller: true }],
       },
       spec: { initContainers: [{ name: 'kubernetes-vault' }] },
       status: {
@@ -359,6 +370,11 @@ function annotationsOf({ versionsAnnotation, restartedAt }: Template) {
     [ANNOTATION.initContainer]: 'kubernetes-vault',
     [ANNOTATION.onChange]: 'rollout',
     [ANNOTATION.versions]: versionsAnnotation,
-    'kubectl.kubernetes.io/restartedAt': restartedAt,
+    [STARTERS.restartedAt]: restartedAt,
   };
+}
+
+function ownedFields(keys: Iterable<Starter>): object {
+  const owned = Object.fromEntries([...keys].map((key) => [`f:${STARTERS[key]}`, {}]));
+  return { 'f:spec': { 'f:template': { 'f:metadata': { 'f:annotations': owned } } } };
 }

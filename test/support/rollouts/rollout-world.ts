@@ -164,7 +164,7 @@ export class RolloutWorld {
     for (const workload of this.workloads) {
       for (const pod of workload.pods) {
         const uid = `${workload.spec.namespace}/${pod.name}`;
-        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at}`;
+        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans}`;
         gone.delete(uid);
         if (this.#sentPods.get(uid) === state) continue;
         this.#sentPods.set(uid, state);
@@ -201,18 +201,18 @@ export class RolloutWorld {
     const workload = this.workloads.find(({ spec: { kind, namespace, name } }) =>
       request.path.endsWith(`/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`),
     );
-    if (workload === undefined) throw refusal(404, 'not found');
+    if (workload === undefined || workload.isMissing) throw refusal(404, 'not found');
     if (request.method !== 'PATCH') return workload.json();
     const { metadata, spec } = applied;
-    const { [ANNOTATION.versions]: versionsAnnotation, ...others } =
-      spec.template.metadata.annotations;
-    if (this.hasGuard && Object.keys(others).length > 0) throw refusal(422, REFUSAL);
+    const { annotations } = spec.template.metadata;
+    const { [ANNOTATION.versions]: versionsAnnotation, ...others } = annotations;
+    const isApply = request.body?.contentType.includes('apply');
+    if (this.hasGuard && !isApply && Object.keys(others).length > 0) throw refusal(422, REFUSAL);
     if (request.query?.['dryRun'] === 'All') return workload.json();
     if (metadata.resourceVersion !== String(workload.resourceVersion))
       throw refusal(409, 'modified');
-    if (request.body?.contentType.includes('apply')) {
-      assert.equal(versionsAnnotation, workload.template.versionsAnnotation);
-      workload.ofKubectl.delete('versionsAnnotation');
+    if (isApply) {
+      workload.coOwn(annotations);
       return workload.json();
     }
     workload.setVersionsAnnotation(versionsAnnotation, true);

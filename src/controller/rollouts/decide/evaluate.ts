@@ -24,6 +24,7 @@ import type { WorkloadFacts } from '../workloads-api.ts';
 import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
 import {
   currentRevision,
+  hasAllPods,
   isGood,
   isHeldBack,
   overdueTest,
@@ -82,6 +83,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     vault,
     versionsAnnotation,
     isReady: pods.every(isReady),
+    isComplete: hasAllPods(pods, facts) && pods.every((pod) => isCurrent(pod) && isReady(pod)),
     hasCompleted: current?.completedAt !== undefined,
     comparison,
   });

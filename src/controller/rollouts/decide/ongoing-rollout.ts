@@ -3,7 +3,13 @@ import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { isCrashing, isReady, type RolloutPod } from '../rollout-pod.ts';
 import { CERTIFICATE_LINE, type Change } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workloads-api.ts';
-import { differingVersions, lastGoodRevision, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
+import {
+  differingVersions,
+  hasAllPods,
+  lastGoodRevision,
+  overdueTest,
+  STUCK_AFTER_MS,
+} from './revisions.ts';
 import type { Comparison, Progress, StuckReason } from './workload-status.ts';
 
 /** @param crashing a pod of the current revision */
@@ -44,7 +50,7 @@ interface Rollout {
  * @param now milliseconds since the Unix epoch
  */
 export function ongoingRollout(rollout: Rollout, now: number): Progress | undefined {
-  if (!bringsNewSecrets(rollout)) return undefined;
+  if (rollout.pods.length === 0 || !bringsNewSecrets(rollout)) return undefined;
   const { pods, isCurrent, facts, current } = rollout;
   const newPods = pods.filter(isCurrent);
   const oldPods = pods.filter((pod) => !isCurrent(pod));
@@ -55,7 +61,7 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
   if (crashing !== undefined) return stuck('pod-unready', crashing);
   const trying = newPods.find(({ tryingSince }) => tryingSince !== undefined);
   const unready = trying ?? newPods.find((pod) => !isReady(pod));
-  if (oldPods.length === 0 && unready === undefined) return undefined;
+  if (oldPods.length === 0 && unready === undefined && hasAllPods(pods, facts)) return undefined;
   if (oldPods.length === 0 && current?.completedAt !== undefined) {
     // Pods come and go after a rollout, so an unready one matters only if the revision has failed as a whole.
     return trying && current.hasFailed && !newPods.some(isReady)

@@ -200,15 +200,17 @@ function withHealth(current: Revision, seen: Observation): Revision {
   const { pods, now } = seen;
   const isOwn = (pod: RolloutPod) => pod.revision === current.hash;
   const isOverdue = overdueTest(pods, now);
+  const all = presentPods(pods, isOwn);
   // A pod without a working node may stay as it is for weeks.
-  const present = presentPods(pods, isOwn).filter(
+  const present = all.filter(
     (pod) => pod.tryingSince !== undefined || !isOverdue(pod.unreadySince),
   );
   if (
     present.length > 0 &&
     present.every((pod) => isOwn(pod) && isReady(pod) && !isCrashing(pod, now))
   ) {
-    return { ...current, hasFailed: false, completedAt: current.completedAt ?? now };
+    const completedAt = current.completedAt ?? (hasAllPods(all, seen.facts) ? now : undefined);
+    return { ...current, hasFailed: false, completedAt };
   }
   // A pod that has read other versions says nothing against those that have worked.
   const own = present.filter(
@@ -236,6 +238,11 @@ export function presentPods(
   return pods.filter(
     (pod) => !pod.isTerminating || (!isCurrent(pod) && pod.owner.kind !== 'Deployment'),
   );
+}
+
+/** An old pod can be gone before its successor exists, so the pods alone don't show whether a rollout is over. */
+export function hasAllPods(pods: readonly RolloutPod[], facts: WorkloadFacts | undefined): boolean {
+  return pods.length > 0 && pods.length >= (facts?.desiredPods ?? 0);
 }
 
 /**

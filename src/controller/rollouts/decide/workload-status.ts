@@ -77,6 +77,8 @@ export interface WorkloadStatus {
   readonly versionsAnnotation: string;
   /** All pods are ready. */
   readonly isReady: boolean;
+  /** The workload has all the pods that it asks for, and they are ready and have its template. */
+  readonly isComplete: boolean;
   /** The rollout of the current revision has been complete once, even if the revision has failed since. */
   readonly hasCompleted: boolean;
   /** Undefined unless the leader knows the current revision and an earlier one. */
