@@ -129,7 +129,12 @@ function replaceAll(
   const written: (FileToWrite & { readonly temporary: string })[] = [];
   try {
     for (const file of all) {
-      const temporary = join(dirname(file.path), `.${files.randomName()}`);
+      const [folder, prefix] = [dirname(file.path), `.${basename(file.path)}.new-`];
+      // A killed process may have left a temporary file, which holds a credential.
+      for (const name of files.list(folder)) {
+        if (name.startsWith(prefix)) removeQuietly(files, join(folder, name));
+      }
+      const temporary = join(folder, prefix + files.randomName());
       written.push({ ...file, temporary });
       explainWriteError(file.variable, file.path, () =>
         files.create(temporary, file.content.reveal(), mode),

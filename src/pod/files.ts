@@ -8,6 +8,7 @@ import {
   lstatSync,
   mkdirSync,
   openSync,
+  readdirSync,
   renameSync,
   rmSync,
   type Stats,
@@ -74,6 +75,14 @@ export const nodeFiles = {
     const a = tryStat(one);
     const b = tryStat(other);
     return a !== undefined && a.dev === b?.dev && a.ino === b.ino;
+  },
+  /** Returns no names if the folder can't be listed, as one that may only be written to. */
+  list(folder: string): string[] {
+    try {
+      return readdirSync(folder);
+    } catch {
+      return [];
+    }
   },
   randomName,
   makeFolder,

@@ -67,6 +67,7 @@ export function filesInMemory() {
   let isFull = false;
   const files: Files = {
     randomName: () => String(texts.size),
+    list: () => [],
     requireWritable() {},
     requireReplaceable() {},
     isDirectory: () => false,

@@ -198,9 +198,11 @@ test('S27 an existing file or link with a temporary name is not written to', () 
     (path: string) => symlinkSync('/dev/null', path),
   ]) {
     const directory = aDirectory();
-    const path = join(directory.path, '.random-1');
+    const path = join(directory.path, '.vault-token.new-random-1');
     make(path);
-    assert.throws(() => directory.write(), { reason: 'write-failed' });
+    // It appears after the leftovers have been removed.
+    const files = { ...nodeFiles, list: () => [] };
+    assert.throws(() => directory.write({ files }), { reason: 'write-failed' });
     assert.equal(existsSync(join(directory.path, 'vault-token')), false);
   }
 });

@@ -65,38 +65,34 @@ export function blocksSymlinks(
   return (mode & 0o1002) === 0o1002 && uid !== process.geteuid?.() && !hasContent(setting, '0\n');
 }
 
-/**
- * Gives each file of the set a hard link at its path in the volume, and removes those of the previous set that are gone.
- * Each file is replaced atomically, but the files are replaced one after the other.
- */
-export function updateHardLinks(
+/** Gives each file of the set a hard link at its path in the volume. Each is replaced atomically, one after the other. */
+export function updateHardLinks(root: string, folder: string, isTaken: IsTaken): void {
+  const inodeOf = (path: string) => lstatSync(path, { bigint: true, throwIfNoEntry: false })?.ino;
+  for (const path of filesIn(join(root, folder))) {
+    const [link, file] = [join(root, path), join(root, folder, path)];
+    if (isTaken(path) || inodeOf(link) === inodeOf(file)) continue;
+    modifyFile(dirname(link), makeFolder);
+    replaceLink(root, path, file, linkSync);
+  }
+}
+
+/** Removes the hard links of a set's files, except for those to keep, and the folders that are then empty. */
+export function removeHardLinks(
   root: string,
   folder: string,
-  previous: string | undefined,
-  isTaken: IsTaken,
+  keep: (path: string) => boolean,
 ): void {
-  const paths = new Set(filesIn(join(root, folder)));
-  const previousPaths =
-    previous && existsSync(join(root, previous)) ? filesIn(join(root, previous)) : [];
-  for (const path of previousPaths.filter((path) => !(paths.has(path) || isTaken(path)))) {
-    modifyFile(join(root, path), (file) => rmSync(file, { force: true }));
-    for (
-      let parent = dirname(path);
-      parent !== '.' && isEmpty(join(root, parent));
-      parent = dirname(parent)
-    ) {
-      modifyFile(join(root, parent), rmdirSync);
+  if (!lstatSync(join(root, folder), { throwIfNoEntry: false })?.isDirectory()) return;
+  for (const path of filesIn(join(root, folder)).filter((path) => !keep(path))) {
+    if (existsSync(join(root, path))) modifyFile(join(root, path), rmSync);
+    for (let parent = dirname(path); parent !== '.'; parent = dirname(parent)) {
+      if (isEmpty(join(root, parent))) modifyFile(join(root, parent), rmdirSync);
     }
-  }
-  for (const path of paths) {
-    if (isTaken(path)) continue;
-    modifyFile(dirname(join(root, path)), makeFolder);
-    replaceLink(root, path, join(root, folder, path), linkSync);
   }
 }
 
 function isEmpty(folder: string): boolean {
-  return existsSync(folder) && readdirSync(folder).length === 0;
+  return existsSync(folder) && lstatSync(folder).isDirectory() && readdirSync(folder).length === 0;
 }
 
 /** Creates a link, atomically replacing any file or symlink of the same name. */

@@ -11,6 +11,7 @@ import {
   DATA_LINK,
   linkTarget,
   makeMountPoints,
+  removeHardLinks,
   replaceLink,
   updateHardLinks,
   updateSymlinks,
@@ -26,25 +27,36 @@ interface Layout {
 }
 
 /**
- * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. Nothing
- * changes if the new set is identical to the current one or cannot be written. With hard links, each file is replaced
- * atomically, but not all at once.
- * @returns whether a set was replaced. That set stays in the volume until `removeLeftovers`.
+ * Replaces all files atomically, by writing them to a new folder and then pointing one symlink at that folder. The
+ * current set stays if the new one is identical or cannot be written. With hard links, each file is replaced atomically,
+ * but not all at once. A run that was killed at any point is repaired, even if no content has changed since.
+ * @returns whether a set was replaced
  * @throws InitError
  */
 export function replaceFiles(
   root: string,
   files: readonly RenderedFile[],
   defaultMode: number,
+  log: Logger,
   { mountPoints, useHardLinks = blocksSymlinks(root) }: Layout = {},
 ): boolean {
-  const previous = currentSet(root);
-  if (previous !== undefined && isSameSet(join(root, previous), files)) return false;
   const isTaken = mountPoints === undefined ? () => false : makeMountPoints(root, mountPoints);
+  const paths = new Set(files.map(({ path }) => path));
+  const unlink = (set: string) => {
+    if (useHardLinks) removeHardLinks(root, set, (path) => paths.has(path) || isTaken(path));
+  };
+  // A set that a killed process has left could take the space that the new one needs.
+  removeLeftovers(root, log, unlink);
+  const previous = currentSet(root);
+  if (previous !== undefined && isSameSet(join(root, previous), files)) {
+    (useHardLinks ? updateHardLinks : updateSymlinks)(root, previous, isTaken);
+    return false;
+  }
   const folder = writeSet(root, files, defaultMode);
   try {
-    // The hard links come before `..data`, so that a run which is killed in between is repeated by the next one.
-    if (useHardLinks) updateHardLinks(root, folder, previous, isTaken);
+    if (previous !== undefined) unlink(previous);
+    // The hard links come before `..data`, so that the next run still sees a change if this one is killed in between.
+    if (useHardLinks) updateHardLinks(root, folder, isTaken);
     // A rename can't replace a folder, or put one in the place of a symlink.
     if (useHardLinks || previous === DATA_LINK)
       renameIfPresent(root, DATA_LINK, randomHiddenName());
@@ -56,6 +68,8 @@ export function replaceFiles(
     throw error;
   }
   if (!useHardLinks) updateSymlinks(root, folder, isTaken);
+  // Like the kubelet, we remove the previous set at once: an app that watches a file reloads when that file is removed.
+  removeLeftovers(root, log);
   return previous !== undefined;
 }
 
@@ -90,20 +104,21 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
   }
 }
 
-/** Removes every set except the current one. That is the previous set, and any that a killed process has left. */
-export function removeLeftovers(root: string, log: Logger): void {
+/**
+ * Removes every set except the current one. A failure is only logged, because a leftover should not keep the app from
+ * starting.
+ * @param unlink is called first, because only the set itself tells which hard links it may have
+ */
+function removeLeftovers(root: string, log: Logger, unlink?: (set: string) => void): void {
   const inUse = [DATA_LINK, currentSet(root), COPY_FOLDER];
   for (const name of readdirSync(root)) {
-    if (name.startsWith('..') && !inUse.includes(name)) removeSet(root, name, log);
-  }
-}
-
-/** Removes a set. A failure is only logged, because a leftover set should not keep the app from starting. */
-function removeSet(root: string, folder: string, log: Logger): void {
-  try {
-    modifyFile(join(root, folder), (path) => rmSync(path, { recursive: true, force: true }));
-  } catch (error) {
-    log.warn({ reason: messageOf(error) }, 'could not remove old secrets from the volume');
+    if (!name.startsWith('..') || inUse.includes(name)) continue;
+    try {
+      unlink?.(name);
+      modifyFile(join(root, name), (path) => rmSync(path, { recursive: true, force: true }));
+    } catch (error) {
+      log.warn({ reason: messageOf(error) }, 'could not remove old secrets from the volume');
+    }
   }
 }
 

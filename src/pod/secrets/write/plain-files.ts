@@ -19,13 +19,12 @@ export function writePlainFiles(
   files: readonly RenderedFile[],
   defaultMode: number,
 ): boolean {
-  const changed = files
-    .map((file, index) => {
-      const path = join(isAbsolute(file.path) ? agentRoot : root, file.path);
-      // The temporary name is predictable, so that the next run removes a file that a killed process left behind.
-      return { ...file, path, temporary: join(dirname(path), `..new-${index}`) };
-    })
-    .filter(({ path, content }) => !hasContent(path, content));
+  const all = files.map((file, index) => {
+    const path = join(isAbsolute(file.path) ? agentRoot : root, file.path);
+    // The temporary name is predictable, so that the next run removes a file that a killed process left behind.
+    return { ...file, path, temporary: join(dirname(path), `..new-${index}`) };
+  });
+  const changed = all.filter(({ path, content }) => !hasContent(path, content));
   try {
     for (const { path, temporary, content, mode } of changed) {
       explainWriteError('CREDENTIALS_PATH', path, () => {
@@ -38,6 +37,6 @@ export function writePlainFiles(
     for (const { path, temporary } of changed) modifyFile(path, () => renameSync(temporary, path));
     return replaces;
   } finally {
-    for (const { temporary } of changed) if (existsSync(temporary)) rmSync(temporary);
+    for (const { temporary } of all) if (existsSync(temporary)) rmSync(temporary);
   }
 }

@@ -6,7 +6,7 @@ import type { PodSecretsDeps } from '../../pod-secrets.ts';
 import type { SecretPlan } from '../plan/plan.ts';
 import { ENV_VOLUME } from '../plan/references.ts';
 import { modifyFile } from './file-operations.ts';
-import { removeLeftovers, replaceFiles } from './file-set.ts';
+import { replaceFiles } from './file-set.ts';
 import { writePlainFiles } from './plain-files.ts';
 import type { RenderedFile } from './render.ts';
 
@@ -38,14 +38,7 @@ export function writeFiles(
     .filter(({ name }) => settings.subPathCopy && name !== ENV_VOLUME)
     .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
   for (const copy of copies) modifyFile(copy.root, makeFolder);
-  let hasReplaced = false;
-  for (const set of [...copies, ...volumes]) {
-    // A set that a killed process has left could take the space that the new one needs.
-    removeLeftovers(set.root, log);
-    if (!replaceFiles(set.root, set.files, mode, { mountPoints: set.mountPoints })) continue;
-    hasReplaced = true;
-    // Like the kubelet, we remove the previous set at once: an app that watches a file reloads when that file is removed.
-    removeLeftovers(set.root, log);
-  }
-  return hasReplaced;
+  return [...copies, ...volumes]
+    .map((set) => replaceFiles(set.root, set.files, mode, log, { mountPoints: set.mountPoints }))
+    .includes(true);
 }

@@ -14,7 +14,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { blocksSymlinks } from '../../../../../src/pod/secrets/write/file-links.ts';
-import { removeLeftovers, replaceFiles } from '../../../../../src/pod/secrets/write/file-set.ts';
+import { replaceFiles } from '../../../../../src/pod/secrets/write/file-set.ts';
 import { writePlainFiles } from '../../../../../src/pod/secrets/write/plain-files.ts';
 import { createLog } from '../../../../../src/shared/base/logger.ts';
 import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
@@ -27,8 +27,8 @@ function aVolume() {
   const file = ([path, content]: [string, string]) => ({ path, content, mode: undefined });
   return {
     root,
-    write: (files: Readonly<Record<string, string>>) =>
-      replaceFiles(root, Object.entries(files).map(file), 0o444),
+    write: (files: Readonly<Record<string, string>>, log = SILENT) =>
+      replaceFiles(root, Object.entries(files).map(file), 0o444, log),
     /** The names that an app sees. */
     names: () => readdirSync(root).filter((name) => !name.startsWith('..')),
     read: (name: string) => readFileSync(join(root, name), 'utf8'),
@@ -56,8 +56,7 @@ test('another set replaces it through one link, and removes missing files', () =
   assert.deepEqual(volume.write({ a: '2', c: '2' }), true);
   assert.deepEqual(volume.names(), ['a', 'c']);
   assert.equal(volume.read('a'), '2');
-  assert.equal(volume.read(`${first}/b`), '1');
-  removeLeftovers(volume.root, SILENT);
+  assert.notEqual(readlinkSync(join(volume.root, '..data')), first);
   assert.equal(readdirSync(volume.root).length, 4);
 });
 
@@ -67,7 +66,6 @@ test('a link from an app does not change what is read or removed', () => {
   other.write({ a: '1' });
   symlinkSync(other.root, join(volume.root, '..data'));
   assert.deepEqual(volume.write({ a: '1' }), false);
-  removeLeftovers(volume.root, SILENT);
   assert.deepEqual([volume.read('a'), other.read('a')], ['1', '1']);
 });
 
@@ -109,18 +107,13 @@ if (process.geteuid?.() === 0) {
     };
     chmodSync(volume.root, 0o777);
     asUser(1001, () => volume.write({ a: '1' }));
-    asUser(1002, () => {
-      volume.write({ a: '2' });
-      removeLeftovers(
-        volume.root,
-        createLog('warn', virtualClock(0), (line) => void lines.push(line)),
-      );
-    });
+    const log = createLog('warn', virtualClock(0), (line) => void lines.push(line));
+    asUser(1002, () => volume.write({ a: '2' }, log));
     assert.equal(volume.read('a'), '2');
     assert.match(lines.join(), /belongs to user 1001: delete it, set runAsUser: 1001/);
     chmodSync(volume.root, 0o1777);
     assert.throws(
-      () => asUser(1003, () => volume.write({ a: '3' })),
+      () => asUser(1003, () => volume.write({ a: '3' }, log)),
       // Which one is replaced first depends on whether this kernel protects symlinks.
       /\/(\.\.data belongs to user 1002|a belongs to user 1001)/,
     );
@@ -159,8 +152,7 @@ test('with hard links, no name that an app opens is a symlink, and files still c
   const volume = aVolume();
   const write = (...paths: string[]) => {
     const files = paths.map((path) => ({ path, content: paths.join(), mode: 0o440 }));
-    replaceFiles(volume.root, files, 0o444, { useHardLinks: true });
-    removeLeftovers(volume.root, SILENT);
+    replaceFiles(volume.root, files, 0o444, SILENT, { useHardLinks: true });
   };
   write('a', 'db/user', 'old/deep/b');
   write('a', 'db/password');
@@ -177,8 +169,7 @@ test('each layout takes over a volume that has the other', () => {
   const volume = aVolume();
   for (const [round, useHardLinks] of [false, true, true, false].entries()) {
     const files = [{ path: 'a', content: `${round}`, mode: undefined }];
-    assert.equal(replaceFiles(volume.root, files, 0o444, { useHardLinks }), round > 0);
-    removeLeftovers(volume.root, SILENT);
+    assert.equal(replaceFiles(volume.root, files, 0o444, SILENT, { useHardLinks }), round > 0);
     assert.deepEqual([volume.read('a'), volume.read('..data/a')], [`${round}`, `${round}`]);
     assert.equal(lstatSync(join(volume.root, '..data')).isDirectory(), useHardLinks);
     assert.equal(readdirSync(volume.root).length, useHardLinks ? 2 : 3);
@@ -190,7 +181,10 @@ test('in both layouts, a mount point hides the files below its name, and outlast
     const volume = aVolume();
     for (const paths of [['conf/a', 'var/b', 'c'], ['c']]) {
       const files = paths.map((path) => ({ path, content: '', mode: undefined }));
-      replaceFiles(volume.root, files, 0o444, { useHardLinks, mountPoints: ['conf', 'var/cache'] });
+      replaceFiles(volume.root, files, 0o444, SILENT, {
+        useHardLinks,
+        mountPoints: ['conf', 'var/cache'],
+      });
       const inside = ['conf', 'var'].map((name) => readdirSync(join(volume.root, name)));
       assert.deepEqual([volume.names(), ...inside], [['c', 'conf', 'var'], [], ['cache']]);
     }
