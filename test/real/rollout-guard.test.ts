@@ -418,7 +418,10 @@ for (const [kind, spec, actions, remedy] of [
     'ValidatingAdmissionPolicy',
     {
       validations: [
-        { expression: 'has(object.metadata.labels)', message: 'name the team whose quota pays' },
+        {
+          expression: 'has(object.metadata.labels) && has(object.metadata.labels.team)',
+          message: 'name the team whose quota pays',
+        },
       ],
     },
     { validationActions: ['Deny'] },
