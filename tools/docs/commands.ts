@@ -89,7 +89,7 @@ function fenced(language: string, lines: readonly string[]): string {
   return [`\`\`\`${language}`, ...lines, '```'].join('\n');
 }
 
-function sentence(text: string): string {
+export function sentence(text: string): string {
   return withCode(text.charAt(0).toUpperCase() + text.slice(1));
 }
 

@@ -12,6 +12,7 @@ import { withMetricsTable } from '../docs/metrics.ts';
 import { PROMISED_NAMES, withNewNames } from '../docs/public-names.ts';
 import { withSteps } from '../docs/quick-start-steps.ts';
 import { withTests } from '../docs/scenario-table.ts';
+import { withSetupKeys } from '../docs/setup-options.ts';
 import { POLICIES, policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
@@ -37,7 +38,7 @@ const WHOLE_FILES: readonly Generator[] = [
     files: `${CHART}/values.schema.json`,
     rewrite: () => writeValuesSchema(read(`${CHART}/values.yaml`)),
   },
-  { files: ACCESS_SCHEMA_FILE, rewrite: accessSchema },
+  { files: ACCESS_SCHEMA_FILE, rewrite: () => accessSchema() },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },
   ...QUICK_START_POLICIES,
   { files: SUMMARY, rewrite: () => summary(read(FULL_REPORT)) },
@@ -60,6 +61,7 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },
   { files: 'docs/reference/events.md', rewrite: withEventTables },
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
+  { files: 'docs/reference/setup.md', rewrite: withSetupKeys },
   { files: 'docs/start/quick-start.md', rewrite: withSteps },
   { files: 'docs/scenarios.md', rewrite: withTests },
   { files: '.gitattributes', rewrite: gitAttributes },

@@ -1,39 +1,35 @@
 /** How `setup` was called. Vault remembers that, so that a later run with a forgotten flag takes nothing away. */
 import { quoted } from '../../shared/base/shell-quote.ts';
-import type { SetupCommand, SetupOptions } from './options/options.ts';
+import {
+  ALL_OPTIONS,
+  type NamedOption,
+  type SetupCommand,
+  type SetupOptions,
+} from './options/options.ts';
 import type { Invocation } from './plan.ts';
 
-/** The flags whose absence only the remembered command reveals. For the others, the mounts and roles do. */
-const GUARDED = {
-  filename: '-f',
-  registry: '--registry',
-  podVaultAddr: '--pod-vault-addr',
-  podVaultCacert: '--pod-vault-cacert',
-  podVaultServerName: '--pod-vault-server-name',
-  copyKeys: '--copy-keys',
-} as const;
-const FLAGS = {
-  ...GUARDED,
-  cluster: '--cluster',
-  kv: '--kv',
-  folder: '--folder',
-  namespaces: '--namespaces',
-  namespace: '--namespace',
-} as const;
+const GUARDED = ALL_OPTIONS.filter(({ flag }) => flag?.later === 'guarded');
+/** The command is part of a policy's text, so another order would be a change in Vault. There, the cluster comes first. */
+const REMEMBERED = ALL_OPTIONS.filter(({ flag }) => flag?.later === 'remembered').sort(
+  (a, b) => Number(b.name === 'cluster') - Number(a.name === 'cluster'),
+);
 
 export function invocationOf(flags: SetupCommand, options: Partial<SetupOptions>): Invocation {
-  const words = Object.entries(FLAGS).flatMap(([key, flag]) => {
-    const value = flags[key as keyof typeof FLAGS];
-    if (!value) return [];
-    return value === true ? flag : [flag, asWord([value].flat().join())];
+  const words = [...GUARDED, ...REMEMBERED].flatMap((option) => {
+    const value = flags[option.field];
+    if (!value && typeof value !== 'number') return [];
+    return value === true ? flagOf(option) : [flagOf(option), asWord(String(value))];
   });
   const given: SetupCommand = { ...options, ...flags };
   return {
     command: ['kubernetes-vault setup', ...words].join(' '),
-    omitted: Object.entries(GUARDED).flatMap(([key, flag]) =>
-      given[key as keyof typeof GUARDED] === undefined ? flag : [],
-    ),
+    omitted: GUARDED.filter(({ field }) => given[field] === undefined).map(flagOf),
   };
+}
+
+/** The script looks for a flag in the last command by its text. Of the short forms, Vault has only ever stored `-f`. */
+function flagOf({ name }: NamedOption): string {
+  return name === 'filename' ? '-f' : `--${name}`;
 }
 
 /** The command becomes a comment in a policy, which ends with its line, and in which Vault still looks for templates. */

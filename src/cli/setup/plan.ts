@@ -1,5 +1,6 @@
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import type { PolicyApi } from '../../shared/kube/versions.ts';
+import type { SetupOptions } from './options/options.ts';
 
 /** How `setup` was called. */
 export interface Invocation {
@@ -9,18 +10,21 @@ export interface Invocation {
   readonly omitted: readonly string[];
 }
 
-/** Gives namespaces access to paths outside of their folders. */
-export interface Grant {
-  /** Exact names. */
-  readonly namespaces: readonly string[];
-  /** Paths as for `vault kv get` or `vault read`, so without the `data/` of KV version 2. A final `/*` means a folder. */
-  readonly read: readonly string[];
-  /** Paths that take arguments, such as `pki/issue/shop`. They can be read too. */
-  readonly write: readonly string[];
-}
+/** The plan has what follows from these options, in `cluster` and `vault`, or they only choose what is printed. */
+type Replaced =
+  | 'cluster'
+  | 'podVaultAddr'
+  | 'podVaultCacert'
+  | 'podVaultServerName'
+  | 'output'
+  | 'import'
+  | 'remove';
 
-/** Everything that the script and the Terraform file are made from. Names and paths hold no character that is special to a shell or a policy. */
-export interface SetupPlan {
+/**
+ * Everything that the script and the Terraform file are made from: the options of options/table.ts, and what `setup` has found.
+ * Names and paths hold no character that is special to a shell or a policy.
+ */
+export interface SetupPlan extends Omit<SetupOptions, Replaced> {
   readonly cluster: {
     /** The prefix of the mounts' and policies' names. */
     readonly name: string;
@@ -47,20 +51,6 @@ export interface SetupPlan {
     readonly serverName?: string | undefined;
   };
   readonly invocation?: Invocation;
-  /** The mount of the KV engine. */
-  readonly kv: string;
-  /** The layout of the namespaces' folders below `kv`: their parent, or a path with `{namespace}`. */
-  readonly folder: string;
-  /** The namespaces that get a role, as names or with a `*` at the end. Without the list, all do. */
-  readonly namespaces?: readonly string[] | undefined;
-  /** The versions of the KV engines that the grants name, by their mounts. It may have the version of `kv` too. */
-  readonly engines?: Readonly<Record<string, 1 | 2>> | undefined;
-  readonly grants?: readonly Grant[] | undefined;
-  /** The controllers' namespace. */
-  readonly namespace: string;
-  readonly registry?: string | undefined;
-  /** Give Vault a copy of the keys, even if it can reach the issuer. */
-  readonly copyKeys?: boolean;
 }
 
 /** The controllers' service account, whatever the release is called. */

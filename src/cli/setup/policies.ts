@@ -7,7 +7,8 @@ import {
   namespaceFolder,
 } from '../../shared/wire/namespace-folder.ts';
 import { COMMAND_MARK } from './marks.ts';
-import { type Grant, namesInVault, type SetupPlan } from './plan.ts';
+import type { Grant } from './options/types.ts';
+import { namesInVault, type SetupPlan } from './plan.ts';
 
 /** What only Vault knows. The script passes references to its own variables, and Terraform to its resources. */
 export interface KnownToVault {

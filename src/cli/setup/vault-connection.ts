@@ -19,7 +19,8 @@ import {
   readVaultAddress,
   type VaultAddress,
 } from '../../shared/wire/vault-address.ts';
-import { PUBLIC_CAS, SetupError, type SetupOptions } from './options/options.ts';
+import { SetupError, type SetupOptions } from './options/options.ts';
+import { PUBLIC_CAS } from './options/table.ts';
 import type { SetupPlan } from './plan.ts';
 
 const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;

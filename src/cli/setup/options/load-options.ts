@@ -1,5 +1,5 @@
 /** Combines the flags of `setup` with its access file. A flag replaces the key of the same name. */
-import { dirname, resolve } from 'node:path';
+import { dirname } from 'node:path';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ReadFile } from '../../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../../shared/config/files.ts';
@@ -10,8 +10,8 @@ import { foreignComment } from '../../../shared/config/yaml/syntax-problem.ts';
 import { isEmpty, parseTree, positionOf, type YamlTree } from '../../../shared/config/yaml/tree.ts';
 import { ACCESS_FILE } from './access-file.ts';
 import {
+  ALL_OPTIONS,
   DEFAULT_OPTIONS,
-  PUBLIC_CAS,
   type SetupCommand,
   SetupError,
   type SetupOptions,
@@ -31,7 +31,7 @@ export function loadOptions(
   readFile: ReadFile,
 ): SetupOptions {
   const file = filename === undefined ? undefined : readAccessFile(filename, readFile);
-  const options = { ...DEFAULT_OPTIONS, ...file?.options, ...flags };
+  const options: SetupOptions = Object.assign({}, DEFAULT_OPTIONS, file?.options, flags);
   const problems = contradictions(options).map(({ path, wrong, write }): ConfigProblem => {
     const [key = ''] = path;
     if (file === undefined || key in flags) throw new SetupError(`--${key} ${wrong}; ${write}`);
@@ -52,7 +52,7 @@ export function loadOptions(
 function readAccessFile(
   filename: string,
   readFile: ReadFile,
-): { tree: YamlTree; options: Partial<SetupOptions> } {
+): { tree: YamlTree; options: SetupCommand } {
   const text = textOf(filename, readFile);
   const problems: ConfigProblem[] = [];
   const tree = parseTree(text, problems);
@@ -69,22 +69,11 @@ function readAccessFile(
     const cause = unquotedPlaceholder(text) ?? foreignComment(text);
     throw new AccessFileError(filename, cause ? [cause] : withoutConsequences(problems));
   }
-  const {
-    'pod-vault-addr': address,
-    'pod-vault-cacert': ca,
-    'pod-vault-server-name': podVaultServerName,
-    'copy-keys': copyKeys,
-    ...rest
-  } = values;
-  const options = {
-    ...rest,
-    podVaultAddr: address?.text,
-    podVaultCacert: ca === undefined || ca === PUBLIC_CAS ? ca : resolve(dirname(filename), ca),
-    podVaultServerName,
-    copyKeys,
-  };
-  // A key without a value must not hide its default.
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const given = ALL_OPTIONS.flatMap(({ name, field, type }) => {
+    const value = values[name];
+    // A key without a value must not hide its default.
+    return value === undefined ? [] : [[field, type.locate?.(value, dirname(filename)) ?? value]];
+  });
   return { tree, options: Object.fromEntries(given) };
 }
 

@@ -1,33 +1,39 @@
-import type { SetupPlan } from '../plan.ts';
+/** The options of table.ts, as the code sees them: `pod-vault-addr` is the field `podVaultAddr`. */
+import { OPTIONS, type Option } from './table.ts';
 
-export const OUTPUTS = ['script', 'terraform'] as const;
-
-/** What `setup` is asked for, by its flags and its access file together. */
-export interface SetupOptions extends Omit<SetupPlan, 'cluster' | 'vault' | 'invocation'> {
-  readonly cluster?: string | undefined;
-  readonly podVaultAddr?: string | undefined;
-  /** A file, or `PUBLIC_CAS`. */
-  readonly podVaultCacert?: string | undefined;
-  readonly podVaultServerName?: string | undefined;
-  readonly output: (typeof OUTPUTS)[number];
-  readonly remove?: boolean;
-  readonly import?: boolean;
-}
+type Table = typeof OPTIONS;
+type Field<Name> = Name extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<Field<Rest>>}`
+  : Name & string;
+type Value<Row> = Row extends Option<infer T> ? T : never;
 
 /** The flags that were given. They have no defaults yet, because a default must not override the file. */
-export interface SetupCommand extends Partial<Omit<SetupOptions, 'engines' | 'grants'>> {
-  readonly filename?: string;
+export type SetupCommand = {
+  readonly [Name in keyof Table as Field<Name>]?: Value<Table[Name]> | undefined;
+};
+
+type Defaults = {
+  readonly [Name in keyof Table as Table[Name] extends { default: unknown }
+    ? Field<Name>
+    : never]: Value<Table[Name]>;
+};
+
+/** What `setup` is asked for, by its flags and its access file together. */
+export type SetupOptions = Omit<SetupCommand, 'filename' | keyof Defaults> & Defaults;
+
+export interface NamedOption extends Option {
+  readonly name: string;
+  readonly field: keyof SetupCommand;
 }
 
-export const DEFAULT_OPTIONS = {
-  kv: 'secret',
-  folder: 'apps',
-  namespace: 'kubernetes-vault',
-  output: 'script',
-} as const;
+export const ALL_OPTIONS: readonly NamedOption[] = Object.entries(OPTIONS).map(([name, row]) => {
+  const field = name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+  return { ...row, name, field: field as keyof SetupCommand };
+});
 
-/** As the pods' CA, this word means that a public CA has issued Vault's certificate. */
-export const PUBLIC_CAS = 'public';
+export const DEFAULT_OPTIONS = Object.fromEntries(
+  ALL_OPTIONS.flatMap((one) => (one.default === undefined ? [] : [[one.field, one.default]])),
+) as Defaults;
 
 /** A mistake in what `setup` was given. The message says what to do. */
 export class SetupError extends Error {}

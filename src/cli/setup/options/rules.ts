@@ -1,10 +1,10 @@
 /** The rules that concern several options at once. Each value is already valid by itself. */
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../shared/config/problem.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import type { Grant } from '../plan.ts';
 import { splitKvPath } from '../policies.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { SetupOptions } from './options.ts';
+import type { Grant } from './types.ts';
 
 /** A broken rule, with the path of the value in the access file. */
 export interface Contradiction extends Flaw {

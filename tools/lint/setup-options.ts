@@ -1,0 +1,57 @@
+/**
+ * Finds the options of `setup` that would be accepted and then ignored, and those without a test:
+ * `node tools/lint/setup-options.ts`. The compiler can't, because it never complains about a field that nothing reads.
+ */
+import { globSync, readFileSync } from 'node:fs';
+import { type BindingPattern, type Node, parseSync, Visitor } from 'oxc-parser';
+import { ALL_OPTIONS } from '../../src/cli/setup/options/options.ts';
+
+const FOLDER = 'src/cli/setup';
+/** The names and the types under which the options are passed around. */
+const HOLDER = /^(?:plan|options)$/;
+const HOLDER_TYPE = /: (?:Pick<)?Setup(?:Plan|Options|Command)\b(?!\[)/;
+
+/** The fields that the source reads as `plan.field`, `const { field } = plan` or `({ field }: SetupPlan)`. */
+export function fieldsReadIn(source: string): string[] {
+  const fields: string[] = [];
+  const textOf = ({ start, end }: Node) => source.slice(start, end);
+  const addKeys = (pattern: BindingPattern) => {
+    if (pattern.type !== 'ObjectPattern') return;
+    for (const one of pattern.properties) if (one.type === 'Property') fields.push(textOf(one.key));
+  };
+  new Visitor({
+    MemberExpression({ object, property }) {
+      if (HOLDER.test(textOf(object))) fields.push(textOf(property));
+    },
+    VariableDeclarator({ id, init }) {
+      if (init && HOLDER.test(textOf(init))) addKeys(id);
+    },
+    ObjectPattern(pattern) {
+      if (HOLDER_TYPE.test(textOf(pattern))) addKeys(pattern);
+    },
+  }).visit(parseSync('source.ts', source).program);
+  return fields;
+}
+
+function* problems(): Iterable<string> {
+  const read = (glob: string, exclude: string[] = []) =>
+    globSync(glob, { exclude }).map((file) => readFileSync(file, 'utf8'));
+  // To check an option against the others is not to use it.
+  const used = read(`${FOLDER}/**/*.ts`, [`${FOLDER}/options/rules.ts`]).flatMap(fieldsReadIn);
+  const tests = read('test/**/setup/**/*.test.ts').join('\n');
+  for (const { name, field } of ALL_OPTIONS) {
+    if (!used.includes(field)) {
+      yield `nothing reads the option ${name}: use plan.${field}, for example in ${FOLDER}/values.ts`;
+    }
+    if (!new RegExp(`--${name}\\b(?!-)|(?<![\\w-])(?:${name}|${field}):`).test(tests)) {
+      yield `no test sets the option ${name}: add one to test/unit/cli/setup/run-setup.test.ts`;
+    }
+  }
+}
+
+if (import.meta.main) {
+  for (const problem of problems()) {
+    console.error(`${FOLDER}/options/table.ts: ${problem}`);
+    process.exitCode = 1;
+  }
+}
