@@ -16,7 +16,8 @@ const REMEMBERED = ALL_OPTIONS.filter(({ flag }) => flag?.later === 'remembered'
 
 export function invocationOf(flags: SetupCommand, options: Partial<SetupOptions>): Invocation {
   const words = [...GUARDED, ...REMEMBERED].flatMap((option) => {
-    const value = flags[option.field];
+    // Only keys have mappings as their values.
+    const value = flags[option.field] as string | number | boolean | string[] | undefined;
     if (!value && typeof value !== 'number') return [];
     return value === true ? flagOf(option) : [flagOf(option), asWord(String(value))];
   });

@@ -9,13 +9,15 @@ import * as types from './types.ts';
 /** As the pods' CA, this word means that a public CA has issued Vault's certificate. */
 export const PUBLIC_CAS = 'public';
 
+type Scalar = string | number | boolean;
+
 export interface Option<T = unknown> {
   readonly type: types.OptionType<T>;
   /** For `--help`: a phrase in lower case, without the default. */
   readonly help: string;
   /** Replaces `help` in the manual and in editors, if there is more to say. It is Markdown, with links from docs/reference. */
   readonly reference?: string;
-  readonly default?: T;
+  readonly default?: NoInfer<T> & Scalar;
   /** Describes a default that can't be written as a value. */
   readonly otherwise?: string;
   /** Left out if the option is only a key. */
