@@ -100,7 +100,7 @@ for (const [reason, { spec, cause, remedy, follow }] of Object.entries(CASES)) {
       .followed()
       .flatMap(conditionsOf)
       .find((one) => one.reason === reason);
-    assert.match(condition?.remedy ?? world.conditions().join(), remedy);
+    assert.match(String(condition?.remedy ?? world.conditions().join()), remedy);
     await follow(running);
     await passes(60);
     const values = web.serving().map((value) => value.split(',')[0]);

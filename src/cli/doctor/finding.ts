@@ -1,8 +1,9 @@
 /** What the doctor finds, and how it is printed. */
 import { styleText } from 'node:util';
 import { stringify } from 'yaml';
+import type { Remedy } from '../../shared/base/advice.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { choiceFlags, withChoiceInCommands } from '../../shared/kube/api/kubeconfig-choice.ts';
+import { choiceFlags, withChoiceInRemedy } from '../../shared/kube/api/kubeconfig-choice.ts';
 
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
 export type Finding = Named & (Good | Bad);
@@ -14,6 +15,8 @@ interface Named {
   readonly subject?: string;
   /** Kubernetes objects that the remedy says to apply. */
   readonly manifests?: readonly object[];
+  /** The commands in the remedy, or in the reason of a skipped check, which may say how to check by hand. */
+  readonly commands?: readonly string[];
 }
 
 interface Good {
@@ -32,27 +35,41 @@ interface Bad {
 
 export interface FindingBuilder {
   ok(reason: string): Finding;
-  skipped(reason: string): Finding;
-  warning(reason: string, remedy: string): Finding;
-  failed(reason: string, remedy: string): Finding;
+  skipped(reason: Remedy): Finding;
+  warning(reason: string, remedy: Remedy): Finding;
+  failed(reason: string, remedy: Remedy): Finding;
 }
 
 export function about(check: string, subject?: string): FindingBuilder {
   const named: Named = subject === undefined ? { check } : { check, subject };
+  const advising = (remedy: Remedy): Named =>
+    typeof remedy === 'string' ? named : { ...named, commands: remedy.commands };
   return {
     ok: (reason) => ({ ...named, result: 'ok', reason }),
-    skipped: (reason) => ({ ...named, result: 'skipped', reason }),
-    warning: (reason, remedy) => ({ ...named, result: 'warning', reason, remedy }),
-    failed: (reason, remedy) => ({ ...named, result: 'failed', reason, remedy }),
+    skipped: (reason) => ({ ...advising(reason), result: 'skipped', reason: String(reason) }),
+    warning: (reason, remedy) => ({
+      ...advising(remedy),
+      result: 'warning',
+      reason,
+      remedy: String(remedy),
+    }),
+    failed: (reason, remedy) => ({
+      ...advising(remedy),
+      result: 'failed',
+      reason,
+      remedy: String(remedy),
+    }),
   };
 }
 
-/** A skipped check has no remedy, but its reason may say how to check by hand. Other reasons can quote a pod. */
-export function withChoiceInAdvice(finding: Finding, choice: KubeconfigChoice): Finding {
-  if ('remedy' in finding)
-    return { ...finding, remedy: withChoiceInCommands(finding.remedy, choice) };
-  if (finding.result === 'ok') return finding;
-  return { ...finding, reason: withChoiceInCommands(finding.reason, choice) };
+/** Returns the finding as it is printed. */
+export function withChoiceInAdvice(
+  { commands = [], ...finding }: Finding,
+  choice: KubeconfigChoice,
+): Finding {
+  return 'remedy' in finding
+    ? { ...finding, remedy: withChoiceInRemedy(finding.remedy, commands, choice) }
+    : { ...finding, reason: withChoiceInRemedy(finding.reason, commands, choice) };
 }
 
 export function findingName({ check, subject }: Finding): string {

@@ -1,4 +1,7 @@
 /** What `setup` says about the cluster's limits, and about the commands that follow it there. */
+
+import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
+import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts';
 import {
   FIRST_MINOR,
   isTooOldFor,
@@ -29,10 +32,13 @@ export function clusterLimits(version: string, policyApi: PolicyApi | undefined)
 }
 
 /** The lines that follow the command which installs the chart. A cluster with admission policies needs none. */
-export function deployAdvice({ policyApi }: SetupPlan['cluster']): string[] {
+export function deployAdvice(
+  { policyApi }: SetupPlan['cluster'],
+  choice: KubeconfigChoice = {},
+): string[] {
   if (policyApi !== undefined) return [];
   return [
     'Then deploy each app with:',
-    '  kubernetes-vault inject -f app.yaml | kubectl apply -f -',
+    `  ${withChoiceInCommand('kubernetes-vault inject -f app.yaml | kubectl apply -f -', choice)}`,
   ];
 }

@@ -1,5 +1,6 @@
 /** Explains why a pod that asks for secrets did not get our init container, and what to do about it in this cluster. */
 
+import { advise, type Remedy, runnable } from '../../shared/base/advice.ts';
 import { isKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { PolicyProbe } from '../../shared/kube/policy-probe.ts';
@@ -44,16 +45,16 @@ async function findCause(
 }
 
 const REPLACE_POD_REMEDY = 'replace the pod';
-const RUN_INJECT_REMEDY = 'pass its manifest through kubernetes-vault inject';
+const RUN_INJECT_REMEDY = advise`pass its manifest through ${runnable('kubernetes-vault inject')}`;
 const BETA_COMPONENT = '(before Kubernetes 1.36, also v1beta1)';
 
 /** `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
-type Wording = readonly [why: string, remedy: string];
+type Wording = readonly [why: string, remedy: Remedy];
 
 export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   serves: [
     'because it was created before the admission policy took effect, or annotated afterwards',
-    `the policy is in effect now, so ${REPLACE_POD_REMEDY}, for example with kubectl rollout restart. The annotations must be in the pod template`,
+    advise`the policy is in effect now, so ${REPLACE_POD_REMEDY}, for example with ${runnable('kubectl rollout restart')}. The annotations must be in the pod template`,
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
@@ -61,11 +62,11 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'not-installed': [
     'because the admission policy is not installed',
-    `set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
   unsupported: [
     'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    `${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    advise`${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
@@ -93,7 +94,7 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   unknown: [
     'for a reason that the API server did not tell',
-    `unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
 };
 
@@ -106,11 +107,11 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'not-installed': [
     MISSING_CAUSES['not-installed'][0],
-    `set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
   ],
   unsupported: [
     MISSING_CAUSES.unsupported[0],
-    `${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
+    advise`${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}. Before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
   ],
   'namespace-excluded': [
     MISSING_CAUSES['namespace-excluded'][0],
@@ -118,6 +119,6 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'no-role': [
     MISSING_CAUSES['no-role'][0],
-    `${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with kubernetes-vault setup. A name from-vault.NAME also needs injection.fromVault in the chart`,
+    advise`${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with ${runnable('kubernetes-vault setup')}. A name from-vault.NAME also needs injection.fromVault in the chart`,
   ],
 };

@@ -27,7 +27,8 @@ export function eventReporter({ logger, write }: EventReporterDeps): EventReport
     report(pod, problem, isNew) {
       const { reason, impact, message, remedy, names } = problem;
       const level = needsAction(problem) ? 'warn' : 'info';
-      if (isNew) logger[level]({ ...logFields(pod), reason, impact, remedy }, message);
+      if (isNew)
+        logger[level]({ ...logFields(pod), reason, impact, remedy: String(remedy) }, message);
       // A message that begins with the name of a file or variable is not capitalized, because names are case-sensitive.
       const sentence = names ? message : message.charAt(0).toUpperCase() + message.slice(1);
       const topic = `${reason} ${impact}`;

@@ -1,3 +1,4 @@
+import { advise, runnable } from '../../shared/base/advice.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
@@ -39,7 +40,7 @@ export const RISKS = {
   ],
   failing: [
     "a request about the pod's token failed",
-    'check that the AppRole still exists, and run kubernetes-vault doctor',
+    advise`check that the AppRole still exists, and run ${runnable('kubernetes-vault doctor')}`,
   ],
 } as const;
 

@@ -257,7 +257,10 @@ export class KeepAlive implements Disposable {
   #note(token: Token, risk: TokenRisk | undefined, detail?: string): void {
     if (risk !== undefined && risk !== token.risk) {
       const [message, remedy] = RISKS[risk];
-      this.#deps.logger.warn({ ...about(token.claim), reason: risk, detail, remedy }, message);
+      this.#deps.logger.warn(
+        { ...about(token.claim), reason: risk, detail, remedy: String(remedy) },
+        message,
+      );
     }
     token.risk = risk;
   }

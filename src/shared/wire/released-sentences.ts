@@ -28,3 +28,21 @@ export function diagnosisIn(message: string): unknown {
   const cause = CAUSES.find(([, words]) => text.includes(words))?.[0];
   return { text, grant: mergeGrants(grants), cause };
 }
+
+const KUBECTL =
+  /kubectl(?= (?:-n|api-resources|apply|auth|delete|describe|get|label|logs|rollout)\b)/;
+/** With a colon, the words are a mark in Vault. */
+const OURS = /kubernetes-vault(?= (?:doctor|inject|setup|status)\b(?!:))/;
+/** A pod or a namespace may be named like a program. After `kubectl exec … --`, the program runs in a pod. */
+const NO_ARGUMENT = /(?<![\w./-]|(?:--|-n|\b(?:pod|replicaset|controllerrevision)) )/;
+/** A value that a remedy quotes, such as a path from an annotation. An apostrophe begins none. */
+const QUOTED = /(?<!\w)'[^']*'(?:\\''[^']*')*|"(?:\\.|[^"\\])*"/;
+const QUOTED_OR_PROGRAM = new RegExp(
+  `(${QUOTED.source})|${NO_ARGUMENT.source}(?:${KUBECTL.source}|${OURS.source})`,
+  'g',
+);
+
+/** Adds flags to each command in a remedy from a controller up to 1.0.0-alpha.6, whose status lists no commands. */
+export function withFlagsInSentence(remedy: string, flags: string): string {
+  return remedy.replace(QUOTED_OR_PROGRAM, (found, inQuotes?: string) => inQuotes ?? found + flags);
+}

@@ -47,7 +47,7 @@ export async function examineApiServer(
     const { problem, remedy } =
       error instanceof KubeconfigError ? error : { problem: messageOf(error), remedy: usual };
     const reason = `there are no credentials for it: ${sanitize(problem)}`;
-    return [it.failed(reason, sanitize(remedy))];
+    return [it.failed(reason, typeof remedy === 'string' ? sanitize(remedy) : remedy)];
   }
   return await examineNodes(() => examineNode(access, clock), clock, { searches: false });
 }

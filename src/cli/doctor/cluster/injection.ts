@@ -1,4 +1,6 @@
 /** Checks that the admission policy is in effect. Without it, new pods start without their secrets. */
+
+import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
 import {
   isKubeError,
@@ -48,7 +50,7 @@ function checkState(state: PolicyState | KubeError, namespace: string): Finding 
   if (state === 'unsupported') {
     return it.failed(
       'the admission policy needs Kubernetes 1.36, and this cluster is older, so new pods start without their secrets',
-      `set injection.enabled=false and injection.manual=true in the chart, and pass manifests through kubernetes-vault inject: ${OLDER_CLUSTERS_GUIDE}`,
+      advise`set injection.enabled=false and injection.manual=true in the chart, and pass manifests through ${runnable('kubernetes-vault inject')}: ${OLDER_CLUSTERS_GUIDE}`,
     );
   }
   return it.failed(

@@ -1,4 +1,6 @@
 /** Which user the API server takes us for, and what that user may do. */
+
+import { advise, runnable } from '../../../shared/base/advice.ts';
 import { type Fields, fields, text } from '../../../shared/base/json.ts';
 import { patience } from '../../../shared/base/patience.ts';
 import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
@@ -191,7 +193,7 @@ export async function examineRight(client: KubeClient, right: Right): Promise<Fi
   const what = `${verb} ${resource}`;
   const where = namespace === undefined ? 'in all namespaces' : `in namespace ${namespace}`;
   const it = about('kubernetes.rights', right.subject ?? what);
-  const tryIt = `check with: kubectl auth can-i ${what}`;
+  const tryIt = advise`check with: ${runnable(`kubectl auth can-i ${what}`)}`;
   const unknown = (why: string) =>
     it.warning(`cannot find out whether this is allowed: ${why}`, tryIt);
   const status = await review(client, `review whether we may ${what}`, {

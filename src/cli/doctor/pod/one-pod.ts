@@ -1,5 +1,6 @@
 import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
+import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { hostPort, unfitPodIp } from '../../../shared/base/ip.ts';
@@ -267,7 +268,8 @@ export async function examineLastEvent(
     query: { fieldSelector: `involvedObject.uid=${uid}` },
   });
   if (isKubeError(list)) {
-    return it.skipped(`${list.message}; check with: kubectl describe pod -n ${namespace} ${name}`);
+    const describe = runnable(`kubectl describe pod -n ${namespace} ${name}`);
+    return it.skipped(advise`${list.message}; check with: ${describe}`);
   }
   const event = elements(list['items'])
     .map(fields)

@@ -11,6 +11,7 @@ import { type PolicyStates, withCause } from '../../../controller/delivery/missi
 import { explainIneligible } from '../../../controller/delivery/reporters/explain.ts';
 import { warningLines } from '../../../controller/delivery/reporters/manifest-warnings.ts';
 import type { PodWithTokenClaim } from '../../../controller/tokens/claim.ts';
+import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { unfitPodIp } from '../../../shared/base/ip.ts';
 import { elements, type Fields, fields, text } from '../../../shared/base/json.ts';
@@ -178,7 +179,7 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   }
   if (initState.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
   const previous = hasEnded(pod) ? '' : ' --previous';
-  const remedy = `check its log: kubectl logs -n ${pod.namespace} ${pod.name} -c ${name}${previous}`;
+  const remedy = advise`check its log: ${runnable(`kubectl logs -n ${pod.namespace} ${pod.name} -c ${name}${previous}`)}`;
   return it.failed(`it ended with exit code ${initState.exitCode}${said}`, remedy);
 }
 

@@ -7,6 +7,7 @@ import {
 } from '../../../controller/delivery/eligibility.ts';
 import { type PolicyStates, withCause } from '../../../controller/delivery/missing-container.ts';
 import { explainIneligible } from '../../../controller/delivery/reporters/explain.ts';
+import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { listAll } from '../../../shared/kube/collections.ts';
@@ -117,8 +118,8 @@ function checkIneligible(
   return (isOurFailure ? it.failed : it.warning)(message, remedy);
 }
 
-function forDetails({ namespace, name }: PodFacts): string {
-  return `for details, run: kubernetes-vault doctor pod ${namespace}/${name}`;
+function forDetails({ namespace, name }: PodFacts): Remedy {
+  return advise`for details, run: ${runnable(`kubernetes-vault doctor pod ${namespace}/${name}`)}`;
 }
 
 /** @param now the wall clock, in milliseconds since the Unix epoch */

@@ -1,6 +1,7 @@
 /** Whether the controllers' token has the rights that namespace roles need, and none that makes it a key to secrets. */
 
 import { namespaceRoleParameters } from '../../../controller/delivery/namespace-roles.ts';
+import { advise } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
@@ -49,7 +50,7 @@ async function examineNeeded(vault: VaultClient, roles: NamespaceRoleSettings) {
   const lacking = needed.filter((right) => !granted.includes(right)).map(([, , what]) => what);
   if (lacking.length === 0) return rights.ok('the token may create roles and mint secret_ids');
   const reason = `at auth/${mount}, the controller's token may not ${lacking.join(', or ')}`;
-  return rights.failed(reason, `correct namespaceRoles.mount, or ${setUpAgain(roles)}`);
+  return rights.failed(reason, advise`correct namespaceRoles.mount, or ${setUpAgain(roles)}`);
 }
 
 function forbiddenRights(roles: NamespaceRoleSettings, engines: Engines): Right[] {
@@ -128,7 +129,9 @@ function checkCreation(rule: OwnRule, roles: NamespaceRoleSettings): Finding[] {
   if (gap === undefined) return [];
   const reason = `someone who steals the controller's token can create roles ${gap.roles}`;
   const byHand = `in the policy ${rule.policy}, give ${sanitize(rule.path)} ${gap.limit}`;
-  return [excess.warning(reason, `${setUpAgain(roles)}, or, if the rule is your own: ${byHand}`)];
+  return [
+    excess.warning(reason, advise`${setUpAgain(roles)}, or, if the rule is your own: ${byHand}`),
+  ];
 }
 
 /** The first limit that a rule for creating roles lacks, and the roles that it therefore allows. */

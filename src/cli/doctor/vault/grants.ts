@@ -1,4 +1,6 @@
 /** Whether each namespace has in Vault what `namespaceRoles.grants` gives it, and no more. */
+
+import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { elements } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
@@ -91,7 +93,7 @@ async function examineRole(deps: GrantsDeps, role: string, policies: unknown): P
   if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...ofDeadRules];
   const sources = names.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
   const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.grants does not give it`;
-  const remedy = `if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
+  const remedy = advise`if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
   return [it.warning(reason, remedy), ...ofDeadRules];
 }
 
@@ -102,7 +104,7 @@ function checkDeadRules(
 ): Finding[] {
   const reason = describeDeadRules(rules, client, engines);
   if (reason === undefined) return [];
-  const remedy = `enable the engine, or correct the grant and ${setUpAgain(roles)}`;
+  const remedy = advise`enable the engine, or correct the grant and ${setUpAgain(roles)}`;
   return [about('namespace-roles.rules', sanitize(client.name)).warning(reason, remedy)];
 }
 
@@ -139,7 +141,7 @@ function remedyForMissing(
   { roles, engines }: GrantsDeps,
   missing: readonly string[],
   hasPolicy: boolean,
-): string {
+): Remedy {
   const versions = missing.flatMap((path) => {
     const { mount = '', kvVersion } = engineOf(engines, path) ?? {};
     return kvVersion === undefined ? [] : [`${sanitize(mount.slice(0, -1))}: ${kvVersion}`];
@@ -149,7 +151,7 @@ function remedyForMissing(
       ? ''
       : `. The access file needs engines: {${[...new Set(versions)].join(', ')}}`;
   // A token keeps the policies that its role had at the login.
-  return `${setUpAgain(roles)}${hasPolicy ? '' : ", and restart the namespace's pods"}${settings}`;
+  return advise`${setUpAgain(roles)}${hasPolicy ? '' : ", and restart the namespace's pods"}${settings}`;
 }
 
 function surplusRules(

@@ -1,4 +1,6 @@
 /** Whether Vault limits namespace roles to the namespaces in `namespaceRoles.namespaces`, as the controllers do. */
+
+import { advise } from '../../../shared/base/advice.ts';
 import { type Fields, fields, isPresent } from '../../../shared/base/json.ts';
 import { compileGlob } from '../../../shared/base/pattern.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
@@ -26,7 +28,7 @@ export function exampleNamespace(glob: string): string {
 /** @param login the role at which pods log in to fetch their role_id */
 export function checkBoundClaims(login: Fields, roles: NamespaceRoleSettings): Finding {
   const claim = fields(login['bound_claims'])[NAMESPACE_CLAIM];
-  const remedy = `give setup and namespaceRoles.namespaces the same namespaces, and ${setUpAgain(roles)}`;
+  const remedy = advise`give setup and namespaceRoles.namespaces the same namespaces, and ${setUpAgain(roles)}`;
   if (!isPresent(claim)) {
     if (isListed(roles, ANY_NAME)) return it.ok('every namespace may fetch its role_id');
     const reason =

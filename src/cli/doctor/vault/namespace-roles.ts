@@ -1,4 +1,6 @@
 /** Whether Vault has what namespace roles need. Reads settings only: no secret, and no role_id. */
+
+import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { systemClock } from '../../../shared/base/clock.ts';
 import { elements, type Fields, fields, text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
@@ -61,7 +63,7 @@ export async function examineNamespaceRoles(
 
 function checkEnginesAreKnown({ roles, engines }: Deps): Finding[] {
   if (engines.isComplete) return [];
-  const reason = `the token cannot read sys/mounts, so rules for a missing or changed engine may go unnoticed. To allow that, ${setUpAgain(roles)}`;
+  const reason = advise`the token cannot read sys/mounts, so rules for a missing or changed engine may go unnoticed. To allow that, ${setUpAgain(roles)}`;
   return [about('namespace-roles.rules').skipped(reason)];
 }
 
@@ -110,7 +112,7 @@ function compareKeys(
   it: FindingBuilder,
   copied: string[],
   current: string[],
-  remedy: string,
+  remedy: Remedy,
 ): Finding {
   const bare = (pem: string) => pem.replace(/\s/g, '');
   const inVault = copied.map(bare);
@@ -133,7 +135,7 @@ function examineLoginRole(deps: Deps, accessor: string) {
     const audiences = elements(role['bound_audiences']).map(String);
     if (!audiences.includes(roles.audience)) {
       const reason = `the pods' tokens have the audience ${roles.audience}, but ${path} accepts ${sanitize(audiences.join(', ')) || 'none'}`;
-      return [it.failed(reason, `correct namespaceRoles.audience, or ${setUpAgain(roles)}`)];
+      return [it.failed(reason, advise`correct namespaceRoles.audience, or ${setUpAgain(roles)}`)];
     }
     const policies = elements(role['token_policies']).map(String);
     if (role['user_claim'] !== NAMESPACE_CLAIM || policies.length === 0) {

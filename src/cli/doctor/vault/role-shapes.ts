@@ -1,4 +1,6 @@
 /** Whether a role at the mount of the namespaces lacks a limit that the controllers always set. */
+
+import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { elements } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
@@ -40,7 +42,7 @@ export async function examineRoleShapes(
   const policiesByRole = new Map<string, readonly string[]>();
   const end = clock.now() + TIME_LIMIT_MS;
   const wrong: string[] = [];
-  let whyIncomplete: string | undefined;
+  let whyIncomplete: Remedy | undefined;
   try {
     const roles = only === undefined ? await listRoles(vault, mount) : [only];
     for (const [checked, role] of roles.entries()) {
@@ -58,7 +60,7 @@ export async function examineRoleShapes(
     const { kind, detail } = vaultFailure(error);
     whyIncomplete =
       kind === 'denied'
-        ? `the token may not read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
+        ? advise`the token may not read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
         : `cannot read the roles at auth/${mount}: ${detail}`;
   }
   if (wrong.length > 0) return { finding: warnOf(mount, wrong, whyIncomplete), policiesByRole };
@@ -91,7 +93,7 @@ async function faultsOf(
 function warnOf(
   mount: string,
   wrong: readonly string[],
-  whyIncomplete: string | undefined,
+  whyIncomplete: Remedy | undefined,
 ): Finding {
   const caveat = whyIncomplete === undefined ? '' : `. There may be others: ${whyIncomplete}`;
   return it.warning(

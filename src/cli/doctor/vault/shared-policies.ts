@@ -1,4 +1,6 @@
 /** The two policies that all namespaces share: whether they give each namespace what is its own, and nothing more. */
+
+import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ownFolderPaths } from '../../setup/policies.ts';
@@ -55,7 +57,7 @@ export function checkFolderPolicy(
   const cause = describeEngine(engines, folder);
   if (engine === undefined && engines.isComplete) {
     const reason = `it has no rule that gives ${policy.purpose}: ${cause}`;
-    const remedy = `correct namespaceRoles.folder, or enable a KV engine there and ${setUpAgain(roles)}`;
+    const remedy = advise`correct namespaceRoles.folder, or enable a KV engine there and ${setUpAgain(roles)}`;
     return [about('namespace-roles.policy', policy.name).failed(reason, remedy)];
   }
   const ownPaths = (name: string) =>
@@ -65,7 +67,7 @@ export function checkFolderPolicy(
   const version = roles.managedBy === 'terraform' ? `, engines: {${kv}: ${engine?.kvVersion}}` : '';
   const settings = `kv: ${kv}, folder: '${folder.slice(engine?.mount.length)}'${version}`;
   const remedy = cause
-    ? `${setUpAgain(roles, { needsFile: true })}. The access file needs ${settings}`
+    ? advise`${setUpAgain(roles, { needsFile: true })}. The access file needs ${settings}`
     : setUpAgain(roles);
   return check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy });
 }
@@ -76,11 +78,11 @@ interface Expectation {
   /** Whether a rule gives each namespace only something of its own that belongs in this policy. */
   readonly isOwn: (rule: Access) => boolean;
   /** What to do about any other rule. */
-  readonly advice: (rule: Access) => string;
+  readonly advice: (rule: Access) => Remedy;
   /** A fact that may explain a missing rule. */
   readonly cause?: string | undefined;
   /** What to do about a missing rule. */
-  readonly remedy: string;
+  readonly remedy: Remedy;
 }
 
 function check(
@@ -111,7 +113,7 @@ function check(
     return [it.failed(reason, remedy), ...findings];
   }
   if (deadRules !== undefined) {
-    const byHand = `correct or remove each rule that you have added, and for the others, ${setUpAgain(roles)}`;
+    const byHand = advise`correct or remove each rule that you have added, and for the others, ${setUpAgain(roles)}`;
     findings.push(about('namespace-roles.rules', name).warning(deadRules, byHand));
   }
   return [it.ok(`it gives ${purpose}`), ...findings];
@@ -147,12 +149,12 @@ function givesAccess({ path, capabilities }: Access): boolean {
   return allowsAnything && !ABOUT_ITSELF.test(path);
 }
 
-function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engines): string {
+function adviseGrant(rule: Access, roles: NamespaceRoleSettings, engines: Engines): Remedy {
   const grant = asGrant(rule, engines);
   if (grant === undefined) {
     return 'no grant can give this. Move the rule to the policy of a role for one app: docs/explanation/logins.md#a-role-for-one-app';
   }
-  return `add this to the grants in the access file, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
+  return advise`add this to the grants in the access file, with the namespaces that need it: { namespaces: [NAMESPACE], ${grant} }. Then ${setUpAgain(roles, { needsFile: true })}, restart their pods, and remove the rule`;
 }
 
 /** The part of a grant that gives what the rule gives. A grant can't write to KV, nor have a wildcard but a final `/*`. */

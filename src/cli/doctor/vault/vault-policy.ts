@@ -1,6 +1,7 @@
 /** Whether the controller's token may do all that it needs to. Nothing is minted or issued. */
 
 import { ACCESSOR_PATHS } from '../../../controller/tokens/accessors.ts';
+import type { Remedy } from '../../../shared/base/advice.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
@@ -129,7 +130,7 @@ async function restore(
   client: VaultClient,
   roles: NamespaceRoleSettings | undefined,
   ...paths: string[]
-): Promise<string> {
+): Promise<Remedy> {
   return roles?.managedBy === 'terraform'
     ? setUpAgain(await withSetupCommand(client, roles))
     : allow(...paths);

@@ -1,4 +1,6 @@
 /** Whether Vault works, and accepts the controller's token. */
+
+import { advise } from '../../../shared/base/advice.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { CONNECTION_REMEDY } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
@@ -269,7 +271,7 @@ function explainNoToken(error: unknown, { vault, namespaceRoles }: ControllerSet
     ownToken.kind === 'kubernetes' &&
     ownToken.mount === namespaceRoles?.loginMount;
   const remedy = isFromSetup
-    ? `${setUpAgain(namespaceRoles)}, or correct ${from}`
+    ? advise`${setUpAgain(namespaceRoles)}, or correct ${from}`
     : `correct ${from}`;
   return ofToken.failed(`${from} did not provide a token: ${why}`, remedy);
 }

@@ -1,7 +1,7 @@
 /** The data of the script that `setup` prints, for a Vault administrator to read. Its code begins in script/setup.sh. */
 import { stringify } from 'yaml';
 import { quoted } from '../../../shared/base/shell-quote.ts';
-import { choiceFlags, withChoiceInCommands } from '../../../shared/kube/api/kubeconfig-choice.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
 import { COMMAND_MARK, mountMark } from '../marks.ts';
@@ -102,7 +102,7 @@ function nextSteps({ cluster, namespace, invocation }: SetupPlan): string {
     COMMAND: (invocation?.command ?? 'kubernetes-vault setup') + choiceFlags(choice, '--context'),
     HELM: `helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${namespace} --create-namespace`,
     HELM_CONTEXT: choiceFlags(choice, '--kube-context'),
-    DEPLOY_ADVICE: withChoiceInCommands(deployAdvice(cluster).join('\n'), choice),
+    DEPLOY_ADVICE: deployAdvice(cluster, choice).join('\n'),
   })}`;
 }
 

@@ -1,3 +1,4 @@
+import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { shortened } from '../../../shared/base/bounded.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
@@ -20,7 +21,7 @@ import type {
 /** What is wrong, and what to do about it. */
 export interface Explanation {
   readonly message: string;
-  readonly remedy: string;
+  readonly remedy: Remedy;
 }
 
 /** The reports that say what is wrong with a pod. */
@@ -84,13 +85,13 @@ export function explainIneligible(
     message: message.replace('%', () => detail) + consequence,
     remedy:
       mismatch === undefined
-        ? remedy.replace(APPLY_SETUP, setUpAgain(setup, { needsFile: true }))
+        ? typeof remedy === 'function'
+          ? remedy(setup)
+          : remedy
         : `${suggestRuleChange(mismatch)} ${RULES_LOCATION}`,
   };
 }
 
-/** In a remedy, this stands for the text of `setUpAgain`. */
-const APPLY_SETUP = '{apply setup}';
 const RULES_LOCATION = "under authorization.rules in the controller's configuration";
 const NATIVE_SIDECAR_REMEDY =
   'give it restartPolicy: Always (a native sidecar, Kubernetes 1.29 or later), or remove KEEP_RENEWING';
@@ -108,8 +109,13 @@ function suggestRuleChange(mismatch: RuleMismatch): string {
   }
 }
 
-/** A `%` in a message is replaced with the report's `detail`. */
-const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Explanation>> = {
+interface Wording {
+  /** A `%` is replaced with the report's `detail`. */
+  readonly message: string;
+  readonly remedy: string | ((setup?: KnownSetup) => Remedy);
+}
+
+const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
   'mirror-pod': {
     message: 'a mirror pod of a static manifest gets no credential',
     remedy: 'run it as an ordinary pod',
@@ -165,7 +171,8 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Explanation>> =
   },
   'namespace-not-allowed': {
     message: 'the namespace "%" gets no role of its own',
-    remedy: `add it to namespaces in access.yaml, have a Vault administrator ${APPLY_SETUP}, and upgrade the chart with the new values. If setup was given no such list, add it to namespaceRoles.namespaces`,
+    remedy: (setup) =>
+      advise`add it to namespaces in access.yaml, have a Vault administrator ${setUpAgain(setup, { needsFile: true })}, and upgrade the chart with the new values. If setup was given no such list, add it to namespaceRoles.namespaces`,
   },
   'namespace-of-controllers': {
     message: `the namespace "%" gets no role of its own, because the controllers could read its secrets`,
@@ -272,16 +279,19 @@ function separateRemedy(
   { text, grant, cause }: Diagnosis,
   pod: PodLogin,
   setup: KnownSetup | undefined,
-): { readonly says: string; readonly remedy?: string } {
+): { readonly says: string; readonly remedy?: Remedy } {
   if (cause === 'old-kubelet')
     return { says: text, remedy: 'do that, or move the pod to a newer node' };
   // The pod's owner controls the grant, so it must be for the pod's namespace.
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace) {
     return { says: text };
   }
-  const remedy = `if the namespace should have this access, have a Vault administrator ${setUpAgain(setup, { needsFile: true })}. Before that, ${describeGrant(grant)}`;
+  const remedy = advise`if the namespace should have this access, have a Vault administrator ${setUpAgain(setup, { needsFile: true })}. Before that, ${describeGrant(grant)}`;
   // An Event is cut at its end, where the grant is, so the pod's text has to give way.
-  return { says: shortened(text, MAX_MESSAGE_LENGTH - MAX_LEAD_IN_LENGTH - remedy.length), remedy };
+  return {
+    says: shortened(text, MAX_MESSAGE_LENGTH - MAX_LEAD_IN_LENGTH - remedy.text.length),
+    remedy,
+  };
 }
 
 /** Room for the words around the pod's text, such as "the init container ended with …". */
@@ -292,19 +302,19 @@ const GRANT_REMEDY =
   'move the secret to the folder of the namespace, or see docs/how-to/shared-secrets.md for grants. Add no rule to the policy that all namespaces share';
 
 /** Returns the remedy for a pod with vault-role or a namespace role, or undefined if the general remedy applies. */
-function remedyForLogin(reason: FailureReason | Result, pod: PodLogin): string | undefined {
+function remedyForLogin(reason: FailureReason | Result, pod: PodLogin): Remedy | undefined {
   if (pod.vaultRole !== undefined) {
     return reason === 'no-credential' ? "check the init container's log" : undefined;
   }
   if (!pod.usesNamespaceRole) return undefined;
   if (reason === 'login-refused') {
-    return 'if that does not say what to do, run kubernetes-vault doctor, which checks what namespace roles need';
+    return advise`if that does not say what to do, run ${runnable('kubernetes-vault doctor')}, which checks what namespace roles need`;
   }
   return reason === 'secret-denied' ? GRANT_REMEDY : undefined;
 }
 
 /** The answer `write-failed` stands for any problem with a secret. It is a denial if the pod suggests a rule for a policy. */
-function remedyForAnswer(result: Result, { cause }: Diagnosis, pod: PodLogin): string {
+function remedyForAnswer(result: Result, { cause }: Diagnosis, pod: PodLogin): Remedy {
   if (result === 'write-failed' && cause === 'missing-rule') {
     return remedyForLogin('secret-denied', pod) ?? EXIT_REMEDIES['secret-denied'];
   }
@@ -362,7 +372,7 @@ function explainRole(
   { kind, role, detail }: RoleProblem,
   setup: KnownSetup | undefined,
 ): Explanation {
-  const runSetup = `have a Vault administrator ${setUpAgain(setup)}`;
+  const runSetup = advise`have a Vault administrator ${setUpAgain(setup)}`;
   const { name } = role;
   const createRole =
     role.kind === 'named'
@@ -374,13 +384,13 @@ function explainRole(
       const mount = role.kind === 'namespace' ? role.mount : '<mount>';
       return {
         message: `Vault has no AppRole mount at auth/${mount} for the namespaces' roles (${detail})`,
-        remedy: `${runSetup}, or correct namespaceRoles.mount`,
+        remedy: advise`${runSetup}, or correct namespaceRoles.mount`,
       };
     }
     case 'role-not-created':
       return {
         message: `Vault does not let the controller create the namespace's role "${name}" (${detail})`,
-        remedy: `${runSetup}, and check that namespaceRoles has the values that setup gives`,
+        remedy: advise`${runSetup}, and check that namespaceRoles has the values that setup gives`,
       };
     case 'role-missing':
       return {
@@ -393,7 +403,7 @@ function explainRole(
         remedy:
           role.kind === 'named'
             ? `let a policy of the controller's token update auth/<mount>/role/${name}/secret-id; if you add another policy, replace vault.token as well (with vault.auth, wait a minute)`
-            : `${runSetup}, so that the controller's policy may update auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
+            : advise`${runSetup}, so that the controller's policy may update auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
       };
     case 'role-rejected':
       return {

@@ -62,7 +62,10 @@ function logPodReport(
       );
     case 'interception': {
       const { message, remedy } = explain(report);
-      return logger.error({ ...fields, certainty: report.certainty, remedy }, message);
+      return logger.error(
+        { ...fields, certainty: report.certainty, remedy: String(remedy) },
+        message,
+      );
     }
   }
 }
@@ -100,5 +103,5 @@ function logVaultReport(
 }
 
 function warn(logger: Logger, fields: LogFields, { message, remedy }: Explanation): void {
-  logger.warn({ ...fields, remedy }, message);
+  logger.warn({ ...fields, remedy: String(remedy) }, message);
 }

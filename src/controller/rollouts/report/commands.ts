@@ -1,4 +1,6 @@
 /** The commands in the remedies for one workload, complete enough to paste. */
+
+import { type Advice, advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
 import { displayPath } from '../../../shared/wire/versions.ts';
@@ -10,12 +12,12 @@ import { versionsIn } from '../versions-annotation.ts';
 import { fixSecret, restoreSecret } from './vault-commands.ts';
 
 export interface Commands {
-  readonly restart: string;
-  readonly deletePod: (name: string) => string;
+  readonly restart: Advice;
+  readonly deletePod: (name: string) => Advice;
   // The others are whole clauses, because a command is not always the way.
-  readonly resume: string;
+  readonly resume: Advice;
   /** Returns to the last good revision. Undefined if there is no way back. */
-  readonly goBack: string | undefined;
+  readonly goBack: Remedy | undefined;
   readonly fixSecret: string;
   readonly restoreSecret: (path: string) => string;
 }
@@ -26,9 +28,9 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
   const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
   return {
-    restart: `kubectl rollout restart ${target(owner)}${manager}`,
-    deletePod: (name) => `kubectl delete pod ${name} -n ${owner.namespace}`,
-    resume: `run kubectl rollout resume ${target(owner)}${inGit}`,
+    restart: runnable(`kubectl rollout restart ${target(owner)}${manager}`),
+    deletePod: (name) => runnable(`kubectl delete pod ${name} -n ${owner.namespace}`),
+    resume: advise`run ${runnable(`kubectl rollout resume ${target(owner)}`)}${inGit}`,
     goBack: goBack(workload),
     fixSecret: fixSecret(versionToRestore(workload), status.vault),
     restoreSecret(path) {
@@ -41,13 +43,13 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   };
 }
 
-function goBack(workload: TrackedWorkload): string | undefined {
+function goBack(workload: TrackedWorkload): Remedy | undefined {
   const lastGood = workload.status.comparison?.lastGood;
   if (lastGood === undefined) return undefined;
   const tool = toolThatReverts(workload, lastGood);
   if (tool) return `revert the release in Git, because ${tool} would take back an undo`;
   const command = undoCommand(workload, lastGood);
-  return command && `run ${command}`;
+  return command && advise`run ${runnable(command)}`;
 }
 
 function toolThatReverts({ facts }: TrackedWorkload, { release }: Revision): string | undefined {

@@ -1,5 +1,6 @@
 /** Turns a workload's status into messages and remedies for Events, the log and the status page. */
 
+import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import type { Explanation } from '../../delivery/reporters/explain.ts';
@@ -39,7 +40,7 @@ type Reason =
 type MessageTemplate = (
   detail: string,
   commands: Commands,
-) => readonly [message: string, remedy: string];
+) => readonly [message: string, remedy: Remedy];
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
 const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
@@ -66,13 +67,16 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'pod-to-delete': (pod, { deletePod }) => [
     `the StatefulSet does not replace the pod ${pod} while it is not ready`,
-    `run ${deletePod(pod)}`,
+    advise`run ${deletePod(pod)}`,
   ],
   'no-new-pod': () => [
     'no pod has been replaced for 10 minutes',
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
-  paused: (_, { resume }) => ['the Deployment is paused', `${resume}, or ${USE_RESTART_REMEDY}`],
+  paused: (_, { resume }) => [
+    'the Deployment is paused',
+    advise`${resume}, or ${USE_RESTART_REMEDY}`,
+  ],
   recreate: () => [
     'the strategy Recreate would stop all pods at once',
     `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
@@ -99,23 +103,23 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   refused: (error, { restart }) => [
     `the API server refuses the controllers (${error})`,
-    `${remedyForRefusal(error, WORKLOADS_RBAC_RULE)}; until then, run ${restart} after each change`,
+    advise`${remedyForRefusal(error, WORKLOADS_RBAC_RULE)}; until then, run ${restart} after each change`,
   ],
   unguarded: () => [
     'the controllers patch nothing while no admission policy limits them to one annotation',
-    'install the guard (docs/how-to/rollouts.md), and run kubernetes-vault doctor',
+    advise`install the guard (docs/how-to/rollouts.md), and run ${runnable('kubernetes-vault doctor')}`,
   ],
   'held-back': (lostPath, { restart, fixSecret }) => [
     `its rollout failed and was undone, ${lostPath ? `and Vault no longer has the earlier version of ${lostPath}` : 'so the workload keeps the earlier value'}`,
-    `${fixSecret}; to try the latest version again, run ${restart}`,
+    advise`${fixSecret}; to try the latest version again, run ${restart}`,
   ],
   'failing-release': (_, { goBack, restart }) => [
     'the latest release is failing, and no rollout starts on top of it while an earlier one still serves',
-    `if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${goBack ? `. To go back, ${goBack}` : ''}. If the old value has leaked, see ${LEAK_PAGE}`,
+    advise`if the release needs the new version, run ${restart}. Otherwise the secret follows when you fix the release${goBack ? advise`. To go back, ${goBack}` : ''}. If the old value has leaked, see ${LEAK_PAGE}`,
   ],
   undone: (_, { fixSecret }) => [
     'its rollout was taken back before any pod had failed, so it starts again within 10 minutes',
-    `${fixSecret}. To take back a release, see its revision in kubernetes-vault status. If a tool deploys with kubectl replace, use apply`,
+    advise`${fixSecret}. To take back a release, see its revision in ${runnable('kubernetes-vault status')}. If a tool deploys with kubectl replace, use apply`,
   ],
   owned: (owner) => [
     `the workload's owner, ${owner}, has put its own pod template back, so this version gets no second rollout`,
@@ -123,11 +127,11 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'too-often': (_, { restart }) => [
     'the workload has rolled so often that it now gets only one rollout in 10 minutes',
-    `find out what keeps writing the secret; to take this version at once, run ${restart}`,
+    advise`find out what keeps writing the secret; to take this version at once, run ${restart}`,
   ],
   halted: (_, { restart, fixSecret }) => [
     `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so no other starts`,
-    `${fixSecret}; to take it anyway, run ${restart}`,
+    advise`${fixSecret}; to take it anyway, run ${restart}`,
   ],
   'needs-deleted': (path, { restoreSecret }) => [
     `new pods could not start, because ${path} is deleted`,
@@ -135,7 +139,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'read-again': (_, { restart }) => [
     'the new pods have read another version',
-    `check that pods and controllers use the same Vault, and run ${restart}`,
+    advise`check that pods and controllers use the same Vault, and run ${restart}`,
   ],
   'version-lost': (versionsAndPods) => [
     `Vault no longer has ${versionsAndPods}, so any new pod reads the latest version`,
@@ -143,7 +147,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'wrong-version': (pod, { deletePod }) => [
     `the pod ${pod} is crashing, and has read other versions than its revision keeps`,
-    `run ${deletePod(pod)}`,
+    advise`run ${deletePod(pod)}`,
   ],
   deleted: (path, { restoreSecret }) => [
     `the latest version of ${path} is deleted or destroyed, and the pods keep the value that they have`,
@@ -174,7 +178,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   // unless the path is allowed for the pod's namespace.
   'not-granted': () => [
     'some secrets start no rollout, because the controllers do not follow their paths for this namespace',
-    `with a namespace role, list them under grants in access.yaml, ${setUpAgain({}, { needsFile: true })}, then upgrade the chart; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
+    advise`with a namespace role, list them under grants in access.yaml, ${setUpAgain({}, { needsFile: true })}, then upgrade the chart; with another role, add a prefix to rollouts.paths; or ${USE_RESTART_REMEDY}`,
   ],
   'too-many': () => [
     `some secrets start no rollout, because the namespace has more than ${MAX_PATHS_PER_NAMESPACE} paths`,
@@ -182,7 +186,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unreadable: (pathAndError) => [
     `a secret starts no rollout, because the controllers cannot read ${pathAndError}`,
-    `for a namespace's folder or a grant, ${setUpAgain()}; for rollouts.paths, allow read on that path in the controllers' policy`,
+    advise`for a namespace's folder or a grant, ${setUpAgain()}; for rollouts.paths, allow read on that path in the controllers' policy`,
   ],
   'not-recorded': (error) => [
     `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${error})`,
@@ -215,7 +219,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
     const [message, remedy] = MESSAGES[reason](detail, commands);
     // An Event must not go on advising a command that no longer works.
-    return { state, reason, message: prefix + message, remedy, subject: remedy };
+    return { state, reason, message: prefix + message, remedy, subject: String(remedy) };
   };
   const warnings = [...status.warnings, ...(recordProblem ? [recordProblem] : [])].map((warning) =>
     toCondition('unfollowed', warning),
@@ -239,7 +243,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
-    const remedy = 'follow it with kubectl rollout status';
+    const remedy = advise`follow it with ${runnable('kubectl rollout status')}`;
     return [{ state: 'rolling', reason: 'rolling', message, remedy, subject: '' }, ...warnings];
   }
   if (blocker === undefined) return warnings;
@@ -272,6 +276,11 @@ function withSuspect(
   const advice = comparison.isSameRelease
     ? fixSecret
     : 'after a return to the last good release, the secret is tried by itself, unless it is held back';
-  const remedy = `${stuck.remedy}; ${advice}${goBack ? `. To go back at once, ${goBack}` : ''}`;
-  return { ...stuck, message: `${stuck.message}. ${suspect}`, remedy, subject: suspect + remedy };
+  const remedy = advise`${stuck.remedy}; ${advice}${goBack ? advise`. To go back at once, ${goBack}` : ''}`;
+  return {
+    ...stuck,
+    message: `${stuck.message}. ${suspect}`,
+    remedy,
+    subject: suspect + remedy.text,
+  };
 }

@@ -57,7 +57,11 @@ export class EventReporter {
     keyOf: ({ state, reason, subject }) => `${state} ${reason} ${subject}`,
     needsAction: () => true,
     report: ({ workload }, { eventReason, state, reason, message, remedy }, isNew) => {
-      if (isNew) this.#deps.logger.warn({ ...logFields(workload), state, reason, remedy }, message);
+      if (isNew)
+        this.#deps.logger.warn(
+          { ...logFields(workload), state, reason, remedy: String(remedy) },
+          message,
+        );
       this.#write(workload, eventReason, reason, `${capitalizeFirstWord(message)}: ${remedy}`);
     },
   });
@@ -88,7 +92,7 @@ export class EventReporter {
     if (retired === undefined || kept === undefined || !vault.has(kept.path)) return;
     const message = `back on an earlier revision, but not on its version of ${kept.path}, because no pod has failed with version ${kept.version}`;
     const remedy = fixSecret(retired, vault);
-    this.#deps.logger.info({ ...logFields(workload), remedy }, message);
+    this.#deps.logger.info({ ...logFields(workload), remedy: String(remedy) }, message);
     const text = `${capitalizeFirstWord(message)}: ${remedy}`;
     this.#write(workload, 'VaultVersionKept', current.hash, text);
   }

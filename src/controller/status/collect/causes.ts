@@ -1,5 +1,6 @@
 /** Why pods are listed, and their groups by cause. */
 
+import { commandsIn } from '../../../shared/base/advice.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { roleOf } from '../../../shared/kube/pod-facts.ts';
@@ -68,7 +69,8 @@ function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefine
   const pods = members
     .slice(0, MOST_PODS_IN_GROUP)
     .map(({ pod, time }) => ({ ...pod, time: timeText(time) }));
-  const group = { id, reason, severity, message, remedy, count: members.length, pods };
+  const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
+  const group = { id, reason, severity, message, ...advice, count: members.length, pods };
   return lacksContainer ? { ...group, lacksContainer } : group;
 }
 

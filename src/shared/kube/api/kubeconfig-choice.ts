@@ -1,6 +1,8 @@
 /** Checks `--context` and `--kubeconfig`, and passes them on to the commands that the user is told to run. */
 import { existsSync, statSync } from 'node:fs';
+import { fields } from '../../base/json.ts';
 import { quoted } from '../../base/shell-quote.ts';
+import { withFlagsInSentence } from '../../wire/released-sentences.ts';
 import { contextNames, type KubeconfigChoice } from './kubeconfig.ts';
 
 /**
@@ -43,34 +45,45 @@ export function choiceFlags(
   return flag('--kubeconfig', kubeconfig) + flag(contextFlag, context);
 }
 
-const KUBECTL =
-  /kubectl(?= (?:-n|api-resources|apply|auth|delete|describe|get|label|logs|rollout)\b)/;
-/** With a colon, the words are a mark in Vault. */
-const OURS = /kubernetes-vault(?= (?:doctor|inject|setup|status)\b(?!:))/;
-/** A pod or a namespace may be named like a program. After `kubectl exec … --`, the program runs in a pod. */
-const NO_ARGUMENT = /(?<![\w./-]|(?:--|-n|\b(?:pod|replicaset|controllerrevision)) )/;
-/** A value that a remedy quotes, such as a path from an annotation. An apostrophe begins none. */
-const QUOTED = /(?<!\w)'[^']*'(?:\\''[^']*')*|"(?:\\.|[^"\\])*"/;
-const QUOTED_OR_PROGRAM = new RegExp(
-  `(${QUOTED.source})|${NO_ARGUMENT.source}(?:${KUBECTL.source}|${OURS.source})`,
-  'g',
-);
+/** Our programs, where a shell would run them. The first two alternatives skip what is escaped or quoted. */
+const PROGRAM = /\\.|'[^']*'|(?<=^|\$\(|\| )(kubectl|kubernetes-vault)(?= |$)/g;
 
-/**
- * Adds the choice to each command in a remedy, so that a pasted one does not act on another cluster. This is done to
- * the finished remedy, because the controllers write many, and know nothing of the user's kubeconfig. Never pass a
- * message: it can repeat whatever a pod has said.
- */
-export function withChoiceInCommands(remedy: string, choice: KubeconfigChoice): string {
-  const flags = choiceFlags(choice);
-  return remedy.replace(QUOTED_OR_PROGRAM, (found, inQuotes?: string) => inQuotes ?? found + flags);
+/** Adds the choice to a shell command line, so that it does not act on another cluster when it is pasted. */
+export function withChoiceInCommand(command: string, choice: KubeconfigChoice): string {
+  return command.replace(PROGRAM, (found, program) =>
+    program ? found + choiceFlags(choice) : found,
+  );
 }
 
-/** Copies JSON data, and adds the choice to the fields `remedy` and `command` at any depth. */
+/** This is done to the finished remedy, because the controllers write many, and know nothing of the user's kubeconfig. */
+export function withChoiceInRemedy(
+  remedy: string,
+  commands: readonly string[],
+  choice: KubeconfigChoice,
+): string {
+  // One command can begin with another, so the longest comes first.
+  return commands
+    .toSorted((a, b) => b.length - a.length)
+    .reduce(
+      (text, command) => text.replaceAll(command, () => withChoiceInCommand(command, choice)),
+      remedy,
+    );
+}
+
+/** Copies a status, and adds the choice to the fields `remedy`, `commands` and `command` at any depth. */
 export function withChoiceInRemedies<Data>(data: Data, choice: KubeconfigChoice): Data {
-  return JSON.parse(JSON.stringify(data), (key, value: unknown) =>
-    typeof value === 'string' && (key === 'remedy' || key === 'command')
-      ? withChoiceInCommands(value, choice)
-      : value,
-  );
+  return JSON.parse(JSON.stringify(data), (key, value: unknown) => {
+    if (key === 'command' && typeof value === 'string') return withChoiceInCommand(value, choice);
+    const group = fields(value);
+    const { remedy, commands } = group;
+    if (typeof remedy !== 'string') return value;
+    if (!Array.isArray(commands))
+      return { ...group, remedy: withFlagsInSentence(remedy, choiceFlags(choice)) };
+    const listed = commands.filter((command) => typeof command === 'string');
+    return {
+      ...group,
+      remedy: withChoiceInRemedy(remedy, listed, choice),
+      commands: listed.map((command) => withChoiceInCommand(command, choice)),
+    };
+  });
 }

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { resolve, sep } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
+import { advise, type Remedy, runnable } from '../../base/advice.ts';
 import type { Clock } from '../../base/clock.ts';
 import { messageOf } from '../../base/errors.ts';
 import { count, elements, type Fields, fields, fieldsIn, text, time } from '../../base/json.ts';
@@ -25,9 +26,9 @@ interface Login {
 export class KubeconfigError extends Error {
   override readonly name = 'KubeconfigError';
   readonly problem: string;
-  readonly remedy: string;
+  readonly remedy: Remedy;
 
-  constructor(problem: string, remedy: string) {
+  constructor(problem: string, remedy: Remedy) {
     super(`${problem}; ${remedy}`);
     this.problem = problem;
     this.remedy = remedy;
@@ -70,7 +71,7 @@ export async function loginOf(
   };
 }
 
-const TRY_KUBECTL = 'log in again, and check with kubectl auth whoami';
+const TRY_KUBECTL = advise`log in again, and check with ${runnable('kubectl auth whoami')}`;
 
 /** Runs the programs that a kubeconfig names. They may prompt the user, so a result is kept until it expires. */
 export class LoginPlugins {
@@ -126,7 +127,7 @@ export class LoginPlugins {
     // A refresh token may work only once, and only kubectl saves the next one.
     throw new KubeconfigError(
       "the token of the kubeconfig's auth-provider has expired",
-      'run kubectl auth whoami, which renews it',
+      advise`run ${runnable('kubectl auth whoami')}, which renews it`,
     );
   }
 

@@ -76,9 +76,12 @@ test('only a denial gets advice about grants and policies', () => {
       { kind: 'answered', result: 'write-failed', detail, ...readDiagnosis(detail) },
       { namespace: 'shop', usesNamespaceRole: true },
     ).remedy;
-  assert.doesNotMatch(remedyFor('the value of PASSWORD has a single quote'), /grant|policy/);
-  assert.doesNotMatch(remedyFor('Vault has no secret at secret/data/shop'), /grant|policy/);
-  assert.match(remedyFor('an administrator must allow it: path "a/b"'), /Add no rule/);
+  assert.doesNotMatch(
+    String(remedyFor('the value of PASSWORD has a single quote')),
+    /grant|policy/,
+  );
+  assert.doesNotMatch(String(remedyFor('Vault has no secret at secret/data/shop')), /grant|policy/);
+  assert.match(String(remedyFor('an administrator must allow it: path "a/b"')), /Add no rule/);
 });
 
 test('a path with the wrapping token in it is dropped', () => {
@@ -99,6 +102,6 @@ test('remedies name the way in which Vault is managed', () => {
   ] as const) {
     const setup = { managedBy };
     assert.match(eventOf('shop', lacking('shop', ['secret/a']), setup), way);
-    assert.match(explainIneligible('namespace-not-allowed', 'shop', { setup }).remedy, way);
+    assert.match(String(explainIneligible('namespace-not-allowed', 'shop', { setup }).remedy), way);
   }
 });

@@ -131,7 +131,7 @@ test('many long names leave room for the remedy in an Event', () => {
       problems: [problem(reason, 8e15, names)],
     });
     assert.match(message, /^0x+, .*, 15 more: /);
-    assert.ok(message.length + remedy.length < 1_000, reason);
+    assert.ok(message.length + String(remedy).length < 1_000, reason);
   }
 });
 

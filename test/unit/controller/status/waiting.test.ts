@@ -65,7 +65,7 @@ test('a remedy names the way in which Vault is managed', async () => {
   const remedies = listWaiting(pods, rig.clock, { managedBy: 'terraform' }).map(
     ({ cause }) => cause.remedy,
   );
-  assert.equal(remedies.filter((it) => it.includes('--output terraform')).length, 3);
+  assert.equal(remedies.filter((it) => String(it).includes('--output terraform')).length, 3);
 });
 
 test('what a pod has answered stays during the next try', async () => {

@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { setupScript } from '../../../../src/cli/setup/script/script.ts';
-import {
-  withChoiceInCommands,
-  withChoiceInRemedies,
-} from '../../../../src/shared/kube/api/kubeconfig-choice.ts';
+import { advise, runnable } from '../../../../src/shared/base/advice.ts';
+import { withChoiceInRemedies } from '../../../../src/shared/kube/api/kubeconfig-choice.ts';
 
 // @ stands for the place of the flags.
 for (const expected of [
@@ -20,13 +18,23 @@ for (const expected of [
   "the pod's path is missing: vault kv put 'a'\\''s kubectl get b', and run kubernetes-vault@ doctor",
   'its description is "kubernetes-vault setup: cluster 1"',
 ]) {
-  test(`the context is added as in: ${expected}`, () => {
+  test(`a remedy from a released controller gets the context as in: ${expected}`, () => {
     assert.equal(
-      withChoiceInCommands(expected.replaceAll('@', ''), { context: 'prod' }),
+      withChoiceInRemedies({ remedy: expected.replaceAll('@', '') }, { context: 'prod' }).remedy,
       expected.replaceAll('@', ' --context prod'),
     );
   });
 }
+
+test('only the commands that a remedy lists get the context', () => {
+  const [get, pipe] = ['kubectl get pod web', 'kubectl get pod web | kubernetes-vault inject'];
+  const { text, commands } =
+    advise`kubectl apply undoes it: run ${runnable(get)}, then ${runnable(pipe)}`;
+  assert.equal(
+    withChoiceInRemedies({ remedy: text, commands }, { context: 'a' }).remedy,
+    'kubectl apply undoes it: run kubectl --context a get pod web, then kubectl --context a get pod web | kubernetes-vault --context a inject',
+  );
+});
 
 const ODD = { context: `Bob's "$&"`, kubeconfig: '/my files/config' };
 const QUOTED = String.raw`'Bob'\''s "$&"'`;

@@ -1,6 +1,7 @@
 /** Names the NetworkPolicies that keep a pod waiting, and offers policies that allow what it needs. */
 
 import { networkDoctorCommand } from '../../../../controller/delivery/reporters/doctor-command.ts';
+import { advise, runnable } from '../../../../shared/base/advice.ts';
 import { type Fields, text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
@@ -21,10 +22,8 @@ import { judge } from './policy-rules.ts';
 /** What the doctor saw when it connected to the pod's port from a controller's pod. */
 export type PortSeen = 'answers' | 'silent' | 'unknown';
 
-const OTHER_CAUSES = [
-  "look for other kinds of policies: kubectl api-resources | grep -i 'network.*polic' lists them, such as Cilium's and Calico's.",
-  'Also check service meshes, firewalls between the nodes, and whether the network plugin ignores endPort',
-].join(' ');
+const LIST_KINDS = runnable("kubectl api-resources | grep -i 'network.*polic'");
+const OTHER_CAUSES = advise`look for other kinds of policies: ${LIST_KINDS} lists them, such as Cilium's and Calico's. Also check service meshes, firewalls between the nodes, and whether the network plugin ignores endPort`;
 
 /**
  * The controllers may not list policies, so in their pod the user passes them in.
@@ -37,7 +36,7 @@ export async function examineNetwork(
   push: { readonly port: number | undefined; readonly seen: PortSeen },
 ): Promise<Finding[]> {
   const it = about('pod.network');
-  const remedy = `run this with the right to read them: ${networkDoctorCommand(settings.kubernetes, pod)}`;
+  const remedy = advise`run this with the right to read them: ${runnable(networkDoctorCommand(settings.kubernetes, pod))}`;
   let objects = objectsFromApiServer(client);
   if (command.networkPolicies !== undefined) {
     const items = await readList(command.networkPolicies);
@@ -51,7 +50,9 @@ export async function examineNetwork(
   if (own instanceof Error) {
     const reason = `the NetworkPolicies cannot be read (${own.message})`;
     return [
-      push.seen === 'silent' ? it.warning(reason, remedy) : it.skipped(`${reason}; ${remedy}`),
+      push.seen === 'silent'
+        ? it.warning(reason, remedy)
+        : it.skipped(advise`${reason}; ${remedy}`),
     ];
   }
   const waiting = { json, initContainer: pod.initContainer, pushPort: push.port };

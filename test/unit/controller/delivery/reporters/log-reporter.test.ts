@@ -84,7 +84,7 @@ for (const reason of REASONS) {
   const what = reason.kind === 'answered' ? `the answer ${reason.result}` : reason.kind;
   test(`S14 S21 the message for ${what} says what is wrong, and what to do`, async () => {
     const { message, remedy } = explainDelay(reason);
-    assert.ok(message.length > 10 && remedy.length > 5);
+    assert.ok(message.length > 10 && String(remedy).length > 5);
     if ('detail' in reason) assert.ok(message.includes(reason.detail));
     if ('role' in reason) assert.ok(message.includes(`"${reason.role.name}"`));
     if (reason.kind === 'answered' || reason.kind === 'foreign-answer') {
@@ -111,7 +111,7 @@ test('S5 each reason why a pod is not eligible is explained with its exact detai
     fc.property(fc.constantFrom(...OBSTACLES), fc.string(), (by, detail) => {
       const { message, remedy } = explainIneligible(by, detail);
       const plain = explainIneligible(by, '%').message;
-      assert.ok(message === plain.replace('%', () => detail) && remedy.length > 5);
+      assert.ok(message === plain.replace('%', () => detail) && String(remedy).length > 5);
     }),
   );
 });
