@@ -261,7 +261,7 @@ test('the imports take over what the script of the release before grants has mad
   const administrator = new Administrator(vault);
   const checkout = await formerCheckout(BEFORE_GRANTS, administrator.folder.path);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
-  const former = await import(pathToFileURL(join(checkout, 'src/cli/setup/script/script.ts')).href);
+  const former = await import(pathToFileURL(join(checkout, 'src/setup/script.ts')).href);
   administrator.folder.write('setup.sh', former.setupScript(planOf('former')));
   await administrator.types('sh setup.sh');
   await createRole('former', 'shop');

@@ -25,3 +25,28 @@ export const POLICY_MARKER =
 
 /** Begins the comment in the controllers' policy that has the command with which Vault was set up. */
 export const COMMAND_MARK = '# Set up with: ';
+
+/** Begins the comment after that, with the names of the variables that the chart's values came from. */
+export const VARIABLES_MARK = '# Variables of that command: ';
+
+/** The variables that this run took values from, and those that it would have taken if they had been set. */
+export function connectionVariables({
+  vault,
+  invocation,
+}: Pick<SetupPlan, 'vault' | 'invocation'>): {
+  given: string[];
+  omitted: string[];
+} {
+  const countsFor = (flag: string) =>
+    vault.addressForPods.startsWith('https:') && invocation?.omitted.includes(flag);
+  const variables = Object.entries({
+    VAULT_ADDR: vault.address,
+    VAULT_NAMESPACE: vault.namespace,
+    ...(countsFor('--pod-vault-cacert') && { VAULT_CACERT: vault.ca }),
+    ...(countsFor('--pod-vault-server-name') && { VAULT_TLS_SERVER_NAME: vault.serverName }),
+  });
+  return {
+    given: variables.flatMap(([name, value]) => (value ? name : [])),
+    omitted: variables.flatMap(([name, value]) => (value ? [] : name)),
+  };
+}

@@ -6,7 +6,7 @@ import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
 } from '../../shared/wire/namespace-folder.ts';
-import { COMMAND_MARK } from './marks.ts';
+import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
 import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 
@@ -25,6 +25,7 @@ export type PolicyPlan = Pick<
   'kv' | 'folder' | 'namespace' | 'namespaces' | 'engines' | 'grants' | 'invocation'
 > & {
   readonly cluster: { readonly name: string };
+  readonly vault?: SetupPlan['vault'];
 };
 
 /** The texts of all policies, by their names. */
@@ -131,6 +132,13 @@ function folderPatterns(layout: string, namespace: string): string[] {
   return [`${folder}/*`, folder];
 }
 
+/** The comments by which the next run of the script notices a forgotten flag or variable. */
+function rememberedInput({ invocation, vault }: PolicyPlan): string {
+  if (!invocation || !vault) return '';
+  const { given } = connectionVariables({ invocation, vault });
+  return `${COMMAND_MARK}${invocation.command}\n${VARIABLES_MARK}${given.join(' ')}\n`;
+}
+
 function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(
     plan.cluster.name,
@@ -139,8 +147,7 @@ function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
   const settings = Object.values(ROLE_SETTING_PATHS).map(
     (path) => `path "auth/${pods}/role/+/${path}" { capabilities = ["read"] }`,
   );
-  const command = plan.invocation ? `${COMMAND_MARK}${plan.invocation.command}\n` : '';
-  return `${command}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
+  return `${rememberedInput(plan)}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
 path "auth/${pods}/role/+" {
   capabilities        = ["create"]
   required_parameters = [${shape.map(([name]) => `"${name}"`).join(', ')}]

@@ -276,7 +276,7 @@ test('what the script of 1.0.0-alpha.5 has made fails no check, and the new scri
   const release = { version: '1.0.0-alpha.5', commit: '26ed80fbb1a8652ba54ea4632ffe144c9596ad85' };
   const checkout = await formerCheckout(release, administrator.folder.path);
   symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(checkout, 'node_modules'));
-  const former = await import(pathToFileURL(join(checkout, 'src/cli/setup/setup-script.ts')).href);
+  const former = await import(pathToFileURL(join(checkout, 'src/setup/setup-script.ts')).href);
   for (const kv of ['secret', 'legacy']) {
     const old = { ...planFor(vault, cluster, `old-${kv}`), kv };
     const its = new Administrator(vault);

@@ -16,7 +16,8 @@ import { Administrator, kvOn, planFor } from '../../support/setup.ts';
 import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 4);
-const TOOLS = 'awk cat cksum cut grep mkdir mktemp paste rm sed tr'.split(' ');
+const SHELLS = ['dash', 'bash', 'busybox'];
+const TOOLS = 'awk cat cut grep mkdir mktemp paste rm sed tr'.split(' ');
 
 const vault = await shared(startOpenBao());
 const issuers = [tokenIssuer(), tokenIssuer()];
@@ -126,7 +127,7 @@ function checkDetails(change: string, before: unknown, after: unknown): void {
   );
 }
 
-for (const shell of ['dash', 'bash', 'busybox']) {
+for (const shell of SHELLS) {
   test(`under ${shell}, the dry run names exactly what then changes`, () =>
     forEachSeed(SEEDS, async (seed) => {
       const [administrator, random] = [administratorWith(shell), seededRandom(seed)];
@@ -134,6 +135,18 @@ for (const shell of ['dash', 'bash', 'busybox']) {
         await checkRun(administrator, randomPlan(`${shell}-${seed}`, random));
     }));
 }
+
+test('under each shell, the checksum in values.yaml is that of cksum, which 1.0.0-alpha.6 used', async () => {
+  for (const shell of SHELLS) {
+    const administrator = administratorWith(shell);
+    await administrator.setsUp({
+      ...planFor(vault, tokenIssuer(), `sum-${shell}`),
+      registry: 'büro',
+    });
+    const [sum] = (await administrator.types('sed 1d values.yaml | /usr/bin/cksum')).split(' ');
+    assert.match(await administrator.types('sed 1q values.yaml'), new RegExp(`Checksum: ${sum}\n`));
+  }
+});
 
 test('a grant for 1,500 namespaces can be planned, with progress', async () => {
   const namespaces = Array.from({ length: 1_500 }, (_, at) => `team-${at}-production`);

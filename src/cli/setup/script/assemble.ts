@@ -40,7 +40,8 @@ export function assemble(
     TERRAFORM_SUFFIX,
   });
   return [
-    `#!/bin/sh\n${parts.about}`,
+    // An empty line before the check of the line ends would be a command that is not found.
+    `#!/bin/sh\n${parts.about}\n#\n${shellFile('line-ends.sh').trimEnd()}`,
     '# ======== THE DATA',
     `export VAULT_ADDR=${quoted(vault.address)} VAULT_NAMESPACE=${quoted(vault.namespace ?? '')}`,
     ...parts.data,

@@ -28,19 +28,6 @@ stored_policy() { file_text "$WORK/stored/$1"; }
 text_below_marker() { stored_policy "$1" | awk -v marker="$MARKER" 'below; index($0, marker) == 1 { below = 1 }'; }
 rules_above_marker() { stored_policy "$1" | sed "/^$MARKER/,\$d" | one_rule_each; }
 
-# Prints each rule on one line, without comments, however "vault policy fmt" or an editor has laid it out.
-one_rule_each() {
-  awk '
-    function flush() { $0 = rule; $1 = $1; if (NF) print; rule = "" }
-    {
-      sub(/(^|[ \t])(#|\/\/).*/, "")
-      rule = rule " " $0
-      depth += gsub(/[{]/, "{") - gsub(/[}]/, "}")
-    }
-    depth == 0 && /[}][ \t]*$/ { flush() }
-    END { flush() }' | sed 's/ *= */ = /g; s/\[ /[/g; s/,* *]/]/g'
-}
-
 has_former_grants() {
   for policy in $FORMER_GRANTS; do
     [ -z "$(rules_above_marker "$policy")" ] || return 0
@@ -54,6 +41,7 @@ plan_policies() {
     plan_policy "$policy" "$wanted"
     show_progress
   done <"$WORK/policies"
+  stop_for_moved_paths
 }
 
 # A mount that doesn't exist yet has no accessor, so its placeholder stays until the policy is written.
@@ -67,6 +55,7 @@ plan_policy() {
   new=$(lines "$2" "$MARKER"; text_below_marker "$1")
   [ "$new" != "$old" ] || return 0
   check_lost_rules "$1" "$new"
+  check_moved_paths "$1" "$2"
   if [ "$1" = "$OWN_FOLDER" ]; then new=$(lines "$new"; rules_of_earlier_folder "$new"); fi
   details=''
   if $DRY_RUN || [ -n "$old" ]; then details=$(difference "$old" "$new"); fi
@@ -84,37 +73,6 @@ plan_former_grants() {
       plan delete-policy "$policy" '' "delete the policy $policy" "$(difference "$(stored_policy "$policy")" '')"
     fi
   done
-}
-
-# Stops if a policy would lose a rule that the script can't have written: check_lost_rules NAME NEW_TEXT
-check_lost_rules() {
-  [ -e "$WORK/stored/$1" ] || return 0
-  kept=$(lines "$2" | one_rule_each)
-  lost=$(rules_above_marker "$1" | while read -r rule; do has_line "$kept" "$rule" || lines "$rule"; done)
-  yours=$(without "$lost" "$(patterns_of_own_rules "$1")")
-  [ -z "$yours" ] || refuse "The script would remove these rules from the policy $1:" "$(indented "$yours")" \
-    'Delete them, or move them to the end of the policy, below this line:' "$MARKER"
-}
-
-# Prints patterns for the rules that an earlier run may have written into a policy.
-patterns_of_own_rules() {
-  case $1 in
-    "$OWN_ROLE_ID") plain_rule "auth/$PODS/role/[{]" ;;
-    "$OWN_FOLDER") plain_rule '[^"]*metadata[.]role_name' ;;
-    "$CONTROLLERS")
-      plain_rule "auth/($ACCOUNTS|$PODS)/|auth/token/[a-z]+-accessor|sys/(mounts|policies/acl/$CLUSTER-)|[^\"]*/metadata/"
-      lines "^path \"auth/$PODS/role/[+](/secret-id)?\" [{] capabilities = .\"(create|update)\""
-      # For a KV engine of version 1, the script's own rules deny the metadata.
-      matches "$(rules_above_marker "$1")" "^path \"$KV/metadata/.*\"read\"" || lines "^path \"$KV/metadata/"
-      ;;
-    *) plain_rule '[^"]' ;;
-  esac
-}
-
-# Prints the pattern of a rule that only allows, at a path with this beginning. Removing such a rule lifts no "deny",
-# and no limit on parameters.
-plain_rule() {
-  lines "^path \"($1)[^\"]*\" ?[{] ?capabilities = \[(\"(create|read|update|patch|delete|list)\",? ?)+] ?[}]\$"
 }
 
 # After a change of the folder, running pods still read the old one, so its rules move below the marker.

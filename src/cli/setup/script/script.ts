@@ -4,7 +4,7 @@ import { quoted } from '../../../shared/base/shell-quote.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
-import { COMMAND_MARK, mountMark } from '../marks.ts';
+import { COMMAND_MARK, connectionVariables, mountMark, VARIABLES_MARK } from '../marks.ts';
 import { deployAdvice } from '../next-steps.ts';
 import { namesInVault, type SetupPlan } from '../plan.ts';
 import { setupPolicies, splitKvPath } from '../policies.ts';
@@ -18,7 +18,18 @@ export function setupScript(plan: SetupPlan): string {
     data: [wantedInVault, wantedKeys, wantedValues, expectedEngines, input, nextSteps].map((part) =>
       part(plan),
     ),
-    code: ['setup', 'changes', 'apply', 'mounts', 'roles', 'policies', 'keys', 'values', 'engines'],
+    code: [
+      'setup',
+      'changes',
+      'apply',
+      'mounts',
+      'roles',
+      'policies',
+      'rules',
+      'keys',
+      'values',
+      'engines',
+    ],
   });
 }
 
@@ -28,7 +39,8 @@ function introduction({ cluster, kv, folder, namespaces }: SetupPlan): string {
 # Afterwards, pods can read ${kv}/${namespaceFolder(folder, 'NAMESPACE')}/, including what is there already, in ${who}.
 # Run it as an administrator of Vault. It is safe to run again.
 #   --dry-run          only print what would change
-#   --as-given         go on even if setup was given fewer flags than last time
+#   --as-given         go on even if setup was given fewer flags or variables than last time
+#   --rules-checked    go on even if your own rules are for paths that the script replaces
 #   --add-policy NAME  give the controllers this policy too`;
 }
 
@@ -90,9 +102,10 @@ function input(plan: SetupPlan): string {
     KV: plan.kv,
     FOLDER: plan.folder,
     NAMESPACES: plan.namespaces?.join(' ') ?? '',
-    OMITTED_FLAGS: plan.invocation?.omitted.join(' ') ?? '',
+    OMITTED: [...(plan.invocation?.omitted ?? []), ...connectionVariables(plan).omitted].join(' '),
     MARK: mountMark(plan),
     COMMAND_MARK,
+    VARIABLES_MARK,
   })}`;
 }
 

@@ -10,7 +10,7 @@ main() {
   read_policies
   check_engines
   check_values
-  check_flags
+  check_omissions
   check_namespaces
   warn_of_shared_folders
 
@@ -27,11 +27,12 @@ main() {
 }
 
 read_arguments() {
-  export DRY_RUN=false AS_GIVEN=false ADDED_POLICY=''
+  export DRY_RUN=false AS_GIVEN=false RULES_CHECKED=false ADDED_POLICY=''
   while [ $# -gt 0 ]; do
     case $1 in
       --dry-run) DRY_RUN=true ;;
       --as-given) AS_GIVEN=true ;;
+      --rules-checked) RULES_CHECKED=true ;;
       --add-policy) [ $# -gt 1 ] || usage; ADDED_POLICY=$2; shift ;;
       *) usage ;;
     esac
@@ -40,7 +41,7 @@ read_arguments() {
 }
 
 usage() {
-  lines "Usage: sh $0 [--dry-run] [--as-given] [--add-policy NAME]" >&2
+  lines "Usage: sh $0 [--dry-run] [--as-given] [--rules-checked] [--add-policy NAME]" >&2
   exit 2
 }
 
@@ -63,16 +64,19 @@ check_rights() {
   )"
 }
 
-# A flag that is left out must not take away what it has brought.
-check_flags() {
+# A flag or a variable that is left out must not take away what it has brought.
+check_omissions() {
   if $AS_GIVEN; then return; fi
   last=$(last_command)
-  for flag in $OMITTED_FLAGS; do
-    contains "$last " " $flag " || continue
-    refuse "The last setup had $flag, and this one lacks it, so it could take away grants or settings. Last time, it was:" \
-      "  $last" \
-      "Print the script again with $flag. To give up what that flag has brought, run: sh $0 --as-given"
+  given=" $last $(last_variables | tr '\n' ' ') "
+  lacking=''
+  for name in $OMITTED; do
+    if contains "$given" " $name "; then lacking=${lacking:+$lacking and }$name; fi
   done
+  [ -z "$lacking" ] ||
+    refuse "The last setup had $lacking, unlike this one, which could take away grants or settings. Last time, it was:" \
+      "  $last" \
+      "Run setup again with $lacking. To go on without, run: sh $0 --as-given"
 }
 
 # Vault remembers the command since 1.0.0-alpha.7. For an older setup, this prints what its traces show.
@@ -81,6 +85,14 @@ last_command() {
   printf 'kubernetes-vault setup'
   if has_former_grants; then printf ' -f YOUR_ACCESS_FILE'; fi
   if has_mount "$PODS"; then file_text values.yaml | sed -n 's/^  imageRegistry:/ --registry/p'; fi
+}
+
+last_variables() {
+  # Without its namespace, the script reads another part of Vault, so only the values can tell.
+  if had_value config.namespace; then lines VAULT_NAMESPACE; fi
+  stored_policy "$CONTROLLERS" | sed -n "s/^$VARIABLES_MARK//p" | grep . && return
+  if had_value vault.pem; then lines VAULT_CACERT; fi
+  if had_value vault.tlsServerName; then lines VAULT_TLS_SERVER_NAME; fi
 }
 
 print_next_steps() {

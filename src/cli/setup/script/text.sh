@@ -1,7 +1,5 @@
 # ---- Text and messages.
 
-NEWLINE='
-'
 lines() { printf '%s\n' "$@"; }
 indented() { lines "$1" | sed 's/^/  /'; }
 file_text() { [ ! -e "$1" ] || tr -d '\r' <"$1"; }
@@ -11,6 +9,8 @@ matches() { lines "$1" | grep -Eq -- "$2"; }
 # Print the lines of a text that match a pattern, or those that don't.
 only() { lines "$1" | grep -E -- "$2" || true; }
 without() { lines "$1" | grep -Ev -- "$2" || true; }
+# Prints two texts for awk to tell apart: the lines of the first after a <, and those of the second after a >.
+tagged() { [ -z "$1" ] || lines "$1" | sed 's/^/</'; [ -z "$2" ] || lines "$2" | sed 's/^/>/'; }
 with_commas() { lines "$@" | sed '/^$/d' | paste -s -d , -; }
 
 stop() { lines "$@" >&2; exit 1; }
@@ -26,7 +26,7 @@ show_progress() {
 
 # Prints the lines that a text loses (<) and gains (>). The diff program is missing or different on some systems.
 difference() {
-  { [ -z "$1" ] || lines "$1" | sed 's/^/</'; [ -z "$2" ] || lines "$2" | sed 's/^/>/'; } | awk '
+  tagged "$1" "$2" | awk '
     { line = substr($0, 2) }
     /^</ { old[++olds] = line; surplus[line]++ }
     /^>/ { new[++news] = line; surplus[line]-- }
@@ -38,4 +38,24 @@ difference() {
         else { print "  > " new[j]; surplus[new[j++]]++ }
       }
     }'
+}
+
+# Prints the CRC that cksum prints for a text. Some builds of BusyBox have no cksum, and not every awk has xor.
+checksum() {
+  awk '
+    function either(a, b,   bit, sum) {
+      for (bit = 1; a && b; bit *= 2) { if (a % 2 != b % 2) sum += bit; a = int(a / 2); b = int(b / 2) }
+      return sum + (a + b) * bit
+    }
+    function add(byte) { crc = either(crc % 16777216 * 256, table[either(int(crc / 16777216), byte)]) }
+    BEGIN {
+      table[0] = 0
+      for (i = 1; i < 256; i++) {
+        code[sprintf("%c", i)] = i
+        half = table[int(i / 2)]
+        table[i] = either(half % 2147483648 * 2, (half >= 2147483648) != i % 2 ? 79764919 : 0)
+      }
+    }
+    { for (i = 1; i <= length($0); i++) add(code[substr($0, i, 1)]); add(10); size += i }
+    END { for (; size; size = int(size / 256)) add(size % 256); printf "%.0f\n", 4294967295 - crc }'
 }

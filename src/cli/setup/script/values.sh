@@ -10,32 +10,63 @@ check_values() {
       refuse "$file is for the cluster ${mount%-accounts}, and this script is for $CLUSTER." \
         "Give each cluster a directory of its own. If they are the same cluster, pass --cluster ${mount%-accounts} to setup."
   done
-  check_own_limits
+  if is_copy_of_values; then IS_COPY=true; else IS_COPY=false; check_own_limits; fi
 }
 
-# values.setup.yaml overrides an edited values.yaml. Before it first does, make sure that this opens nothing.
+# values.setup.yaml overrides an edited values.yaml. If that lifts a limit, the first run stops, and later ones warn.
 check_own_limits() {
-  if is_copy_of_values || [ -e values.own.yaml ] || grep -qs '^watchNamespace:' values.setup.yaml; then return; fi
-  text=$(plain_yaml values.yaml | tr -d ' \n{')
-  limits=''
-  contains "$text" 'watchNamespace:*' || limits=' watchNamespace'
-  if [ -z "$NAMESPACES" ] && contains "$text" namespaceRoles: && ! matches "$text" 'namespaces:[-[][*]'; then
-    limits="$limits namespaceRoles.namespaces"
+  advice='Put those that you want to keep into values.own.yaml, and pass that file last to Helm.'
+  if [ -e values.own.yaml ] || grep -qs '^watchNamespace:' values.setup.yaml; then
+    limits=$(lifted_limits "$(plain_yaml values.yaml)")
+    [ -z "$limits" ] || lines "Warning: values.setup.yaml widens these settings of your values.yaml:$limits" "$advice" >&2
+  else
+    # Without a watchNamespace, the chart watches only its own namespace.
+    limits=$(lifted_limits "$(plain_yaml values.yaml; lines watchNamespace:)")
+    [ -z "$limits" ] || refuse "values.setup.yaml would widen these settings of your values.yaml:$limits" \
+      "$advice To keep none, run:" '  touch values.own.yaml'
   fi
-  wanted=$(values | tr -d ' \n')
-  for switch in injection:enabled rollouts:enabled fromVault keepAlive; do
-    if contains "$text" "$switch:false" && contains "$wanted" "$switch:true"; then limits="$limits $switch"; fi
+}
+
+# Prints the limits in a text of values that the script's values widen, and that values.own.yaml doesn't set again.
+lifted_limits() {
+  for name in watchNamespace namespaceRoles.enabled namespaceRoles.namespaces injection.enabled injection.fromVault \
+    rollouts.enabled tokens.keepAlive; do
+    yours=$(value_in "$1" "$name")
+    if [ -z "$yours" ] || has_line "$yours" '*' || [ -n "$(value_in "$(plain_yaml values.own.yaml)" "$name")" ]; then
+      continue
+    fi
+    for word in $(value_in "$(values | tr -d "'")" "$name"); do
+      if [ "$word" != false ] && ! has_line "$yours" "$word"; then printf ' %s' "$name"; break; fi
+    done
   done
-  [ -z "$limits" ] ||
-    refuse "values.setup.yaml would widen these settings of your values.yaml:$(lines "$limits" | tr : .)" \
-      'Put those that you want to keep into a new file, values.own.yaml, and pass that last to Helm. To keep none, run:' \
-      '  touch values.own.yaml'
+}
+
+# Prints the first such key in a section, and the words of its value, one on each line: value_in PLAIN_YAML SECTION[.KEY]
+value_in() {
+  lines "$1" | awk -v section="${2%.*}:" -v key="${2#*.}:" '
+    /^[^ -]/ { inside = $1 == section; taking = 0 }
+    inside {
+      gsub(/[{},]|\[|]/, " ")
+      for (i = 1; i <= NF; i++) {
+        if ($i ~ /:$/) taking = $i == key && !found++
+        if (taking && $i != "-") print $i
+      }
+    }'
+}
+
+# Whether the values of the last run had this one. Up to 1.0.0-alpha.6, only values.yaml had all of them.
+had_value() {
+  for file in values.setup.yaml values.yaml; do
+    text=$(plain_yaml "$file")
+    if contains "$text" "loginMount: $ACCOUNTS"; then contains "$(value_in "$text" "$1")" "$NEWLINE"; return; fi
+  done
+  return 1
 }
 
 plan_values() {
   plan_file values.setup.yaml "# kubernetes-vault setup rewrites this file. Put your own values into values.own.yaml." \
     "$(values)"
-  if is_copy_of_values; then
+  if $IS_COPY; then
     plan_file values.yaml "$(values | header_of_copy)" "$(values)"
     [ -e values.own.yaml ] || plan_file values.own.yaml '# Your own values for the chart. They override those of setup.' ''
   else
@@ -46,7 +77,7 @@ plan_values() {
 }
 
 values_flags() {
-  is_copy_of_values || printf '%s' '-f values.yaml '
+  $IS_COPY || printf '%s' '-f values.yaml '
   printf '%s' '-f values.setup.yaml'
   [ ! -e values.own.yaml ] || printf '%s' ' -f values.own.yaml'
 }
@@ -68,7 +99,7 @@ plan_file() {
 plain_yaml() { file_text "$1" | tr -d "'\"" | sed '/^ *#/d; s/  *# .*//; /^---$/d; /^$/d'; }
 
 header_of_copy() {
-  lines "# setup rewrites this file for the cluster $CLUSTER until you edit it. Checksum: $(cksum | cut -d ' ' -f 1)"
+  lines "# setup rewrites this file for the cluster $CLUSTER until you edit it. Checksum: $(checksum)"
 }
 
 # Whether values.yaml is missing or unedited. 1.0.0-alpha.5 wrote no checksum, so its file must lose no line instead.

@@ -3,8 +3,10 @@
 start() {
   set -euf
   export LC_ALL=C
-  unset BAO_ADDR BAO_NAMESPACE BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES STEPS
-  for tool in awk cat cksum cut grep mkdir mktemp paste rm sed tr; do
+  # Each of these would override the address or the namespace in the data.
+  unset VAULT_AGENT_ADDR BAO_AGENT_ADDR BAO_ADDR BAO_NAMESPACE
+  unset BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES STEPS
+  for tool in awk cat cut grep mkdir mktemp paste rm sed tr; do
     command -v "$tool" >/dev/null || refuse "Found no $tool on the PATH."
   done
   PROGRAM=$(unset -f vault; command -v vault || command -v bao) || refuse 'Found neither vault nor bao on the PATH.'
