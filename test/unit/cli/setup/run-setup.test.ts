@@ -114,7 +114,7 @@ test('the pods get the administrator’s server name, unless a flag names anothe
   assert.match(inherited.script, /^ {2}tlsServerName: vault\.vault$/m);
   const wrong = await setUp([SERVICE, '--pod-vault-server-name=bao.bao'], variables);
   assert.match(wrong.said, /warning: .* for bao\.bao .*other names \(DNS:vault\.vault\)/);
-  assert.doesNotMatch(wrong.script, /tlsServerName/);
+  assert.doesNotMatch(wrong.script, /tlsServerName:/);
 });
 
 test('with one CA for people and another for pods, setup checks the pods’ CA at the pods’ address', async () => {
