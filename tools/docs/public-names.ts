@@ -19,7 +19,7 @@ const found = (text: string, pattern: RegExp) =>
 
 /**
  * The names that users write into configurations, manifests, queries and scripts, each as `KIND NAME`. The last kind,
- * `word`, has every string of the source.
+ * `word`, has every string of the source, and the annotations, which the source puts together from parts.
  */
 export function publicNames(): Set<string> {
   const source = globSync('src/**/*.ts', { cwd: ROOT }).map(read).join('\n');
@@ -47,7 +47,7 @@ export function publicNames(): Set<string> {
     )
       .flatMap((file) => parseAllDocuments(read(file), { merge: true }))
       .flatMap((document) => namesIn(document.toJS())),
-    word: found(source, /'([^'\s]+)'/g),
+    word: [...found(source, /'([^'\s]+)'/g), ...Object.values(ANNOTATION)],
   };
   return new Set(
     Object.entries(kinds).flatMap(([kind, names]) => names.map((name) => `${kind} ${name}`)),
