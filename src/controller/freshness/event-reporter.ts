@@ -32,7 +32,9 @@ export function eventReporter({ logger, write }: EventReporterDeps): EventReport
       // A message that begins with the name of a file or variable is not capitalized, because names are case-sensitive.
       const sentence = names ? message : message.charAt(0).toUpperCase() + message.slice(1);
       const topic = `${reason} ${impact}`;
-      write(leadersNotice(objectOf(pod), 'VaultSecretStale', topic, `${sentence}: ${remedy}`));
+      write(
+        leadersNotice(objectOf(pod), 'VaultSecretStale', topic, `${sentence}: ${String(remedy)}`),
+      );
     },
     // Without this Event, the pod would look broken until Kubernetes deletes the last warning, an hour later.
     reportRecovery(pod) {

@@ -95,7 +95,8 @@ function warnOf(
   wrong: readonly string[],
   whyIncomplete: Remedy | undefined,
 ): Finding {
-  const caveat = whyIncomplete === undefined ? '' : `. There may be others: ${whyIncomplete}`;
+  const caveat =
+    whyIncomplete === undefined ? '' : `. There may be others: ${String(whyIncomplete)}`;
   return it.warning(
     `auth/${mount} has roles of a shape that the controllers never create: ${firstOf(wrong)}${caveat}`,
     `unless an administrator meant this, someone else has used the controllers' token. Delete each role, because a change would leave its secret_ids valid, and revoke its tokens: ${GUIDE}`,

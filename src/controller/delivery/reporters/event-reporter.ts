@@ -111,7 +111,7 @@ function failureEvent(
     pod: report.pod,
     reason: 'VaultSecretFailed',
     topic,
-    message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: ${remedy}`,
+    message: `${message.charAt(0).toUpperCase()}${message.slice(1)}: ${String(remedy)}`,
     urgency: urgency ?? 'usual',
   };
 }

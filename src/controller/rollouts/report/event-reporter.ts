@@ -62,7 +62,12 @@ export class EventReporter {
           { ...logFields(workload), state, reason, remedy: String(remedy) },
           message,
         );
-      this.#write(workload, eventReason, reason, `${capitalizeFirstWord(message)}: ${remedy}`);
+      this.#write(
+        workload,
+        eventReason,
+        reason,
+        `${capitalizeFirstWord(message)}: ${String(remedy)}`,
+      );
     },
   });
 

@@ -126,7 +126,7 @@ function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): 
     // Pods with the same cause form one group, whichever Secrets they name.
     const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
     const explanation = explainIneligible(reason, detail, { ...unnamed, setup });
-    const about = `${detail} ${explanation.remedy}`;
+    const about = `${detail} ${String(explanation.remedy)}`;
     return { reason, severity, about, lacksContainer, ...explanation };
   }
   if (pod.kind === 'waiting' && pod.problem !== undefined) {

@@ -18,7 +18,7 @@ export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
     const pod = workloadNameOf(workload);
     return conditionsOf(workload).map(({ state, reason, message, remedy }) => {
       // A group shows one remedy, and a remedy may have commands that name its workload.
-      const about = `${message} ${remedy}`;
+      const about = `${message} ${String(remedy)}`;
       const cause = { reason, severity: SEVERITY[state], about, message, remedy };
       return { pod, cause, time: workload.lastTransitionAt };
     });

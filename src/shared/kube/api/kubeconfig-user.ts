@@ -29,7 +29,7 @@ export class KubeconfigError extends Error {
   readonly remedy: Remedy;
 
   constructor(problem: string, remedy: Remedy) {
-    super(`${problem}; ${remedy}`);
+    super(`${problem}; ${String(remedy)}`);
     this.problem = problem;
     this.remedy = remedy;
   }

@@ -93,7 +93,7 @@ async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): 
   const policy = { stateFor: async () => state };
   const lack = await withCause(ineligibleWithoutContainer(facts, facts.unserved), facts, policy);
   const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
-  return `${message}: ${remedy}`;
+  return `${message}: ${String(remedy)}`;
 }
 
 test('a Secret from Vault is found wherever the kubelet would read it, also in a pod that runs', () => {
