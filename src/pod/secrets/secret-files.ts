@@ -14,7 +14,15 @@ import { Restarts } from './refresh/restarts.ts';
 import { Rotation } from './refresh/rotation.ts';
 import { type SecretsStore, secretsStore } from './refresh/saved-secrets.ts';
 import { discardFiles } from './write/discard-files.ts';
-import { answersIn, filesOf, keepLastValues, type Output, renderOutputs } from './write/outputs.ts';
+import {
+  answersIn,
+  filesOf,
+  findOutput,
+  hasSameContent,
+  keepLastValues,
+  type Output,
+  renderOutputs,
+} from './write/outputs.ts';
 import { writeFiles } from './write/write-files.ts';
 
 /**
@@ -72,7 +80,9 @@ async function writeSecrets(
   const outputs = keepLastValues(rendered, restored.outputs);
 
   const files = filesOf(plan, outputs);
-  const changed = writeFiles(deps, files);
+  // The last run may have been killed after it replaced the files, and before it told the app.
+  const isReplaced = (old: Output) => !hasSameContent(old, findOutput(outputs, old) ?? old);
+  const changed = writeFiles(deps, files) || restored.outputs.some(isReplaced);
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(
     changed,

@@ -86,8 +86,8 @@ export class Rotation implements SecretRotation {
     setMaxListeners(0, signal);
     // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
     signal.addEventListener('abort', () => this.#cancelExpiryTimer?.());
-    this.#recordOutputs(rendered, outputs, { fromSavedState: restored.outputs.length > 0 });
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
+    this.#recordOutputs(rendered, outputs, { fromSavedState: restored.outputs.length > 0 });
     if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());
     if (plan.restartableContainers.length === 0)
       this.#runInBackground(this.#variables.predictExpiry(reader.access, outputs));
@@ -198,13 +198,14 @@ export class Rotation implements SecretRotation {
       );
       return false;
     }
-    this.#recordOutputs(rendered, outputs);
     if (replaced.length > 0) {
       const names = replaced.map(({ name }) => name);
       log.info({ names }, 'replaced the files: a secret has changed');
       restarts.schedule(Math.min(...replaced.map(({ endsAt }) => endsAt)), names);
       this.#notify(names);
     }
+    // This saves the change as done. A sidecar that is killed before this point tells the app in its next run.
+    this.#recordOutputs(rendered, outputs);
     return rendered.every(({ error }) => error === undefined);
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { nodeFiles } from '../../../../../src/pod/files.ts';
 import { aPod, CREDS, DATABASE, USER_FILE } from '../../../../support/secrets/started-pod.ts';
 import { answeringServer } from '../../../../support/servers/answering-server.ts';
 import { until } from '../../../../support/until.ts';
@@ -130,4 +131,33 @@ test('a restarted sidecar keeps notifying the app of a change', async () => {
     await it.passes(1);
     return it.pod.sidecar.saidAt('info').includes('notified the app of its new files');
   });
+});
+
+test('a change is saved as done only after its restart is recorded', async (t) => {
+  using it = await aPod({ env: 'A = secret/data/app#a', restarts: true });
+  const { rename } = nodeFiles;
+  let wasRecorded: boolean | undefined;
+  t.mock.method(nodeFiles, 'rename', (from: string, to: string) => {
+    if (to.endsWith('secrets.json') && it.pod.latestVariables()['A'] === 'two')
+      wasRecorded ??= existsSync(it.pod.path('volume/.restart-app'));
+    rename(from, to);
+  });
+  it.vault.kv.set('app', { a: 'two' });
+  await it.passes(60);
+  assert.equal(wasRecorded, true);
+});
+
+test('a sidecar that is killed right after it has replaced the files still restarts the app', async () => {
+  using it = await aPod({ env: 'A = secret/data/app#a', restarts: true });
+  const state = it.pod.path('state/secrets.json');
+  const saved = () => JSON.parse(readFileSync(state, 'utf8'));
+  const { outputs } = saved();
+  it.vault.kv.set('app', { a: 'two' });
+  while (it.pod.latestVariables()['A'] !== 'two') await it.passes(1);
+  it.pod.killSidecar();
+  // The refresh of another secret can save the new answer before the files are written.
+  writeFileSync(state, JSON.stringify({ ...saved(), outputs }));
+  rmSync(it.pod.path('volume/.restart-app'));
+  await it.passes(120);
+  assert.deepEqual(it.pod.variables, { A: 'two' });
 });
