@@ -11,6 +11,7 @@ import type { OpenBao } from '../test/support/real/openbao.ts';
 import { findBinary } from '../test/support/real/process/binaries.ts';
 import { createTestCa } from '../test/support/real/test-ca.ts';
 import { kill, rebootNode } from './cluster/harm.ts';
+import { enforceNetworkPolicies } from './cluster/network-policies.ts';
 import { PAUSE } from './cluster/node-images.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
@@ -89,7 +90,8 @@ describe('a Secret from Vault', { skip: !isOwnCluster() && 'runs programs on the
     await vault[Symbol.asyncDispose]();
   });
 
-  test('PostgreSQL takes its password and TLS key, a hook Job logs in, and only Helm has a Secret', async () => {
+  test('PostgreSQL takes its password and TLS key behind its NetworkPolicy, a hook Job logs in, and only Helm has a Secret', async () => {
+    await using _enforcer = await enforceNetworkPolicies();
     const ca = await createTestCa();
     const { certPem, keyPem } = await ca.issue('db', ['db']);
     const password = 'a $(password) with "quotes"';
@@ -101,6 +103,10 @@ describe('a Secret from Vault', { skip: !isOwnCluster() && 'runs programs on the
     );
 
     assert.match(await kubectl('logs', SHOP, 'job/db-login', '-c', 'login'), /processed: 1\/1/);
+    assert.match(
+      await kubectl('logs', SHOP, 'db-0', '-c', 'kubernetes-vault'),
+      /uses a reverse connection/,
+    );
     const inServer = ['exec', SHOP, 'db-0', '--container=postgres', '--'];
     assert.equal(await kubectl(...inServer, 'printenv', 'PGPASSWORD'), `${password}\n`);
     const wrongLogin = `echo 'SELECT 1;' | PGPASSWORD=wrong '${findBinary('pgbench')}' -h 127.0.0.1 -n -f -`;

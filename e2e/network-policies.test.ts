@@ -2,21 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse, stringify } from 'yaml';
+import { stringify } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
-import { blocksIn } from '../test/support/docs/markdown.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { ADDRESSES, DNS_POD_PORT } from './cluster/layout.ts';
 import { type Enforcer, enforceNetworkPolicies } from './cluster/network-policies.ts';
 import { APPS, readyApps, tokensWork } from './support/apps.ts';
-import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts';
+import { CONTROLLERS, killLeader, leader, readyControllers } from './support/controllers.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { applyObjects, kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { isReady, type PodSeen, podsOf, readyPods, runIn } from './support/pods.ts';
 import { quickStart } from './support/quick-start.ts';
-import { passage, Reader } from './support/reader.ts';
+import { Reader } from './support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -29,6 +28,7 @@ import {
   UPGRADE,
   uninstall,
 } from './support/shop.ts';
+import { TeamApp } from './support/team-app.ts';
 import { deleteNamespaces, restart, scale } from './support/users.ts';
 
 const ON_OUR_NODE = { skip: !isOwnCluster() && "changes the node's packet filter" };
@@ -40,6 +40,13 @@ function policy(namespace: string, name: string, spec: object): KubeObject {
   const metadata = { namespace, name };
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec };
 }
+
+function denyIngress(namespace: string): KubeObject {
+  return policy(namespace, 'deny-ingress', { podSelector: {}, policyTypes: ['Ingress'] });
+}
+
+/** Vault and the API server run on the node. */
+const TO_VAULT = [{ to: [{ ipBlock: { cidr: `${ADDRESSES.node}/32` } }] }];
 
 async function enforce(...policies: readonly object[]): Promise<void> {
   await applyObjects(...policies);
@@ -61,13 +68,16 @@ async function onlyPod(namespace: string, app: string): Promise<PodSeen> {
 }
 
 /** Starts a pod in `shop` that asks for a secret. */
-async function startPod(name: string, labels: object = {}): Promise<PodSeen> {
-  const annotations = { 'pod.boostport.com/vault-env': 'PASSWORD = secret/apps/shop/db#password' };
+async function startPod(name: string, secret = 'db', app: object = {}): Promise<PodSeen> {
+  const annotations = {
+    'pod.boostport.com/vault-env': `PASSWORD = secret/apps/shop/${secret}#password`,
+    'pod.boostport.com/vault-refresh': '30s',
+  };
   await applyObjects({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { namespace: 'shop', name, labels: { app: name, ...labels }, annotations },
-    spec: { containers: [{ ...IDLE_APP, ports: [{ name: 'postgresql', containerPort: 5432 }] }] },
+    metadata: { namespace: 'shop', name, labels: { app: name }, annotations },
+    spec: { containers: [{ ...IDLE_APP, ...app }] },
   });
   return await onlyPod('shop', name);
 }
@@ -77,11 +87,18 @@ async function hasItsSecret(app: string): Promise<void> {
   assert.equal((await environmentOf(pod)).PASSWORD, 'example');
 }
 
-/** The command in the pod's Event. */
-function advisedCommand({ metadata }: PodSeen): Promise<string> {
+function eventSaying({ metadata }: PodSeen, text: RegExp): Promise<RegExpExecArray> {
   const events = ['events', '-n', metadata.namespace, `--for=pod/${metadata.name}`];
-  const find = async () => /To find a policy .* run: (.*)/.exec(await kubectl(...events))?.[1];
-  return eventually('an Event points to the doctor', find, 120_000);
+  return eventually(
+    `an Event says ${text.source}`,
+    async () => text.exec(await kubectl(...events)),
+    120_000,
+  );
+}
+
+/** The command in the pod's Event. */
+async function advisedCommand(pod: PodSeen): Promise<string> {
+  return (await eventSaying(pod, /To find a policy .* run: (.*)/))[1] ?? '';
 }
 
 /** Runs a doctor that fails, and then the command in its report. Returns the report. */
@@ -122,9 +139,16 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
     assert.deepEqual(open, [true, false, false, true]);
   });
 
-  test('a pod in a namespace that denies all incoming traffic waits, and starts with the doctor’s policy', async () => {
-    await enforce(policy('shop', 'deny-all', { podSelector: {}, policyTypes: ['Ingress'] }));
+  test('a pod that is closed in both directions waits, and starts with the doctor’s policy', async () => {
+    await enforce(
+      policy('shop', 'deny-all', {
+        podSelector: {},
+        policyTypes: ['Ingress', 'Egress'],
+        egress: TO_VAULT,
+      }),
+    );
     const pod = await startPod('denied');
+    await eventSaying(pod, /has not connected to the controllers either/);
     const command = await advisedCommand(pod);
     assert.ok(!isReady(await onlyPod('shop', 'denied')));
 
@@ -132,48 +156,49 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
     const unread = /! pod\.network +the NetworkPolicies cannot be read .*\n.* them: (.*)/;
     assert.equal(unread.exec(await reader.typed(`! ${usual}`))?.[1], command);
 
-    const first = /^shop\/denied: pod\.network push: the NetworkPolicy shop\/deny-all \(ingress\)/;
+    const first =
+      /^shop\/denied: pod\.network push: both directions are closed: the NetworkPolicy shop\/deny-all \(ingress\)/;
     assert.match(await follow(command), first);
     await hasItsSecret('denied');
     assert.equal(await reaches(web, pod.status.podIP, 50_000), false);
   });
 
-  /** What Bitnami's chart for PostgreSQL has, but with a named port. */
-  const chartsPolicy = (instance: string, extraIngress: readonly object[] = []) =>
-    policy('shop', `${instance}-postgresql`, {
-      podSelector: { matchLabels: { 'app.kubernetes.io/instance': instance, primary: 'yes' } },
-      policyTypes: ['Ingress', 'Egress'],
-      egress: [{}],
-      ingress: [{ ports: [{ port: 'postgresql' }] }, ...extraIngress],
+  test('a closed app on port 50000 starts, and its stale secret is reported until it is restored', async () => {
+    await enforce(denyIngress('shop'));
+    await reader.typed('vault kv put secret/apps/shop/jenkins password=example');
+    const pod = await startPod('jenkins', 'jenkins', {
+      command: IDLE_APP.command.with(2, `${IDLE_APP.command[2]}; net.createServer().listen(50000)`),
+      ports: [{ containerPort: 50_000 }],
     });
-  const startDatabase = (name: string) =>
-    startPod(name, { 'app.kubernetes.io/instance': name, primary: 'yes' });
-
-  test('under a chart’s own policy, the doctor’s policy starts the pod, and isolates no other', async () => {
-    await enforce(chartsPolicy('db'));
-    const pod = await startDatabase('db');
-    const command = await advisedCommand(pod);
-    const { findings } = JSON.parse(await reader.typed(`! ${command} --output json`));
-    const { reason, manifests } = findings.find(({ subject }: KubeObject) => subject === 'push');
-    assert.match(reason, /^the NetworkPolicy shop\/db-postgresql \(ingress\) keeps/);
-    await enforce(...manifests);
-    await hasItsSecret('db');
-    const open = await Promise.all([
-      reaches(pod, web.status.podIP, 8_080),
-      reaches(web, pod.status.podIP, 5_432),
-      reaches(web, pod.status.podIP, 50_000),
-    ]);
-    assert.deepEqual(open, [true, true, false]);
+    await hasItsSecret('jenkins');
+    await reader.typed('vault kv delete secret/apps/shop/jenkins');
+    await eventSaying(pod, /VaultSecretStale.*no longer in Vault/);
+    await reader.typed('vault kv undelete -versions=1 secret/apps/shop/jenkins');
+    await eventSaying(pod, /VaultSecretCurrent/);
   });
 
-  test('the guide’s extraIngress lets the controllers through a chart’s own policy', async () => {
-    const [values = ''] = blocksIn(passage({ page: 'docs/how-to/charts.md' }), 'yaml').filter(
-      (block) => block.includes('extraIngress'),
-    );
-    await enforce(chartsPolicy('guided', parse(values).primary.networkPolicy.extraIngress));
-    await startDatabase('guided');
-    await hasItsSecret('guided');
-  });
+  for (const [election, replicas, filter] of [
+    ['lease', 20, 'cat'],
+    ['raft', 2, 'kubernetes-vault inject'],
+  ] as const) {
+    test(`with ${election}, ${replicas} closed pods are served while the leader is killed, and a changed secret rolls out`, async () => {
+      const raft = election === 'raft' ? '--set election=raft,config.cluster.insecure=true' : '';
+      await reader.typed(`${UPGRADE} --set rollouts.interval=5s ${raft}`);
+      await readyControllers(3);
+      const app = new TeamApp(reader, `closed-${election}`, 'Deployment', { replicas });
+      await app.prepare();
+      await enforce(denyIngress(app.namespace));
+      await app.deploy(filter);
+      await app.until('a pod has an address', async () =>
+        (await app.pods()).some(({ status }) => status.podIP),
+      );
+      await killLeader();
+      await app.serves('first', replicas);
+      await app.put('second');
+      await app.serves('second', replicas);
+      await deleteNamespaces(app.namespace);
+    });
+  }
 
   test('a pod that may not connect to Vault starts with the doctor’s policy', async () => {
     await enforce(policy('shop', 'no-egress', { podSelector: {}, policyTypes: ['Egress'] }));
@@ -196,9 +221,11 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
   });
 
   test('egress rules without the other controllers keep them connected, and the doctor finds the missing push', async () => {
-    const egress = [{ to: [{ ipBlock: { cidr: `${ADDRESSES.node}/32` } }] }];
-    reader.writes('egress.yaml', stringify({ networkPolicy: { controllers: { egress } } }));
-    await reader.typed(`${UPGRADE} -f egress.yaml`);
+    reader.writes(
+      'egress.yaml',
+      stringify({ networkPolicy: { controllers: { egress: TO_VAULT } } }),
+    );
+    await reader.typed(`${UPGRADE} -f egress.yaml --set namespaceRoles.reversePort=0`);
     const [one = assert.fail(), other] = await readyControllers(3);
     assert.ok(await reaches(one, other?.status.podIP, 45_680));
     const report = await follow(await advisedCommand(await startPod('unreached')));

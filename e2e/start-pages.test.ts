@@ -96,12 +96,10 @@ describe('the three start pages', { skip: !isOwnCluster() && 'runs Vault on the 
     PATIENCE,
     async () => {
       await type('production', 'Keep the controllers running');
-      await type('production', 'Network');
       await type('production', 'Turn on alerts');
       await type('production', 'Decide who may read what');
       await type('production', 'Upgrade', /git pull/);
       assert.match(await type('production', 'The checklist'), /\b0 failed/);
-      await kubectl('get', '-n', 'shop', 'networkpolicy/kubernetes-vault-50000');
       await kubectl('get', '-n', 'kubernetes-vault', 'prometheusrule/kubernetes-vault');
       await kubectl('rollout', 'restart', '-n', 'shop', 'deployment/web');
       assert.equal(await password(), 'a-better-password');

@@ -63,6 +63,7 @@ interface Cluster {
 /**
  * Both hooks come after kube-proxy has replaced a Service's address with a pod's. The node stands for everything
  * outside the pods' network, so egress rules apply to it. The node's own connections, such as probes, always pass.
+ * A new pod is cut off from the others until its address is known, or a push could slip in before the pod's rules.
  */
 function tableFor(items: readonly KubeObject[]): string {
   const all = (wanted: string) => items.filter(({ kind }) => kind === wanted);
@@ -73,10 +74,11 @@ function tableFor(items: readonly KubeObject[]): string {
   const cluster = { pods, namespaces: all('Namespace'), policies: all('NetworkPolicy') };
   const hook = (name: string) =>
     `type filter hook ${name} priority 10; ct state established,related accept; jump from_pods`;
+  const known = `{ ${[ADDRESSES.node, ...pods.map(({ status }) => status.podIP)].join(', ')} }`;
   return `${TABLE} {
     chain from_pods {\n${chainFor('Egress', cluster).join('\n')}\n}
     chain to_pods {\n${chainFor('Ingress', cluster).join('\n')}\n}
-    chain between_pods { ${hook('forward')}; jump to_pods; }
+    chain between_pods { ${hook('forward')}; ip saddr != ${known} drop; ip daddr != ${known} drop; jump to_pods; }
     chain to_node { ${hook('input')}; }
   }\n`;
 }

@@ -18,6 +18,7 @@ import type { WrittenSecrets } from './pod-secrets.ts';
 import { currentProblems } from './problems.ts';
 import { revoke } from './retry.ts';
 import { serveProbes } from './server/probes.ts';
+import { ReverseConnector } from './server/reverse-connector.ts';
 import type { Server } from './server/server.ts';
 import { resumeOrLogIn } from './sidecar/resume.ts';
 import { startSidecar } from './sidecar/sidecar.ts';
@@ -41,7 +42,9 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const pod = readOwnPod(machine);
   claimState(pod);
   using server = await listen(pod);
-  const probes = serveProbes(pod, server);
+  using connector = new ReverseConnector(pod, server);
+  connector.stayConnectedFor('push');
+  const probes = serveProbes(pod, server, connector);
 
   // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
   // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.

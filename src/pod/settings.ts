@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { basename, dirname, join } from 'node:path';
+import type { HostPort } from '../shared/base/ip.ts';
 import { LOG_LEVELS, type LogLevel } from '../shared/base/logger.ts';
 import type { ClientCertificateFiles } from '../shared/base/pem.ts';
 import type { Environment, ReadFile } from '../shared/base/user-text.ts';
@@ -48,6 +49,8 @@ export interface Settings extends LoginSettings {
   /** If this is undefined, the server listens on all addresses. */
   readonly listenAddress: string | undefined;
   readonly listenPort: number;
+  /** The names or addresses to which this container opens reverse connections. */
+  readonly controllers: readonly HostPort[];
   /** The client certificate to present, if Vault requires one. */
   readonly clientCertificate: ClientCertificateFiles | undefined;
 }
@@ -113,6 +116,7 @@ export function readSettings(
     logLevel: reader.parsed('LOG_LEVEL', parseLogLevel) ?? 'debug',
     listenAddress: reader.parsed('LISTEN_ADDRESS', parseIpAddress),
     listenPort: reader.parsed('LISTEN_PORT', parsePort) ?? DEFAULT_INIT_PORT,
+    controllers: readControllers(reader, login),
     clientCertificate: readClientCertificate(reader, readFile),
   };
   const settings: Settings = { ...general, revision: readRevision(reader, general) };
@@ -219,6 +223,19 @@ function readKeepRenewing(reader: EnvironmentReader, mode: Mode): boolean {
   return keepRenewing;
 }
 
+function readControllers(
+  reader: EnvironmentReader,
+  { serviceAccountLogin }: LoginSettings,
+): HostPort[] {
+  const controllers = reader.parsed('CONTROLLERS_ADDRESS', parseControllers) ?? [];
+  if (controllers.length === 0 || serviceAccountLogin?.gets === 'role-id') return controllers;
+  reader.warn(
+    'CONTROLLERS_ADDRESS',
+    'has no effect without a namespace role (VAULT_ROLE_ID_LOGIN)',
+  );
+  return [];
+}
+
 /** A mistake here is only a warning, because the pod can still start with the latest versions. */
 function readRevision(
   reader: EnvironmentReader,
@@ -295,4 +312,14 @@ function parsePort(text: string): number {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (number >= 1 && number <= 65_535) return number;
   throw new Error('is not a port from 1 to 65535');
+}
+
+function parseControllers(text: string): HostPort[] {
+  return text.split(',').map((entry) => {
+    const [, host, port = ''] = /^([\w.-]+|\[.*\]):(\d+)$/.exec(entry.trim()) ?? [];
+    if (host === undefined) {
+      throw new Error('is not HOST:PORT, such as kubernetes-vault.kubernetes-vault.svc:28200');
+    }
+    return { host: host.startsWith('[') ? parseIpAddress(host) : host, port: parsePort(port) };
+  });
 }

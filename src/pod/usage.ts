@@ -36,6 +36,7 @@ General settings (defaults in parentheses; "NAME:" means that a setting applies 
   LOG_LEVEL            debug, info, warn or error (debug)
   LISTEN_ADDRESS       IP address to listen on (all, IPv4 and IPv6)
   LISTEN_PORT          port to listen on (50000)
+  CONTROLLERS_ADDRESS  VAULT_ROLE_ID_LOGIN: HOST:PORT to connect to, in case the push cannot get in (none)
   VAULT_CLIENT_CERT    PEM certificate file, for a Vault that requires client certificates (none)
   VAULT_CLIENT_KEY     the PEM file with that certificate's key
   HTTPS_PROXY          proxy for Vault; HTTP_PROXY and NO_PROXY also apply (none)

@@ -64,6 +64,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'namespaceRoles.folder': { pattern: '^[^{}]*$|^/*[^{}/][^{}]*/[{]namespace[}](/[^{}]*)?$|\\$' },
   'namespaceRoles.grants': configSchema(['namespaceRoles', 'grants']),
   'namespaceRoles.managedBy': { enum: ['script', 'terraform'] },
+  'namespaceRoles.reversePort': { ...PORT, minimum: 0 },
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
   'injection.imagePullSecrets': {

@@ -25,6 +25,7 @@ const ADDED_LATER: readonly string[] = [
   'namespaceRoles',
   'namespaceRoles.grants',
   'namespaceRoles.managedBy',
+  'namespaceRoles.reversePort',
   'rollouts',
   'rollouts.interval',
   'rollouts.paths',

@@ -11,3 +11,10 @@ replacements:
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^login$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^login$].expression'] }
+# Pods that admit no connections open one for their push.
+patches:
+  - target: { kind: NetworkPolicy, name: kubernetes-vault }
+    patch: |-
+      - op: add
+        path: /spec/ingress/-
+        value: { from: [{ namespaceSelector: {} }], ports: [{ port: 28200, protocol: TCP }] }

@@ -7,9 +7,11 @@ metadata:
   annotations:
     config.kubernetes.io/local-config: 'true'
 data:
-  # The same values as in the section namespaceRoles of the controllers' configuration.
+  # The same values as in the section namespaceRoles of the controllers' configuration. 'controllers' is their Service
+  # and their reversePort, to which a pod connects if a NetworkPolicy keeps the push out.
   namespaceRoles: |-
-    {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}
+    {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps',
+      'controllers': 'kubernetes-vault.kubernetes-vault.svc:28200'}
   # The Kubernetes or JWT auth method for vault-role. The audience '' is the API server's own.
   login: |-
     {'mount': 'kubernetes', 'audience': ''}

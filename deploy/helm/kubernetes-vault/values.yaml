@@ -127,6 +127,9 @@ namespaceRoles:
   loginMount: accounts
   # Audience of the service account token for that login.
   audience: kubernetes-vault
+  # A pod that admits no connections gets its push by connecting to this port of the controllers. 0 turns that off:
+  # docs/how-to/network-policies.md.
+  reversePort: 28200
 
 # Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/how-to/rollouts.md.
 rollouts:
@@ -377,7 +380,7 @@ metrics:
 networkPolicy:
   # For the controllers, and for the pod of `helm test`.
   controllers:
-    # Create the policy: other pods can connect only to the ports for health and metrics.
+    # Create the policy: other pods can connect only to the ports for health and metrics, and to namespaceRoles.reversePort.
     enabled: true
     # Who can read the metrics, as in `from` of a NetworkPolicy. Change this to the namespace of your Prometheus.
     # [] allows all pods.

@@ -27,7 +27,8 @@
   expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
 - name: appsWithFolder
   expression: variables.apps
-# include pieces/port-and-role-id.yaml
+# include pieces/port.yaml
+# include pieces/role-id.yaml
 # How the pod logs in. An app that has moved to an AppRole stays there, and the others keep their role, if they can.
 - name: loginMethod
   expression: "variables.roleId == '' && size(variables.login) > 0 ? 'role' : 'approle'"

@@ -28,11 +28,13 @@
     'excludeVault' in variables.meshOptions && string(variables.meshOptions['excludeVault']) == 'false' ? []
     : variables.destinations.map(address, address.findAll(r'^(\w+://)?[^/?#]*', 1).join('').findAll(r':\d{1,5}$', 1)).flatten()
       .map(text, int(text.substring(1))).filter(port, port <= 65535 && !(port in [0, 80, 443]))
-# The controllers connect to our container to push a credential, and to ask a sidecar about its secrets.
+# The controllers connect to our container to push a credential, and to ask a sidecar about its secrets. A reverse
+# connection must bypass the proxy too, which would wait for the pod to speak first, and could hide its address.
 - name: excludedPorts
   expression: |-
     {'inbound': variables.loginMethod != 'role' || variables.isSidecar ? [variables.port] : [],
-      'outbound': variables.outboundPorts.distinct()}
+      'outbound': (variables.outboundPorts +
+        variables.initEnv.CONTROLLERS_ADDRESS.findAll(r'\d{1,5}$', 1).map(text, int(text))).distinct()}
 # The lists as the mesh would see them without us.
 - name: presentPorts
   expression: |-

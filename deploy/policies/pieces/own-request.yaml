@@ -8,7 +8,7 @@
 - name: role
   expression: |-
     'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
-# include pieces/port-and-role-id.yaml
+# include pieces/role-id.yaml
 # 'approle' for a named AppRole, 'namespace' for a role of the pod's namespace, and 'role' for an existing role of the
 # Kubernetes or JWT auth method.
 - name: loginMethod
@@ -46,6 +46,7 @@
   expression: |-
     'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
     : variables.restartsOnChange || (variables.hasSecrets && variables.renew && !variables.rollsOutOnChange)
+# include pieces/port.yaml
 # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
 - name: refresh
   expression: |-

@@ -31,6 +31,7 @@
 - name: login
   expression: '{}'
 # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
+# The optional key 'controllers' is the HOST:PORT to which pods open reverse connections.
 - name: namespaceRoles
   expression: '{}'
 # The service mesh: 'istio', 'linkerd', or empty.

@@ -1,3 +1,4 @@
+import type { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
 import { askSidecar } from '../../controller/freshness/ask-sidecar.ts';
 import { registerFreshnessMetrics } from '../../controller/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
@@ -12,6 +13,7 @@ export function monitorFreshness(
   context: ControllerContext,
   tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
+  reverse: ReverseConnections,
 ): FreshnessMonitor {
   const { settings, clock, logger, metrics } = context;
   const scope = podScope(settings.kubernetes.watch);
@@ -20,7 +22,7 @@ export function monitorFreshness(
     logger,
     tokens,
     write,
-    ask: (sidecar, signal) => askSidecar(sidecar, { clock, signal }),
+    ask: (sidecar, signal) => askSidecar(sidecar, { clock, reverse, signal }),
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),
   });

@@ -1,3 +1,4 @@
+import { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
 import { OldKubeletMonitor } from '../../controller/freshness/old-kubelets.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
@@ -10,6 +11,7 @@ import { startElection } from './election.ts';
 import { monitorFreshness } from './freshness.ts';
 import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
+import { serveReversePort } from './reverse-port.ts';
 import { startRollouts } from './rollouts.ts';
 import { serveStatus } from './status.ts';
 import { openVault } from './vault.ts';
@@ -45,9 +47,10 @@ export async function startController(
   const reporting = starting.use(startReporting(context));
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
-  const delivery = createDelivery(context, vault, reporting.report, kubeletVersionOf);
+  const reverse = starting.use(new ReverseConnections(context.clock));
+  const delivery = createDelivery(context, vault, reporting.report, kubeletVersionOf, reverse);
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const freshness = starting.use(monitorFreshness(context, tokens, reporting.write));
+  const freshness = starting.use(monitorFreshness(context, tokens, reporting.write, reverse));
   const rollouts = starting.use(startRollouts(context, vault, reporting.write));
   const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
   const workers = [delivery, tokens, freshness, oldKubelets, rollouts];
@@ -80,6 +83,7 @@ export async function startController(
       history,
     }),
   );
+  starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {

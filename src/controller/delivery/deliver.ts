@@ -72,10 +72,23 @@ export async function deliver(delivery: Delivery, deps: SharedDeliveryDeps): Pro
     if (wait !== undefined && !delivery.isInterrupted && delivery.outcome === undefined) {
       delivery.step = { kind: wait.ms === Infinity ? 'given-up' : 'waiting', reason: wait.reason };
       deps.reports.waiting(delivery, wait.reason);
-      await delivery.pause(deps.clock, wait.ms);
+      await waitForRetry(delivery, wait, deps);
     }
     if (delivery.isInterrupted) discardUnsent(delivery, deps);
   }
+}
+
+/** A pod that could not be reached ends the wait by opening a reverse connection. */
+async function waitForRetry(
+  delivery: Delivery,
+  { ms, reason }: NonNullable<Wait>,
+  { clock, pusher }: SharedDeliveryDeps,
+): Promise<void> {
+  const { connectsFrom } = delivery.target;
+  if (reason.kind !== 'not-listening' || !connectsFrom) return await delivery.pause(clock, ms);
+  const waiting = new AbortController();
+  await Promise.race([delivery.pause(clock, ms), pusher.arrival(connectsFrom, waiting.signal)]);
+  waiting.abort();
 }
 
 /**
@@ -304,7 +317,9 @@ function handleNotListening(
 ): NonNullable<Wait> {
   if (delivery.failedConnections === 0) delivery.failingSince = clock.now();
   delivery.failedConnections += 1;
-  const reason = { kind: 'not-listening', address: delivery.address, detail } as const;
+  const { address, target } = delivery;
+  const bothWays = target.connectsFrom && { isBothWays: true };
+  const reason = { kind: 'not-listening', address, detail, ...bothWays } as const;
   return { ms: backoffDelay(LISTEN_BACKOFF, delivery.failedConnections, random()), reason };
 }
 

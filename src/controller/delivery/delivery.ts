@@ -184,7 +184,10 @@ export class Delivery {
     // The kubelet makes that mistake only after a restart, so it is trusted about the first start of a Job's sidecar
     // (`inheritsToken`). A delivery also knows nothing about any start other than its own.
     if (initState.inheritsToken || !sameStart(this.target.start, initState.start)) return facts;
-    const isStartDoubtful = this.#answer === undefined && (isLeading || initState.isStartDoubtful);
+    // A healthy sidecar stops opening reverse connections, so it may never answer a probe. Its readiness has to do.
+    const expectsAnswer = isLeading && (!this.target.connectsFrom || this.step.kind === 'sent');
+    const isStartDoubtful =
+      this.#answer === undefined && (expectsAnswer || initState.isStartDoubtful);
     return { ...facts, initState: { ...initState, isStartDoubtful } };
   }
 

@@ -21,6 +21,8 @@ import type { Role } from './role.ts';
 export interface PushTarget {
   readonly ip: string;
   readonly port: number;
+  /** The pod's addresses, if a reverse connection from one of them may stand in for the direct connection. */
+  readonly connectsFrom?: readonly string[];
 }
 
 /** A pod whose init container is waiting for a credential, and is allowed to have one. */
@@ -115,6 +117,8 @@ export interface EligibilityOptions {
 interface NamespaceRoles {
   readonly mount: string;
   readonly namespaces: readonly Pattern[];
+  /** The port for reverse connections. Without it, or with 0, they are off. */
+  readonly reversePort?: number;
   /**
    * The controllers' own namespace gets no role. Otherwise their service account could read the role_id, and with the
    * secret_ids that they create they could log in.
@@ -205,14 +209,20 @@ export function ineligibleWithoutContainer(
 export function pushTargetOf(
   facts: PodFacts,
   { declaredPorts }: RunningContainer,
-  { allowLoopback }: EligibilityOptions,
+  { allowLoopback, namespaceRoles }: EligibilityOptions,
 ): PushTarget | Ineligible {
   const port = initPort(facts.initPort, declaredPorts);
   if (port === undefined) return ineligible('bad-port', facts.initPort);
   const [ip] = facts.ips;
   if (ip === undefined) return ineligible('no-ip');
   const unfit = unfitPodIp(ip, allowLoopback);
-  return unfit === undefined ? { ip, port } : ineligible('unfit-ip', `${ip} ${unfit}`);
+  if (unfit !== undefined) return ineligible('unfit-ip', `${ip} ${unfit}`);
+  // A connection from an address proves less than an answer at its port: the app may be a proxy, and a node's address
+  // is shared. So it counts only from a pod's own address, and where the push is just one of two keys.
+  const { connectsToControllers, usesNamespaceRole, hostNetwork, ips } = facts;
+  return namespaceRoles?.reversePort && connectsToControllers && usesNamespaceRole && !hostNetwork
+    ? { ip, port, connectsFrom: ips }
+    : { ip, port };
 }
 
 /** Checks the authorization rules for an AppRole that an administrator has created. */

@@ -168,9 +168,10 @@ export class Checker implements Disposable {
     if (pod === undefined || this.#pollsInFlight.get(uid) !== request) return;
     this.#pollsInFlight.delete(uid);
 
-    // A pod with the `vault-role` annotation logs in by itself and needs no connection from the controllers. Its
-    // network policy may block the poll on purpose, so it does not count as unchecked.
-    if (answer === undefined && !pod.logsInByItself) this.#unchecked.add(uid);
+    // Two kinds of pods may block the poll on purpose, and so don't count as unchecked: one with `vault-role`, which needs
+    // no controller, and one that opens a reverse connection when it has something to report.
+    const mayBeSilent = pod.logsInByItself || target.connectsFrom !== undefined;
+    if (answer === undefined && !mayBeSilent) this.#unchecked.add(uid);
     else this.#unchecked.delete(uid);
     // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
     if (answer !== undefined && pod.target !== undefined) this.#lastAnswers.set(uid, answer);

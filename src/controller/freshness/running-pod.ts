@@ -108,16 +108,12 @@ function sidecarAddress(
 ): PushTarget | 'unknown' | undefined {
   const { initState } = facts;
   if (initState.kind !== 'running' || !initState.sidecarStarted) return undefined;
-  if (facts.vaultRole !== undefined) {
-    const address = pushTargetOf(facts, initState, options);
-    return 'reason' in address ? 'unknown' : address;
-  }
   // Only a pod whose sidecar has not started is eligible for a push, so check the pod as if that were the case.
   const waiting = { ...facts, initState: { ...initState, sidecarStarted: false } };
-  const eligibility = checkEligibility(waiting, options);
-  return eligibility.kind === 'eligible'
-    ? { ip: eligibility.pod.ip, port: eligibility.pod.port }
-    : 'unknown';
+  const isAllowed =
+    facts.vaultRole !== undefined || checkEligibility(waiting, options).kind === 'eligible';
+  const address = pushTargetOf(facts, initState, options);
+  return !isAllowed || 'reason' in address ? 'unknown' : address;
 }
 
 /**

@@ -6,6 +6,7 @@ import type { InitError } from '../../shared/wire/termination.ts';
 import { logsInItself } from '../login/login-settings.ts';
 import type { OwnPod } from '../pod.ts';
 import { currentProblems, type LocalProblem, readinessOf } from '../problems.ts';
+import type { ReverseConnector } from './reverse-connector.ts';
 import {
   type Endpoint,
   type HttpReply,
@@ -50,12 +51,23 @@ export interface Probes {
  * Serves `/readyz` and `/livez/CONTAINER` for the kubelet, and `/expiry` for the controller. The pod is unready until
  * `setSidecar` is called.
  */
-export function serveProbes(pod: ProbedPod, server: Server): Probes {
+export function serveProbes(
+  pod: ProbedPod,
+  server: Server,
+  connector: Pick<ReverseConnector, 'stayConnectedFor'>,
+): Probes {
   const { clock, secrets, settings } = pod;
   const started = Promise.withResolvers<void>();
   const kubelet = watchKubelet(pod);
   let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
+  let lastPoll: Poll | undefined;
 
+  const currentExpiry = (): Expiry => {
+    const problems = currentProblems(sidecar?.health.problems() ?? [], clock);
+    return { ...sidecar?.health.expiry(), ...(problems.length > 0 && { problems }) };
+  };
+  const updateConnector = () =>
+    connector.stayConnectedFor(awaitsPoll(currentExpiry(), lastPoll) ? 'report' : undefined);
   const answerReadiness = async ({ headers }: IncomingMessage): Promise<HttpReply> => {
     const tooOld = kubelet.recordProbe(headers['user-agent']);
     if (tooOld !== undefined) return textReply(503, tooOld.message);
@@ -64,18 +76,22 @@ export function serveProbes(pod: ProbedPod, server: Server): Probes {
     if (!sidecar) {
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
     }
+    updateConnector();
     const localProblems = sidecar.health.problems();
     const readiness = readinessOf(localProblems, sidecar.since, clock.now());
     if (readiness === 'ready') return textReply(200, 'ok');
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
     return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
-  const answerExpiry = (): HttpReply => {
-    const problems = currentProblems(sidecar?.health.problems() ?? [], clock);
-    const expiry: Expiry = {
-      ...sidecar?.health.expiry(),
-      ...(problems.length > 0 && { problems }),
-    };
+  const answerExpiry = ({ socket }: IncomingMessage): HttpReply => {
+    const expiry = currentExpiry();
+    if (sidecar) {
+      lastPoll = {
+        troubles: troublesIn(expiry),
+        wasReverse: socket.localPort !== server.address.port,
+      };
+      updateConnector();
+    }
     return { status: 200, type: 'application/json', body: JSON.stringify(expiry) };
   };
   const answerLiveness = async (request: IncomingMessage): Promise<HttpReply> => {
@@ -92,9 +108,31 @@ export function serveProbes(pod: ProbedPod, server: Server): Probes {
     setSidecar(health) {
       sidecar = { health, since: clock.now() };
       started.resolve();
+      updateConnector();
     },
     kubeletTooOld: started.promise.then(() => kubelet.waitForUnsupportedVersion()),
   };
+}
+
+/** What the last request for `/expiry` was told, and whether it came through a reverse connection. */
+interface Poll {
+  readonly troubles: string;
+  readonly wasReverse: boolean;
+}
+
+/**
+ * Whether the leader must be able to reach this sidecar. That is so until it has heard the current state. A pod that it
+ * can't reach directly also stays connected while anything is wrong, because a new leader has heard nothing.
+ */
+function awaitsPoll(expiry: Expiry, last: Poll | undefined): boolean {
+  const troubles = troublesIn(expiry);
+  return troubles !== last?.troubles || (last.wasReverse && troubles !== '');
+}
+
+/** Sums up a report without its times, which change all the time. It is empty if all is well. */
+function troublesIn({ tokenMs, secretMs, problems = [] }: Expiry): string {
+  const overdue = (tokenMs ?? secretMs) === undefined ? [] : ['overdue'];
+  return [...overdue, ...problems.map(({ reason }) => reason)].join();
 }
 
 function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import { messageOf } from '../../shared/base/errors.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import type { Logger } from '../../shared/base/logger.ts';
@@ -39,6 +39,8 @@ export interface Server extends Disposable {
   readonly address: Pick<AddressInfo, 'address' | 'port'>;
   /** Sets the endpoint for a path. A path such as `/livez/*` matches every request below `/livez/`. */
   serve(path: string, endpoint: Endpoint): void;
+  /** Serves a connection that this container has opened itself. */
+  accept(socket: Socket): void;
   /** Resolves when the replies to all fully received requests for the path have been handed to the operating system. */
   drained(path: string): Promise<void>;
 }
@@ -47,6 +49,7 @@ export interface Server extends Disposable {
 export const NO_SERVER: Server = {
   address: { address: '', port: 0 },
   serve() {},
+  accept() {},
   async drained() {},
   [Symbol.dispose]() {},
 };
@@ -103,6 +106,7 @@ export async function startServer({ host, port, identity, log }: ServerOptions):
   return {
     address: server.address() as AddressInfo,
     serve: (path, endpoint) => void endpoints.set(path, endpoint),
+    accept: (socket) => void server.emit('connection', socket),
     async drained(path) {
       await Promise.all(
         [...inFlight].filter((entry) => entry.path === path).map(({ sent }) => sent),

@@ -1,6 +1,4 @@
 import http, { type IncomingMessage } from 'node:http';
-import https from 'node:https';
-import type { ConnectionOptions } from 'node:tls';
 import type { Clock } from './clock.ts';
 import { failedConnection, LateError } from './connection-problem.ts';
 import { readHead } from './read-head.ts';
@@ -18,14 +16,9 @@ export interface GetTextOptions {
  */
 export async function getText(
   url: string,
-  {
-    clock,
-    signal,
-    mostBytes,
-    tls,
-  }: GetTextOptions & { mostBytes: number; tls?: ConnectionOptions },
+  { clock, signal, mostBytes }: GetTextOptions & { mostBytes: number },
 ): Promise<{ readonly status: number; readonly text: string }> {
-  const request = (tls ? https : http).get(url, { ...tls, signal, agent: false });
+  const request = http.get(url, { signal, agent: false });
   const late = () => request.destroy(new LateError(DEADLINE_MS));
   const cancel = clock.callAt(clock.now() + DEADLINE_MS, late);
   try {

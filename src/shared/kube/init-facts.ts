@@ -18,6 +18,8 @@ export interface InitFacts {
   readonly sidecarNotNative?: boolean;
   /** The init container sets VAULT_ROLE_ID_LOGIN, so its AppRole is one of the namespace's own. */
   readonly usesNamespaceRole?: boolean;
+  /** The init container sets CONTROLLERS_ADDRESS, so it opens reverse connections. */
+  readonly connectsToControllers?: boolean;
 }
 
 /** Why a start of the init container has failed, in its own words, sanitised. */
@@ -148,6 +150,7 @@ function factsOf(spec: Fields, status: Fields, podStatus: Fields): InitFacts {
     ...failureOf(status),
     ...(keepsRenewing && spec['restartPolicy'] !== 'Always' && { sidecarNotNative: true }),
     ...(variable(spec, 'VAULT_ROLE_ID_LOGIN') !== '' && { usesNamespaceRole: true }),
+    ...(variable(spec, 'CONTROLLERS_ADDRESS') !== '' && { connectsToControllers: true }),
   };
 }
 

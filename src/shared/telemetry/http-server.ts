@@ -100,10 +100,14 @@ export async function serve(server: HttpServer, endpoint: ListenAddress): Promis
 }
 
 /** @throws ListenError */
-export async function listenOn(server: Server, endpoint: ListenAddress): Promise<void> {
+export async function listenOn(
+  server: Server,
+  endpoint: ListenAddress,
+  backlog?: number,
+): Promise<void> {
   const { port, address } = endpoint;
   const listening = once(server, 'listening');
-  server.listen({ port, host: address });
+  server.listen({ port, host: address, backlog });
   try {
     await listening;
   } catch (cause) {

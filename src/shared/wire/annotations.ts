@@ -184,8 +184,8 @@ const TABLE = {
   initPort: {
     name: 'vault-init-port',
     topic: 'init container',
-    value: 'A port. Default: `"50000"`',
-    effect: 'Moves its port, if the app or the node uses that port',
+    value: 'A port. Default: `"50000"`, or `"61000"` for a sidecar whose app declares 50000',
+    effect: 'Moves its port, if the node uses that port, or the app does without declaring it',
     worksWithInjector: true,
     isSilentOnWorkload: true,
   },

@@ -3,6 +3,10 @@ import { StrictFields } from '../base/strict-fields.ts';
 
 /** The port an init container listens on unless its pod's annotation names another. */
 export const DEFAULT_INIT_PORT = 50_000;
+/** The controllers' port for reverse connections. It is below the node ports and the ephemeral ports. */
+export const DEFAULT_REVERSE_PORT = 28_200;
+/** Both ends close a reverse connection that has been unused for this long, because the other end may be gone. */
+export const REVERSE_IDLE_MS = 60_000;
 /** The largest push an init container reads. */
 export const LARGEST_PUSH_BYTES = 1024 * 1024;
 

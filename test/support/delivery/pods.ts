@@ -27,6 +27,9 @@ export class PodBuilder {
   at = (...ips: string[]) => this.#but({ ips });
   /** The annotation that names the port, and the init container's containerPorts. */
   onPort = (initPort: string, ports = [Number(initPort)]) => this.#but({ initPort, ports });
+  /** Its init container opens reverse connections. */
+  connecting = (usesNamespaceRole = true) =>
+    this.#but({ connectsToControllers: true, usesNamespaceRole });
   onHostNetwork = () => this.#but({ hostNetwork: true });
   mirrored = () => this.#but({ mirror: true });
   deleting = () => this.#but({ deleting: true });

@@ -40,6 +40,7 @@ interface Requests {
   destroy: [{ token: WrappingToken }, undefined];
   isGone: [{ token: WrappingToken }, boolean];
   lookUpSelf: [object, VaultProblem | undefined];
+  arrival: [object, undefined];
   probe: [PushTarget, ProbeOutcome];
   push: [PushTarget & { token: WrappingToken; signal: AbortSignal; connect(): void }, PushOutcome];
 }
@@ -77,6 +78,7 @@ export class Rig {
     destroy: [],
     isGone: [],
     lookUpSelf: [],
+    arrival: [],
     probe: [],
     push: [],
   };
@@ -93,6 +95,7 @@ export class Rig {
       lookUpSelf: () => this.#call('lookUpSelf', {}),
     };
     const pusher: Pusher = {
+      arrival: (_, signal) => this.#call('arrival', {}, signal),
       probe: ({ ip, port }, signal) => this.#call('probe', { ip, port }, signal, () => REFUSED),
       push: ({ ip, port }, token, { signal, onConnected }) => {
         const connect = () => {

@@ -49,6 +49,7 @@ export function virtualPod(options: VirtualPodOptions) {
     startServer: async ({ port }) => ({
       address: { address: '127.0.0.1', port },
       serve: (path, endpoint) => void endpoints.set(path, endpoint),
+      accept() {},
       drained: async () => {},
       [Symbol.dispose]: () => endpoints.clear(),
     }),

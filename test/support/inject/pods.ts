@@ -65,6 +65,10 @@ export function manyVariables(containers: number, variables: number): KubeObject
 /** Pods that the policy changes. */
 export const SERVED = {
   token: ourPod(),
+  jenkins: ourPod(
+    { env: ENV },
+    { containers: [{ ...APP, ports: [{ containerPort: 50_000 }, { containerPort: 61_000 }] }] },
+  ),
   variables: ourPod(
     { env: `# a comment\r\n${ENV}\r\n\r\n  LEVEL [optional]=secret/shop/app#level\r\n` },
     {
@@ -319,7 +323,7 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
     'already has a volume at',
   ],
   [
-    ourPod({ env: ENV }, withApp({ ports: [{ containerPort: 50_000 }] })),
+    ourPod({ env: ENV, 'init-port': '50000' }, withApp({ ports: [{ containerPort: 50_000 }] })),
     'uses the port of the sidecar',
   ],
   [manyVariables(21, 100), 'more than 2000 variables'],

@@ -26,6 +26,11 @@ export class PodBuilder {
     return this.#but({ variables }).withAnnotation(ANNOTATION.approle, role);
   }
 
+  /** Its init container opens reverse connections. */
+  connectingTo(address: string): PodBuilder {
+    return this.#but({ variables: { ...this.#pod.variables, CONTROLLERS_ADDRESS: address } });
+  }
+
   /** Its init container logs in by itself. */
   withVaultRole(role: string): PodBuilder {
     return this.#but({ variables: { VAULT_ROLE: role } })

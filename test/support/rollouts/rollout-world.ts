@@ -36,6 +36,7 @@ export function grants(vaultNamespace?: string): GrantSettings {
       folder: 'secret/apps',
       namespaces: ALL,
       grants: [],
+      reversePort: 0,
       managedBy: 'script',
     },
     rollouts: { enabled: true, intervalMs: 60_000, paths },

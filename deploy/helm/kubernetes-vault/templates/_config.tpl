@@ -29,6 +29,7 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- /* Newer keys are left out unless they are used, because an older controller refuses a key that it does not know. */ -}}
 {{- if not $roles.grants }}{{ $_ := unset $roles "grants" }}{{ end -}}
 {{- if eq (default "script" $roles.managedBy) "script" }}{{ $_ := unset $roles "managedBy" }}{{ end -}}
+{{- if eq (include "kubernetes-vault.reversePort" .) "28200" }}{{ $_ := unset $roles "reversePort" }}{{ end -}}
 {{- $_ := set $config "namespaceRoles" $roles -}}
 {{- end -}}
 {{- if (.Values.rollouts).enabled -}}
@@ -44,6 +45,11 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- /* Not empty if the release has controllers. After `helm upgrade --reuse-values`, the value can be missing. */ -}}
 {{- define "kubernetes-vault.hasControllers" -}}
 {{- if ne (toString (.Values.controllers).enabled) "false" }}yes{{ end -}}
+{{- end -}}
+
+{{- /* The port for the pods' reverse connections, or empty. After `helm upgrade --reuse-values`, the value can be missing. */ -}}
+{{- define "kubernetes-vault.reversePort" -}}
+{{- if (.Values.namespaceRoles).enabled }}{{ dig "reversePort" 28200 .Values.namespaceRoles | int | default "" }}{{ end -}}
 {{- end -}}
 
 {{- /* The watched namespace. Empty if there can be several: these take a ClusterRole. */ -}}

@@ -26,6 +26,10 @@
 {{- end -}}
 {{- $login := $injection.login | default dict -}}
 {{- $roles := .Values.namespaceRoles | default dict -}}
+{{- $rolesForPods := pick $roles "mount" "loginMount" "audience" "folder" -}}
+{{- with include "kubernetes-vault.reversePort" . -}}
+{{- $_ := printf "%s.%s.svc:%s" (include "kubernetes-vault.fullname" $) $.Release.Namespace . | set $rolesForPods "controllers" -}}
+{{- end -}}
 {{- $layout := default "secret/apps" $roles.folder | trimAll "/" -}}
 {{- if not (contains "{namespace}" $layout) }}{{ $layout = printf "%s/{namespace}" $layout }}{{ end -}}
 {{- /* Newer values are missing after `helm upgrade --reuse-values`. An empty setting leaves the default in the policy. */ -}}
@@ -43,7 +47,7 @@
   "matchingLimits" (and $injection.matchingLimits (include "kubernetes-vault.injection.texts" $injection.matchingLimits))
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
   "login" (and $login.mount (dict "mount" $login.mount "audience" (default "" $login.audience) | toRawJson))
-  "namespaceRoles" (and $roles.enabled (pick $roles "mount" "loginMount" "audience" "folder" | toRawJson))
+  "namespaceRoles" (and $roles.enabled (toRawJson $rolesForPods))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "mesh" (default "" $injection.mesh | toRawJson)
   "meshOptions" (include "kubernetes-vault.injection.texts" $injection.meshOptions)

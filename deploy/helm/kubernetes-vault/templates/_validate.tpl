@@ -173,6 +173,7 @@ yes
 {{- $_ := set $used "cluster.gossipPort" .Values.cluster.gossipPort -}}
 {{- $_ := set $used "cluster.raftPort" .Values.cluster.raftPort -}}
 {{- end -}}
+{{- with include "kubernetes-vault.reversePort" . }}{{ $_ := set $used "namespaceRoles.reversePort" . }}{{ end -}}
 {{- range $key, $port := $used -}}
 {{- $twin := get $ports (toString $port) -}}
 {{- if $twin -}}

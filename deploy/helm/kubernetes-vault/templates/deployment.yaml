@@ -71,6 +71,10 @@ spec:
               containerPort: {{ .Values.health.port }}
             - name: peer
               containerPort: {{ .Values.peerPort }}
+            {{- with include "kubernetes-vault.reversePort" . }}
+            - name: reverse
+              containerPort: {{ . }}
+            {{- end }}
             {{- if eq .Values.election "raft" }}
             # Also over TCP. Merging patches would drop a second entry with the same number.
             - name: gossip

@@ -40,6 +40,13 @@ spec:
       from:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- with include "kubernetes-vault.reversePort" $ }}
+    # Pods that admit no connections open one for their push.
+    - from:
+        - namespaceSelector: {}
+      ports:
+        - port: {{ . }}
+    {{- end }}
   {{- with .egress }}
   egress:
     {{- toYaml . | nindent 4 }}

@@ -167,7 +167,9 @@ async function examineConnections(
   const [finding, probe] = await examinePort(deps, found);
   const eligible = eligibilityIfRunning(pod, deps.eligibility);
   if (eligible.kind !== 'eligible') return [finding];
-  const push = { port: eligible.pod.port, seen: deps.inPod ? portSeen(probe) : 'unknown' } as const;
+  const { port, connectsFrom } = eligible.pod;
+  const reversePort = connectsFrom && deps.settings.namespaceRoles?.reversePort;
+  const push = { port, reversePort, seen: deps.inPod ? portSeen(probe) : 'unknown' } as const;
   return [...(await examineNetwork(deps, client, found, push)), finding];
 }
 
@@ -193,7 +195,7 @@ async function examinePort(
   if (eligible.kind !== 'eligible') return [it.skipped('the controller would not connect to it')];
   const target = { ip, port: eligible.pod.port };
   const probe = await tlsProbe(target, clock);
-  const port = checkPort(target, probe, inPod);
+  const port = checkPort(eligible.pod, probe, inPod);
   if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return [port, probe];
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
   const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
@@ -228,7 +230,11 @@ const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
  * Checks the port that the secret_id is pushed to.
  * @param inPod whether this runs in the controller's pod; from elsewhere, pods may not be reachable
  */
-export function checkPort({ ip, port }: PushTarget, probe: TlsProbe, inPod: boolean): Finding {
+export function checkPort(
+  { ip, port, connectsFrom }: PushTarget,
+  probe: TlsProbe,
+  inPod: boolean,
+): Finding {
   const it = about('pod.port');
   const address = hostPort(ip, port);
   if (probe.kind === 'connected') {
@@ -245,6 +251,12 @@ export function checkPort({ ip, port }: PushTarget, probe: TlsProbe, inPod: bool
     probe.kind === 'no-connection'
       ? `${address} ${CONNECTION_WORDS[problem] ?? 'cannot be reached'} (${detail})`
       : `${address} accepts connections, but ${problem === 'reset' ? 'closes them' : 'the TLS handshake fails'} (${detail})`;
+  if (connectsFrom && probe.kind === 'no-connection') {
+    return it.warning(
+      reason,
+      `if its last Event says that it has not connected to the controllers either, ${remedy}`,
+    );
+  }
   if (inPod) return it.failed(reason, remedy);
   const fromPod = 'if the controller cannot reach it either (run this in its pod)';
   return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);

@@ -5,6 +5,7 @@ import {
   problemsWithSidecar,
 } from '../../../controller/freshness/problems.ts';
 import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
+import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import type { FoundPod } from './pod-steps.ts';
@@ -41,6 +42,13 @@ export async function examinePodSecrets(
   if (pod.logsInByItself) {
     return [
       it.skipped('its sidecar does not answer here, which a pod with vault-role need not do'),
+    ];
+  }
+  if (pod.target.connectsFrom) {
+    return [
+      it.skipped(
+        advise`its sidecar does not answer here, but connects to the leader to report a problem; check with: ${runnable('kubernetes-vault status')}`,
+      ),
     ];
   }
   if (!inPod)

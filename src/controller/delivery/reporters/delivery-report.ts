@@ -131,7 +131,13 @@ export function waitReasonOf(reason: DelayReason): WaitReason {
 export type DelayReason =
   | VaultProblem
   | RoleProblem
-  | { readonly kind: 'not-listening'; readonly address: string; readonly detail: string }
+  /** `isBothWays` means that the pod should have opened a reverse connection, and none has worked either. */
+  | {
+      readonly kind: 'not-listening';
+      readonly address: string;
+      readonly detail: string;
+      readonly isBothWays?: boolean;
+    }
   /** The init container answered with something other than success. `detail` is its own message. */
   | {
       readonly kind: 'answered';

@@ -208,10 +208,7 @@ export function explainDelay(
     case 'role-not-created':
       return explainRole(reason, setup);
     case 'not-listening':
-      return {
-        message: `cannot connect to ${reason.address} (${reason.detail})`,
-        remedy: 'check the init container, and the network policies between it and the controller',
-      };
+      return explainNoConnection(reason);
     case 'answered': {
       const { result, detail, diagnosis = { text: detail } } = reason;
       const { says, remedy } = separateRemedy(diagnosis, pod, setup);
@@ -427,3 +424,20 @@ const ANSWER_REMEDIES: Readonly<Record<Result, string>> = {
     'if Vault answered, check its log; otherwise check the connection from the pod to Vault: address, certificate, network policy',
   'write-failed': 'fix the problem that the pod names',
 };
+
+function explainNoConnection({
+  address,
+  detail,
+  isBothWays,
+}: Extract<DelayReason, { kind: 'not-listening' }>): Explanation {
+  const message = `cannot connect to ${address} (${detail})`;
+  return isBothWays
+    ? {
+        message: `${message}, and the pod has not connected to the controllers either`,
+        remedy: `if NetworkPolicies close both directions, one rule is enough: allow ingress from the controllers to TCP port ${address.split(':').at(-1)}. Otherwise, check the init container's log`,
+      }
+    : {
+        message,
+        remedy: 'check the init container, and the network policies between it and the controller',
+      };
+}

@@ -138,7 +138,7 @@ function accessorLogFields(credential: Credential, push: Push): LogFields {
 }
 
 function timeoutMessage(
-  { timeoutMs, listenPort, serviceAccountLogin }: Settings,
+  { timeoutMs, listenPort, serviceAccountLogin, controllers }: Settings,
   pushCount: number,
   lastAnswer?: Answer,
 ): string {
@@ -154,6 +154,8 @@ function timeoutMessage(
     "the pod's annotation pod.boostport.com/vault-init-container names this init container,",
     "the controller watches this pod's namespace (kubernetes.watchNamespace) and authorization allows it,",
     'the controller is running and its log shows no problem with this pod or role,',
-    `and no network policy blocks the controller from TCP port ${listenPort} of this pod.`,
+    controllers[0] === undefined
+      ? `and no network policy blocks the controller from TCP port ${listenPort} of this pod.`
+      : `and network policies let the controller reach TCP port ${listenPort} of this pod, or this pod reach DNS and port ${controllers[0].port} of the controller.`,
   ].join(' ');
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { DEFAULT_REVERSE_PORT } from '../../wire/push.ts';
 import { keyPath } from '../problem.ts';
 import { fileFormat } from './file-format.ts';
 import {
@@ -265,6 +266,11 @@ const NAMESPACE_ROLES = group(
       description:
         'How you apply the output of `setup` to Vault. The advice in messages depends on it.',
       example: 'terraform',
+    }),
+    reversePort: withDefault(portOrOff, DEFAULT_REVERSE_PORT, {
+      description:
+        "The port to which a pod connects for its push if the controllers can't connect to the pod. 0 turns it off.",
+      example: '28201',
     }),
   },
 );

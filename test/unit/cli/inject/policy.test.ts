@@ -12,10 +12,12 @@ import {
   agentPod,
   FOLDED,
   LEFT_TO_THE_INJECTOR,
+  LOGINS,
   MISTAKES,
   ourPod,
   RESTART,
   SERVED,
+  SERVED_WITH_LOGINS,
   UNTOUCHED,
   withApp,
   workload,
@@ -350,4 +352,35 @@ test('the policy knows the same template functions as the init container', () =>
     new Set(words),
     new Set([...keywords, ...SPECIAL_FUNCTIONS, ...functions.keys()]),
   );
+});
+
+test('a sidecar avoids the ports that the app declares, and tells the controllers which one it has', async () => {
+  const portsOf = ({ metadata, spec }: KubeObject) => {
+    const [init] = spec.initContainers;
+    const annotation = metadata.annotations['pod.boostport.com/vault-init-port'];
+    return [annotation, envOf(init)['LISTEN_PORT'], init.ports[0].containerPort];
+  };
+  const once = await injected(policy, SERVED.jenkins);
+  assert.deepEqual(portsOf(once), ['61001', '61001', 61_001]);
+  assert.deepEqual(await injected(policy, once), once);
+  const withoutSidecar = await injected(policy, ourPod({}, SERVED.jenkins.spec));
+  assert.deepEqual(portsOf(withoutSidecar), [undefined, undefined, 50_000]);
+  const chosen = await injected(policy, ourPod({ 'init-port': '4000' }));
+  assert.deepEqual(portsOf(await injected(policy, chosen)), ['4000', '4000', 4_000]);
+});
+
+test('only a pod with a namespace role and an address of its own connects to the controllers', async () => {
+  const namespaceRoles = { ...LOGINS.namespaceRoles, controllers: 'kv.home.svc:28200' };
+  const by = policyWith({ ...LOGINS, roleIds, namespaceRoles, mesh: 'istio' });
+  const reverseOf = async (pod: object) => {
+    const { metadata, spec } = await injected(by, pod);
+    const excluded = metadata.annotations['traffic.sidecar.istio.io/excludeOutboundPorts'];
+    return [envOf(spec.initContainers[0])['CONTROLLERS_ADDRESS'], excluded];
+  };
+  const { namespace, role } = SERVED_WITH_LOGINS;
+  assert.deepEqual(await reverseOf(namespace), ['kv.home.svc:28200', '8200,28200']);
+  const onHost = { ...namespace, spec: { ...namespace.spec, hostNetwork: true } };
+  for (const pod of [onHost, role, SERVED.token]) {
+    assert.deepEqual(await reverseOf(pod), [undefined, '8200']);
+  }
 });

@@ -13,8 +13,9 @@
 # FROM_VAULT is a volume or variable of the pod that names a Secret from-vault.NAME, or one that vault-as-secret defines.
 # MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of the init container.
+#   metadata.annotations[pod.boostport.com/vault-init-port]: A free port for the sidecar, if an app declares port 50000.
 #   metadata.annotations[backup.velero.io/backup-volumes-excludes]: It gains the volumes in memory, so that Velero doesn't back up the secrets.
-#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port and Vault's, and Istio's proxy may become a native sidecar.
+#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port, Vault's and the controllers', and Istio's proxy may become a native sidecar.
 #   spec.imagePullSecrets: It gains the pull secrets of the settings, if there are any.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
@@ -128,6 +129,7 @@ spec:
     - name: login
       expression: '{}'
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
+    # The optional key 'controllers' is the HOST:PORT to which pods open reverse connections.
     - name: namespaceRoles
       expression: '{}'
     # The service mesh: 'istio', 'linkerd', or empty.
@@ -335,12 +337,6 @@ spec:
     - name: role
       expression: |-
         'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
-    - name: port
-      expression: |-
-        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
     # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
@@ -384,6 +380,19 @@ spec:
       expression: |-
         'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
         : variables.restartsOnChange || (variables.hasSecrets && variables.renew && !variables.rollsOutOnChange)
+    # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
+    - name: takenPorts
+      expression: |-
+        variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
+    # it is the first free one above Linux's ephemeral ports.
+    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    - name: port
+      expression: |-
+        ('init-port' in variables.ourAnnotations
+          ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
+          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+        )[?0].orValue(variables.defaultPort)
     # How often the sidecar reads the secrets again. It is empty unless the pod has a valid vault-refresh.
     - name: refresh
       expression: |-
@@ -669,6 +678,8 @@ spec:
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
+          'CONTROLLERS_ADDRESS': variables.loginMethod == 'namespace' && !variables.pod.spec.?hostNetwork.orValue(false)
+            ? string(variables.namespaceRoles[?'controllers'].orValue('')) : '',
           'INJECTION_PROBLEMS': variables.problems.join('; '),
           'ANNOTATIONS_PATH': variables.hasSecrets ? '/var/run/kubernetes-vault/annotations' : '',
           'SECRET_REFERENCES': variables.hasReferences && size(variables.problems) == 0 ? variables.referencesJson : '',
@@ -841,6 +852,9 @@ spec:
         (has(variables.pod.metadata) ? [] : [{'/metadata': dyn({})}]) +
         (size(variables.annotations) > 0 ? [] : [{'/metadata/annotations': dyn({})}]) +
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
+        // The path is in two parts because `inject` removes each annotation that is spelled out, and this one can be the author's.
+        ('init-port' in variables.ourAnnotations || variables.port == variables.defaultPort ? []
+          : [{'/metadata/annotations/' + 'pod.boostport.com~1vault-init-port': dyn(string(variables.port))}]) +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
         (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
@@ -975,11 +989,13 @@ spec:
         'excludeVault' in variables.meshOptions && string(variables.meshOptions['excludeVault']) == 'false' ? []
         : variables.destinations.map(address, address.findAll(r'^(\w+://)?[^/?#]*', 1).join('').findAll(r':\d{1,5}$', 1)).flatten()
           .map(text, int(text.substring(1))).filter(port, port <= 65535 && !(port in [0, 80, 443]))
-    # The controllers connect to our container to push a credential, and to ask a sidecar about its secrets.
+    # The controllers connect to our container to push a credential, and to ask a sidecar about its secrets. A reverse
+    # connection must bypass the proxy too, which would wait for the pod to speak first, and could hide its address.
     - name: excludedPorts
       expression: |-
         {'inbound': variables.loginMethod != 'role' || variables.isSidecar ? [variables.port] : [],
-          'outbound': variables.outboundPorts.distinct()}
+          'outbound': (variables.outboundPorts +
+            variables.initEnv.CONTROLLERS_ADDRESS.findAll(r'\d{1,5}$', 1).map(text, int(text))).distinct()}
     # The lists as the mesh would see them without us.
     - name: presentPorts
       expression: |-

@@ -33,7 +33,11 @@ export async function examineNetwork(
   { command, settings }: Pick<DoctorDeps, 'command' | 'settings'>,
   client: KubeClient,
   { pod, json }: FoundPod,
-  push: { readonly port: number | undefined; readonly seen: PortSeen },
+  push: {
+    readonly port: number | undefined;
+    readonly reversePort?: number | undefined;
+    readonly seen: PortSeen;
+  },
 ): Promise<Finding[]> {
   const it = about('pod.network');
   const remedy = advise`run this with the right to read them: ${runnable(networkDoctorCommand(settings.kubernetes, pod))}`;
@@ -55,7 +59,8 @@ export async function examineNetwork(
         : it.skipped(advise`${reason}; ${remedy}`),
     ];
   }
-  const waiting = { json, initContainer: pod.initContainer, pushPort: push.port };
+  const { port: pushPort, reversePort } = push;
+  const waiting = { json, initContainer: pod.initContainer, pushPort, reversePort };
   const installation = { ...settings.kubernetes, vaultUrl: settings.vault.url };
   return await checkNeeds(objects, await findNeeds(objects, waiting, installation), push.seen);
 }
@@ -68,7 +73,9 @@ export async function checkNeeds(
 ): Promise<Finding[]> {
   const policies: Fields[] = [];
   const unread = new Set<string>();
-  for (const namespace of new Set(needs.flatMap(namespacesOf))) {
+  for (const namespace of new Set(
+    needs.flatMap((need) => [need, need.reverse ?? need].flatMap(namespacesOf)),
+  )) {
     const found = await objects.policies(namespace);
     if (found instanceof Error) unread.add(namespace);
     else policies.push(...found);
@@ -81,7 +88,7 @@ export async function checkNeeds(
     const blocks = blocksOf(policies, need);
     const [isPush, isBlocked] = [need.subject === 'push', blocks.some(isCertain)];
     if (isPush && seen === 'answers' && !isBlocked) return it.ok(`nothing keeps ${need.words}`);
-    if (blocks.length > 0) return blockedFinding(need, blocks, isIgnored);
+    if (blocks.length > 0) return blockedFinding(policies, need, isIgnored);
     const missing = [...new Set(namespacesOf(need))].filter((one) => unread.has(one));
     const but = missing.length > 0 ? `, but those in ${missing.join(' and ')} cannot be read` : '';
     const reason = `no NetworkPolicy keeps ${need.words}${but}`;
@@ -125,23 +132,50 @@ function blocksOf(policies: readonly Fields[], { connections }: Need): Block[] {
 }
 
 /** @param isIgnored whether the pod's port answers although policies forbid that */
-function blockedFinding(need: Need, blocks: readonly Block[], isIgnored: boolean): Finding {
+function blockedFinding(policies: readonly Fields[], need: Need, isIgnored: boolean): Finding {
   const it = about('pod.network', need.subject);
-  const names = [...new Set(blocks.flatMap((block) => block.names))];
-  const byName = new Map(blocks.flatMap((one) => one.manifests).map((one) => [nameOf(one), one]));
-  const manifests = [...byName.values()];
-  const [kind, keep] = names.length > 1 ? ['NetworkPolicies', 'keep'] : ['NetworkPolicy', 'keeps'];
-  const which = `the ${kind} ${names.join(', ')}`;
-  const apply = `apply ${[...byName.keys()].join(' and ')} from this report, which isolates no other pod`;
-  if (!blocks.some(isCertain)) {
+  const direct = obstacleTo(policies, need);
+  const reverse = need.reverse && obstacleTo(policies, need.reverse);
+  const { which, apply, manifests } = direct;
+  if (!direct.isCertain) {
     const reason = `${which} may keep ${need.words}: that depends on the network plugin, or on addresses and labels that the doctor cannot see`;
     return { ...it.warning(reason, `if that connection fails, ${apply}`), manifests };
+  }
+  if (reverse?.isCertain === false) {
+    const reason = `${direct.sentence}, so the pod connects to the controllers instead`;
+    const remedy = `nothing, unless its last Event says that it has not connected. Then its init image is too old, DNS fails, or the network blocks it or hides its address: ${apply}`;
+    return { ...it.warning(reason, remedy), manifests };
   }
   if (isIgnored) {
     const reason = `${which} would keep ${need.words}, but the pod's port answers, so the network plugin seems to ignore policies`;
     return { ...it.warning(reason, `before policies are enforced, ${apply}`), manifests };
   }
-  return { ...it.failed(`${which} ${keep} ${need.words}`, apply), manifests };
+  if (reverse === undefined) return { ...it.failed(direct.sentence, apply), manifests };
+  const smaller = reverse.manifests.length < manifests.length ? reverse : direct;
+  const reason = `both directions are closed: ${direct.sentence}, and ${reverse.sentence}`;
+  return { ...it.failed(reason, smaller.apply), manifests: smaller.manifests };
+}
+
+/** The policies in the way of one need, in words, and the manifests that would open it. */
+interface Obstacle extends Omit<Block, 'names'> {
+  readonly which: string;
+  readonly sentence: string;
+  readonly apply: string;
+}
+
+function obstacleTo(policies: readonly Fields[], need: Need): Obstacle {
+  const blocks = blocksOf(policies, need);
+  const names = [...new Set(blocks.flatMap((block) => block.names))];
+  const byName = new Map(blocks.flatMap((one) => one.manifests).map((one) => [nameOf(one), one]));
+  const [kind, keep] = names.length > 1 ? ['NetworkPolicies', 'keep'] : ['NetworkPolicy', 'keeps'];
+  const which = `the ${kind} ${names.join(', ')}`;
+  return {
+    isCertain: blocks.some(isCertain),
+    which,
+    sentence: `${which} ${keep} ${need.words}`,
+    apply: `apply ${[...byName.keys()].join(' and ')} from this report, which isolates no other pod`,
+    manifests: [...byName.values()],
+  };
 }
 
 function nameOf(policy: Fields): string {

@@ -12,6 +12,8 @@ export interface Need {
   /** Such as "the pod from reaching Vault". */
   readonly words: string;
   readonly connections: readonly NeededConnection[];
+  /** The reverse connections, which serve the same purpose. */
+  readonly reverse?: Need;
 }
 
 export interface WaitingPod {
@@ -19,6 +21,8 @@ export interface WaitingPod {
   readonly initContainer: string | undefined;
   /** Undefined if the pod gets no push. */
   readonly pushPort: number | undefined;
+  /** Undefined if the pod opens no reverse connections. */
+  readonly reversePort?: number | undefined;
 }
 
 export interface Installation {
@@ -38,7 +42,7 @@ const DNS_SERVICES = [
 
 export async function findNeeds(
   objects: ClusterObjects,
-  { json, initContainer, pushPort }: WaitingPod,
+  { json, initContainer, pushPort, reversePort }: WaitingPod,
   { serviceNamespace: home, service, vaultUrl }: Installation,
 ): Promise<Need[]> {
   const namespace = text(metadata(json)['namespace']) ?? '';
@@ -50,11 +54,20 @@ export async function findNeeds(
     const controllers = await podsWith(objects, home, fromLabels);
     const fromControllers = (all: readonly Destination[]) =>
       controllers.flatMap((from) => all.map((one) => ({ ...one, from, fromLabels })));
+    const reverseTo = async (port: number): Promise<Need> => ({
+      subject: 'push',
+      words: `the pod from reaching DNS or port ${port} of the controllers`,
+      connections: fromPod([
+        ...controllers.map((to) => ({ to, toLabels: fromLabels, port, protocol: 'TCP' as const })),
+        ...(await findDns(objects, json)),
+      ]),
+    });
     needs.push(
       {
         subject: 'push',
         words: `the controllers from reaching port ${pushPort} of the pod`,
         connections: fromControllers([{ to: pod, port: pushPort, protocol: 'TCP' }]),
+        ...(reversePort !== undefined && { reverse: await reverseTo(reversePort) }),
       },
       {
         subject: 'controllers-to-vault',

@@ -71,6 +71,7 @@ spec:
     - name: login
       expression: '{}'
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
+    # The optional key 'controllers' is the HOST:PORT to which pods open reverse connections.
     - name: namespaceRoles
       expression: '{}'
     # The service mesh: 'istio', 'linkerd', or empty.
@@ -159,12 +160,19 @@ spec:
       expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers || c.isInit)
     - name: appsWithFolder
       expression: variables.apps
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
+    - name: takenPorts
+      expression: |-
+        variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
+    # it is the first free one above Linux's ephemeral ports.
     # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
-        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+        ('init-port' in variables.ourAnnotations
+          ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
+          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+        )[?0].orValue(variables.defaultPort)
     # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: roleId
       expression: |-
@@ -490,6 +498,8 @@ spec:
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
+          'CONTROLLERS_ADDRESS': variables.loginMethod == 'namespace' && !variables.pod.spec.?hostNetwork.orValue(false)
+            ? string(variables.namespaceRoles[?'controllers'].orValue('')) : '',
           'INJECTION_PROBLEMS': variables.problems.join('; '),
           'ANNOTATIONS_PATH': size(variables.projectedAnnotations) == 0 ? '' : '/var/run/kubernetes-vault/annotations',
           'TOKEN_FILE': 'agent-inject-token' in variables.agentFlags ? '/var/run/secrets/boostport.com/token' : '',
@@ -672,6 +682,9 @@ spec:
         (has(variables.pod.metadata) ? [] : [{'/metadata': dyn({})}]) +
         (size(variables.annotations) > 0 ? [] : [{'/metadata/annotations': dyn({})}]) +
         [{'/metadata/annotations/pod.boostport.com~1vault-init-container': variables.ourContainers[0].name}] +
+        // The path is in two parts because `inject` removes each annotation that is spelled out, and this one can be the author's.
+        ('init-port' in variables.ourAnnotations || variables.port == variables.defaultPort ? []
+          : [{'/metadata/annotations/' + 'pod.boostport.com~1vault-init-port': dyn(string(variables.port))}]) +
         variables.volumes.filter(volume, !variables.pod.spec.?volumes.orValue([]).exists(own, own.?name.orValue('') == volume.name))
           .map(volume, {'/spec/volumes/-': dyn(volume)}) +
         (size(variables.addedPullSecrets) == 0 || has(variables.pod.spec.imagePullSecrets) ? [] : [{'/spec/imagePullSecrets': dyn([])}]) +
@@ -767,11 +780,13 @@ spec:
         'excludeVault' in variables.meshOptions && string(variables.meshOptions['excludeVault']) == 'false' ? []
         : variables.destinations.map(address, address.findAll(r'^(\w+://)?[^/?#]*', 1).join('').findAll(r':\d{1,5}$', 1)).flatten()
           .map(text, int(text.substring(1))).filter(port, port <= 65535 && !(port in [0, 80, 443]))
-    # The controllers connect to our container to push a credential, and to ask a sidecar about its secrets.
+    # The controllers connect to our container to push a credential, and to ask a sidecar about its secrets. A reverse
+    # connection must bypass the proxy too, which would wait for the pod to speak first, and could hide its address.
     - name: excludedPorts
       expression: |-
         {'inbound': variables.loginMethod != 'role' || variables.isSidecar ? [variables.port] : [],
-          'outbound': variables.outboundPorts.distinct()}
+          'outbound': (variables.outboundPorts +
+            variables.initEnv.CONTROLLERS_ADDRESS.findAll(r'\d{1,5}$', 1).map(text, int(text))).distinct()}
     # The lists as the mesh would see them without us.
     - name: presentPorts
       expression: |-

@@ -69,6 +69,7 @@ spec:
     - name: login
       expression: '{}'
     # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
+    # The optional key 'controllers' is the HOST:PORT to which pods open reverse connections.
     - name: namespaceRoles
       expression: '{}'
     # The service mesh: 'istio', 'linkerd', or empty.
@@ -365,12 +366,19 @@ spec:
       expression: variables.containers.filter(c, size(variables.injector_listedContainers) == 0 || c.name in variables.injector_listedContainers || c.isInit)
     - name: injector_appsWithFolder
       expression: variables.injector_apps
-    # The port on which the init container waits for the controller, and a sidecar answers probes.
+    # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
+    - name: injector_takenPorts
+      expression: |-
+        variables.containers.filter(c, variables.injector_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
+    # it is the first free one above Linux's ephemeral ports.
     # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
     - name: injector_port
       expression: |-
-        variables.ourAnnotations[?'init-port'].orValue('').findAll(r'^\d{4,5}$', 1).map(text, int(text))
-          .filter(port, port >= 1024 && port <= 65535)[?0].orValue(variables.defaultPort)
+        ('init-port' in variables.ourAnnotations
+          ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
+          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.injector_takenPorts))
+        )[?0].orValue(variables.defaultPort)
     # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
     - name: injector_roleId
       expression: |-

@@ -38,10 +38,15 @@ const VAULT = object('Service', 'vault/bao', {
 
 async function examined(
   items: readonly Fields[] | ClusterObjects,
-  { seen = 'silent' as PortSeen, address = 'https://bao.vault.svc' } = {},
+  { seen = 'silent' as PortSeen, address = 'https://bao.vault.svc', reversePort = 0 } = {},
 ): Promise<Record<string, Finding>> {
   const objects = 'policies' in items ? items : objectsFromList(items, NO_RIGHTS);
-  const pod = { json: POD, initContainer: 'init', pushPort: 50_000 };
+  const pod = {
+    json: POD,
+    initContainer: 'init',
+    pushPort: 50_000,
+    reversePort: reversePort || undefined,
+  };
   const home = { serviceNamespace: 'home', service: 'kv', vaultUrl: new URL(address) };
   const findings = await checkNeeds(objects, await findNeeds(objects, pod, home), seen);
   return Object.fromEntries(findings.map((finding) => [finding.subject, finding]));
@@ -126,4 +131,16 @@ test('input that is empty, no JSON, too long or missing is not taken for a clust
     writeFileSync(file, content);
     assert.match(await problem(), says);
   }
+});
+
+test('a pod that connects by itself fails only if both directions are closed, and gets the smaller addition', async () => {
+  const push = async (...items: Fields[]) =>
+    (await examined(items, { reversePort: 28_200 }))['push'];
+  const added = (finding?: Finding) => JSON.stringify(finding?.manifests).match(/[\w-]+-\d{5}/g);
+  assertSays(await push(DENY), /^warning .* connects to the controllers instead/);
+  const locked = await push(policy('shop/all', { policyTypes: ['Ingress', 'Egress'] }));
+  assertSays(locked, /^failed .*both directions are closed.*\(ingress\).*\(egress\)/);
+  assert.deepEqual(added(locked), ['all-from-home-50000']);
+  const atHome = await push(DENY, policy('home/all', { policyTypes: ['Ingress', 'Egress'] }));
+  assert.deepEqual(added(atHome), ['all-from-shop-28200']);
 });

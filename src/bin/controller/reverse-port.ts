@@ -1,0 +1,35 @@
+import { createServer } from 'node:net';
+import {
+  MAX_REVERSE_CONNECTIONS,
+  type ReverseConnections,
+} from '../../controller/delivery/reverse-connections.ts';
+import { messageOf } from '../../shared/base/errors.ts';
+import { listenOn } from '../../shared/telemetry/http-server.ts';
+import { DEFAULT_REVERSE_PORT } from '../../shared/wire/push.ts';
+import type { ControllerContext } from './context.ts';
+
+const KEY = 'namespaceRoles.reversePort';
+
+/**
+ * Accepts the pods' reverse connections. A standby holds them too, so that it can push as soon as it leads.
+ * @throws ListenError, unless the port is the default
+ */
+export async function serveReversePort(
+  { settings, logger }: ControllerContext,
+  connections: ReverseConnections,
+): Promise<Disposable | undefined> {
+  const port = settings.namespaceRoles?.reversePort;
+  if (!port) return undefined;
+  const server = createServer({ noDelay: true }, (socket) => connections.add(socket));
+  try {
+    const endpoint = { port, address: undefined, portKey: KEY, addressKey: KEY };
+    await listenOn(server, endpoint, MAX_REVERSE_CONNECTIONS);
+  } catch (error) {
+    // An installation that is older than this port may use it for something else.
+    if (port !== DEFAULT_REVERSE_PORT) throw error;
+    logger.info({}, `pods cannot connect to this controller: ${messageOf(error)}`);
+    return undefined;
+  }
+  server.on('error', (error) => logger.warn({ error }, 'could not accept a connection from a pod'));
+  return { [Symbol.dispose]: () => server.close() };
+}

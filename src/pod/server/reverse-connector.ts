@@ -1,0 +1,111 @@
+/**
+ * Lets the controllers reach this container's server although a NetworkPolicy admits no connection to the pod. The pod
+ * opens a *reverse connection* to each controller, and the leader sends its request through that. Only the direction of
+ * TCP changes: this container is still the TLS server.
+ */
+import { connect, isIP, type Socket } from 'node:net';
+import { backoffDelay } from '../../shared/base/backoff.ts';
+import type { Cancel } from '../../shared/base/clock.ts';
+import { codeOf, messageOf } from '../../shared/base/errors.ts';
+import { type HostPort, hostPort } from '../../shared/base/ip.ts';
+import { REVERSE_IDLE_MS } from '../../shared/wire/push.ts';
+import type { OwnPod } from '../pod.ts';
+import { findControllers } from './find-controllers.ts';
+import type { Server } from './server.ts';
+
+/** Why the leader should reach this container: to push a credential, or to ask about the secrets. */
+export type Purpose = 'push' | 'report';
+
+/** The time before each round of connections. A pod that gets its push directly in the first one opens none. */
+const BACKOFF = {
+  push: { baseMs: 250, capMs: 2_000 },
+  report: { baseMs: 250, capMs: 15_000 },
+};
+const CONNECT_TIMEOUT_MS = 3_000;
+
+type ConnectorDeps = Pick<OwnPod, 'clock' | 'random' | 'log' | 'readFile'> & {
+  readonly settings: Pick<OwnPod['settings'], 'controllers' | 'listenAddress'>;
+};
+
+export class ReverseConnector implements Disposable {
+  readonly #deps: ConnectorDeps;
+  readonly #server: Pick<Server, 'accept'>;
+  /** The connections that no controller has used yet, by the controller's address. */
+  readonly #idle = new Map<string, Socket>();
+  readonly #loggedFailures = new Set<string>();
+  #purpose: Purpose | undefined;
+  #cancelRound: Cancel | undefined;
+
+  constructor(deps: ConnectorDeps, server: Pick<Server, 'accept'>) {
+    this.#deps = deps;
+    this.#server = server;
+  }
+
+  /** Keeps a connection open to each controller, or none if there is no purpose. */
+  stayConnectedFor(purpose: Purpose | undefined): void {
+    if (purpose === this.#purpose || this.#deps.settings.controllers.length === 0) return;
+    this.#purpose = purpose;
+    this.#planRound(1);
+    if (purpose === undefined) for (const socket of this.#idle.values()) socket.destroy();
+  }
+
+  [Symbol.dispose](): void {
+    this.stayConnectedFor(undefined);
+  }
+
+  /** Each round looks the name up again, because controllers come and go. */
+  #planRound(round: number): void {
+    const { clock, random, settings } = this.#deps;
+    this.#cancelRound?.();
+    if (this.#purpose === undefined) return;
+    const delayMs = backoffDelay(BACKOFF[this.#purpose], round, random());
+    this.#cancelRound = clock.callAt(clock.now() + delayMs, () => {
+      for (const name of settings.controllers) this.#connectToAll(name);
+      this.#planRound(round + 1);
+    });
+  }
+
+  #connectToAll({ host, port }: HostPort): void {
+    const families = findControllers(host, this.#deps.readFile).map(async (lookup) => {
+      for (const ip of await lookup) this.#connect(ip, port);
+    });
+    Promise.any(families).catch(({ errors }: AggregateError) => this.#logFailure(host, errors[0]));
+  }
+
+  #connect(ip: string, port: number): void {
+    const { log, settings } = this.#deps;
+    const address = hostPort(ip, port);
+    if (this.#purpose === undefined || this.#idle.has(address)) return;
+    // The controllers know this pod by the address at which it listens.
+    const { listenAddress: localAddress = '' } = settings;
+    const from = isIP(localAddress) === isIP(ip) && { localAddress };
+    const socket = connect({ host: ip, port, noDelay: true, timeout: CONNECT_TIMEOUT_MS, ...from });
+    this.#idle.set(address, socket);
+    const forget = () => this.#idle.delete(address);
+    socket.on('close', forget).on('error', (error) => this.#logFailure(address, error));
+    socket.on('connect', () => socket.setTimeout(REVERSE_IDLE_MS));
+    socket.on('timeout', () =>
+      socket.destroy(socket.connecting ? new Error('timed out') : undefined),
+    );
+    // The server gets the connection only with the first bytes, because its time limit for a handshake is short.
+    socket.once('readable', () => {
+      if (socket.readableLength === 0) return void socket.destroy();
+      if (this.#purpose === 'push')
+        log.debug({ address }, 'a controller uses a reverse connection');
+      forget();
+      this.#server.accept(socket.off('close', forget).setTimeout(0));
+      // A connection carries one request, and the next may follow at once, as a push does after a probe.
+      this.#planRound(1);
+    });
+  }
+
+  #logFailure(address: string, error: unknown): void {
+    const kind = codeOf(error) ?? '';
+    if (this.#loggedFailures.has(kind)) return;
+    this.#loggedFailures.add(kind);
+    this.#deps.log.info(
+      { address, reason: messageOf(error) },
+      'cannot connect to a controller (CONTROLLERS_ADDRESS): this matters only if the leader cannot connect to this pod either',
+    );
+  }
+}

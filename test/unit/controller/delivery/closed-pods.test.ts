@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkEligibility } from '../../../../src/controller/delivery/eligibility.ts';
+import type { PodBuilder } from '../../../support/delivery/pods.ts';
+import { leading, REFUSED, WEB } from '../../../support/delivery/rig.ts';
+
+const namespaces = [{ source: '*', matches: /./ }];
+const namespaceRoles = { mount: 'pods', namespaces, ownNamespace: 'home', reversePort: 28_200 };
+const CLOSED = WEB.asking('shop').connecting();
+
+test('a reverse connection counts only for a namespace role, from an address of the pod alone', () => {
+  const addresses = (pod: PodBuilder, reversePort = 28_200) => {
+    const options = { authorization: undefined, allowLoopback: false };
+    const result = checkEligibility(pod.facts(), {
+      ...options,
+      namespaceRoles: { ...namespaceRoles, reversePort },
+    });
+    return result.kind === 'eligible' ? result.pod.connectsFrom : assert.fail();
+  };
+  assert.deepEqual(addresses(CLOSED.at('10.0.0.1', 'fd00::1')), ['10.0.0.1', 'fd00::1']);
+  assert.equal(addresses(CLOSED.onHostNetwork()), undefined);
+  assert.equal(addresses(WEB.connecting(false)), undefined);
+  assert.equal(addresses(CLOSED, 0), undefined);
+});
+
+test('an arriving connection ends the wait for the next attempt, and causes no mint', async () => {
+  const rig = await leading([CLOSED], { namespaceRoles });
+  await rig.mints(CLOSED);
+  for (let attempts = 0; attempts < 10; attempts += 1) {
+    await rig.refuses(CLOSED);
+    await rig.ends('arrival', undefined);
+  }
+  assert.deepEqual([rig.underway(), rig.asked('mint').length], [['push'], 1]);
+  assert.match(rig.events().join(), /has not connected to the controllers either.* TCP port 50000/);
+});
+
+test('a pod that has answered with an error cannot shorten its wait', async () => {
+  const rig = await leading([CLOSED], { namespaceRoles });
+  await rig.mints(CLOSED);
+  await rig.answers(CLOSED, 'login-refused');
+  assert.deepEqual(rig.asked('arrival'), []);
+});
+
+test('a restarted sidecar that is ready needs nothing, although no probe reaches it', async () => {
+  const again = CLOSED.inPhase('Running').restarted(137).afterKubeletRestart(false);
+  const rig = await leading([again], { namespaceRoles });
+  await rig.ends('probe', REFUSED);
+  await rig.sees(again.asSidecar(true));
+  assert.deepEqual([rig.remembered(), rig.events(), rig.open('arrival')], [[], [], []]);
+});

@@ -1,0 +1,126 @@
+/** Both ends of a reverse connection, on real sockets. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { PassThrough } from 'node:stream';
+import { type TestContext, test } from 'node:test';
+import { httpsPusher } from '../../../../../src/controller/delivery/pusher.ts';
+import {
+  MAX_REVERSE_CONNECTIONS,
+  ReverseConnections,
+} from '../../../../../src/controller/delivery/reverse-connections.ts';
+import { ReverseConnector } from '../../../../../src/pod/server/reverse-connector.ts';
+import { startServer, textReply } from '../../../../../src/pod/server/server.ts';
+import { createLog } from '../../../../../src/shared/base/logger.ts';
+import { REVERSE_IDLE_MS } from '../../../../../src/shared/wire/push.ts';
+import { EXCHANGED, SETTINGS, TOKEN } from '../../../../support/delivery/pushing.ts';
+import { freePort } from '../../../../support/real/process/free-port.ts';
+import { IDENTITY, tcpPeer } from '../../../../support/servers/tls-peer.ts';
+import { until } from '../../../../support/until.ts';
+import { virtualClock } from '../../../../support/virtual-clock.ts';
+
+const HOST = '127.0.0.1';
+const HAS_IPV6 = networkInterfaces()['lo']?.some(({ address }) => address === '::1');
+
+async function bothEnds(t: TestContext, host = HOST) {
+  const clock = virtualClock();
+  const log = createLog('error', clock, () => {});
+  const stack = new DisposableStack();
+  t.after(() => stack.dispose());
+  const held = stack.use(new ReverseConnections(clock));
+  const listener = createServer((socket) => held.add(socket)).unref();
+  await once(listener.listen(0), 'listening');
+  const { port } = listener.address() as AddressInfo;
+
+  const server = stack.use(await startServer({ host, port: 0, identity: IDENTITY, log }));
+  const ways: string[] = [];
+  server.serve('/', ({ socket }) => {
+    ways.push(socket.localPort === server.address.port ? 'direct' : 'reverse');
+    return textReply(200, EXCHANGED);
+  });
+  const settings = { controllers: [{ host, port }], listenAddress: undefined };
+  const deps = { clock, log, random: () => 1, readFile: () => '', settings };
+  const connector = stack.use(new ReverseConnector(deps, server));
+  const pusher = httpsPusher(() => SETTINGS, clock, held);
+  return {
+    ...{ clock, ways, port, listener, podPort: server.address.port },
+    async podConnects() {
+      connector.stayConnectedFor('push');
+      await Promise.all([once(listener, 'connection'), clock.advanceAsync(250)]);
+    },
+    async push(directPort: number, connectsFrom = [host]) {
+      const events = { signal: t.signal, onConnected() {} };
+      return (await pusher.push({ ip: HOST, port: directPort, connectsFrom }, TOKEN, events)).kind;
+    },
+  };
+}
+
+test('the direct connection comes first', async (t) => {
+  const it = await bothEnds(t);
+  await it.podConnects();
+  assert.deepEqual([await it.push(it.podPort), it.ways], ['replied', ['direct']]);
+});
+
+test('a connection that arrives wins against a silent port, and another follows for the next request', async (t) => {
+  await using silent = await tcpPeer(() => {});
+  const it = await bothEnds(t);
+  for (const _ of [1, 2]) {
+    const outcome = it.push(silent.port);
+    await it.podConnects();
+    assert.equal(await outcome, 'replied');
+  }
+  assert.deepEqual(it.ways, ['reverse', 'reverse']);
+  await until('the direct connections are closed', () => silent.open() === 0);
+});
+
+test('a connection is used if the port refuses, but never for another address', async (t) => {
+  const it = await bothEnds(t);
+  await it.podConnects();
+  assert.deepEqual([await it.push(await freePort(), ['127.0.0.2']), it.ways], ['unsent', []]);
+  assert.equal(await it.push(await freePort()), 'replied');
+});
+
+test('a dual-stack pod may connect from its second address', {
+  skip: !HAS_IPV6 && 'no IPv6',
+}, async (t) => {
+  const it = await bothEnds(t, '::1');
+  await it.podConnects();
+  assert.equal(await it.push(await freePort(), [HOST, '0:0:0:0:0:0:0:1']), 'replied');
+});
+
+test("a dead connection from the address's last pod does not cost the attempt", async (t) => {
+  await using silent = await tcpPeer(() => {});
+  const it = await bothEnds(t);
+  const dead = connect(it.port, HOST).on('data', () => dead.resetAndDestroy());
+  await once(it.listener, 'connection');
+  let outcome: string | undefined;
+  void it.push(silent.port).then((kind) => {
+    outcome = kind;
+  });
+  await Promise.all([once(dead, 'close'), it.clock.advanceAsync(50)]);
+  await it.podConnects();
+  await until('the push has ended', () => it.clock.advanceAsync(10).then(() => outcome));
+  assert.equal(outcome, 'replied');
+});
+
+test('connections are bounded by address, in total and in time, and may send nothing', async () => {
+  const clock = virtualClock();
+  using held = new ReverseConnections(clock);
+  const add = (remoteAddress: string) => {
+    const socket = Object.assign(new PassThrough(), { remoteAddress });
+    held.add(socket as unknown as Socket);
+    return socket;
+  };
+  const [older, newer] = [add('10.0.0.1'), add('::ffff:10.0.0.1')];
+  assert.deepEqual([older.destroyed, newer.destroyed], [true, false]);
+  newer.write('GET');
+  await once(newer, 'close');
+  const many = Array.from({ length: 3_000 }, (_, index) => add(`fd00::${index}`));
+  assert.equal(
+    many.findIndex(({ destroyed }) => !destroyed),
+    3_000 - MAX_REVERSE_CONNECTIONS,
+  );
+  await clock.advanceAsync(REVERSE_IDLE_MS);
+  assert.ok(many.every(({ destroyed }) => destroyed));
+});
