@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { globSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { execute } from '../../support/execute.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
@@ -56,6 +57,14 @@ test('`make ci` runs every test of the chart and of the admission policies', () 
   assert.ok(wanted.length > 5);
   const missing = wanted.filter((file) => !inCi.includes(file));
   assert.deepEqual(missing, []);
+});
+
+test('a release is published only after the nightly tests have passed', () => {
+  const { jobs } = parse(readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8'));
+  assert.equal(jobs.tests.uses, './.github/workflows/nightly.yml');
+  assert.ok(jobs.publish.needs.includes('tests'));
+  // With a condition such as always(), the job would run after a failure too.
+  assert.equal(jobs.publish.if, undefined);
 });
 
 test('timed steps stop at the first failure, fail with it, and list their times', async () => {
