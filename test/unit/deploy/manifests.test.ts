@@ -34,6 +34,17 @@ test('every value has a comment that says what it is for', () => {
   );
 });
 
+test('every .Values.NAME in the templates is in values.yaml, or the schema would refuse it', () => {
+  const known = describedValues(values).map(({ path }) => path.join('.'));
+  const used = globSync(`${CHART}/templates/**/*.*`).flatMap(
+    (file) => read(file).match(/(?<=\.Values\.)[\w.]*\w/g) ?? [],
+  );
+  assert.ok(used.length > 50);
+  // The keys below `config` come from the configuration's schema.
+  const unknown = used.filter((name) => !known.includes(name) && !name.startsWith('config.'));
+  assert.deepEqual(unknown, []);
+});
+
 /** The objects of all manifests in deploy/ but the chart's, by their file. */
 const objects = globSync(
   'deploy/{base,quick-start,secured-external-ca,examples}/**/*.yaml',
