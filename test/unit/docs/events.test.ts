@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { RISKS } from '../../../src/controller/tokens/accessors.ts';
+import { EVENT_REASONS } from '../../../src/shared/kube/events/reasons.ts';
 import { PROBLEM_REASONS } from '../../../src/shared/wire/secret-problem.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
@@ -33,6 +34,13 @@ test('the reference lists every reason for a stale secret, and no others', () =>
 test('every reason for a stale secret has a remedy', () => {
   const section = sectionOf(read('docs/how-to/troubleshooting.md'), 'A secret is stale');
   assert.deepEqual(firstColumn(section), staleReasons);
+});
+
+test('every Event reason is named in some test', () => {
+  const tests = globSync('{test,e2e}/**/*.test.ts').map(read).join('\n');
+  const named = found(tests, /\b(Vault\w+)/g);
+  const untested = Object.keys(EVENT_REASONS).filter((reason) => !named.includes(reason));
+  assert.deepEqual(untested, []);
 });
 
 interface AlertRules {
