@@ -95,8 +95,10 @@ jobs:
             buildah manifest push --all --format oci "$image" "docker://$image"
             sign "$image"
           done
-          helm push chart/kubernetes-vault-*.tgz "oci://$registry/charts"
-          sign "$registry/charts/kubernetes-vault:${GITHUB_REF_NAME#v}"
+          for chart in kubernetes-vault vault-secrets; do
+            helm push "chart/$chart"-*.tgz "oci://$registry/charts"
+            sign "$registry/charts/$chart:${GITHUB_REF_NAME#v}"
+          done
       - name: Sign them, and the SBOMs
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:

@@ -13,7 +13,16 @@ import { recordedLog } from './telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from './virtual-clock.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
-const ANYONE = { authorization: undefined, allowLoopback: false };
+const ANYONE = {
+  authorization: undefined,
+  allowLoopback: false,
+  namespaceRoles: {
+    mount: 'pods',
+    namespaces: [{ source: '*', matches: /./ }],
+    ownNamespace: 'home',
+    reversePort: 28_200,
+  },
+};
 
 export const ipOf = (number: number) => `10.1.${number >> 8}.${number & 255}`;
 

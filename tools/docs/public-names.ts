@@ -5,6 +5,7 @@ import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
 import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
 import { USAGE } from '../../src/pod/usage.ts';
+import { fields } from '../../src/shared/base/json.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';
 import { knownKeys } from '../../src/shared/config/schema/configuration.ts';
 import { EVENT_REASONS } from '../../src/shared/kube/events/reasons.ts';
@@ -36,6 +37,9 @@ export function publicNames(): Set<string> {
     'log-field': logFields(source),
     'chart-value': describedValues(read('deploy/helm/kubernetes-vault/values.yaml')).map(
       ({ path }) => path.join('.'),
+    ),
+    'vault-secrets-value': schemaKeys(
+      JSON.parse(read('deploy/helm/vault-secrets/values.schema.json')),
     ),
     folder: globSync('deploy/**/kustomization.yaml', { cwd: ROOT }).map((file) =>
       file.replace('/kustomization.yaml', ''),
@@ -105,4 +109,17 @@ export function withNewNames(list: string): string {
   const today = [...publicNames()].filter((name) => !name.startsWith('word '));
   const all = new Set([...list.trim().split('\n'), ...today]);
   return `${[...all].sort().join('\n')}\n`;
+}
+
+/** The keys that a JSON schema names, at any depth. `*` stands for a name that the user chooses. */
+function schemaKeys(schema: unknown): string[] {
+  const { properties, additionalProperties: others } = fields(schema);
+  const children = {
+    ...fields(properties),
+    ...('properties' in fields(others) && { '*': others }),
+  };
+  return Object.entries(children).flatMap(([key, child]) => [
+    key,
+    ...schemaKeys(child).map((inner) => `${key}.${inner}`),
+  ]);
 }

@@ -49,7 +49,7 @@ export const GENERATORS: readonly Generator[] = [
   // The policies and their page come before the image tags, which their sources get only in the same run.
   ...WHOLE_FILES,
   { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
-  { files: `${CHART}/Chart.yaml`, rewrite: (text) => withChartVersion(text, version()) },
+  { files: 'deploy/helm/*/Chart.yaml', rewrite: (text) => withChartVersion(text, version()) },
   { files: 'docs/start/install.md', rewrite: (text) => withPrintedVersion(text, version()) },
   { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
   {

@@ -67,16 +67,19 @@ async function rendered(name: string, parts: Parts, place: Place): Promise<strin
   return await tool('kubectl', ['kustomize', overlay], scratch);
 }
 
-/** Packages the Helm chart, and packs it again, because helm writes the current time into the archive. */
-export async function releaseChart({ checkout, content, scratch, time, version }: Place) {
-  const [made, unpacked] = [join(scratch, 'helm'), join(scratch, 'chart')];
-  const chart = join(checkout, 'deploy', 'helm', 'kubernetes-vault');
+/** Packages a Helm chart, and packs it again, because helm writes the current time into the archive. */
+export async function releaseChart(
+  { checkout, content, scratch, time, version }: Place,
+  name = 'kubernetes-vault',
+) {
+  const [made, unpacked] = [join(scratch, 'helm', name), join(scratch, `chart-${name}`)];
+  const chart = join(checkout, 'deploy', 'helm', name);
   await tool('helm', ['package', chart, '--destination', made], scratch);
   const [archive = ''] = globSync('*.tgz', { cwd: made });
   await untar(join(made, archive), unpacked);
   const folder = join(content, 'chart');
   mkdirSync(folder, { recursive: true });
-  const file = join(folder, `kubernetes-vault-${version}.tgz`);
+  const file = join(folder, `${name}-${version}.tgz`);
   await packCompressed(unpacked, file, time);
 }
 

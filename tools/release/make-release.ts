@@ -34,6 +34,7 @@ async function fill({ platforms, env }: ReleaseSettings, place: Place): Promise<
   const what = 'Packaging the chart and rendering the manifests: a few seconds';
   await step(what, 'chart and manifests', async () => {
     await releaseChart(place);
+    await releaseChart(place, 'vault-secrets');
     await releaseManifests(place);
   });
   const images: ReleasedImage[] = [];

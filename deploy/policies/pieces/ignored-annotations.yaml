@@ -82,7 +82,7 @@
     variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
       .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
       .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
-        'create it with kubectl or External Secrets, under another name')
+        'give it another name, and see docs/how-to/real-secrets.md')
 - name: unservedSecrets
   expression: |-
     variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))

@@ -115,7 +115,7 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'namespace-excluded': [
     MISSING_CAUSES['namespace-excluded'][0],
-    'run the pod in another namespace, or use a real Secret with another name',
+    'run the pod in another namespace, or use a real Secret with another name (docs/how-to/real-secrets.md)',
   ],
   'no-role': [
     MISSING_CAUSES['no-role'][0],

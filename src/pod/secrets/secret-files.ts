@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { oldKubeletProblem } from '../../shared/wire/old-kubelet.ts';
 import { InitError } from '../../shared/wire/termination.ts';
@@ -24,12 +25,16 @@ import {
   renderOutputs,
 } from './write/outputs.ts';
 import { writeFiles } from './write/write-files.ts';
+import { planWriter } from './writer/writer.ts';
 
 /**
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
  * returns either the operations on those secrets or all problems in the settings.
  */
 export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Problem[] {
+  // The chart vault-secrets passes its list in the ConfigMap of vault-templates, so the policies need not know of it.
+  const listFile = `${deps.environment['TEMPLATES_PATH']}/.kubernetes-secrets.json`;
+  if (existsSync(listFile)) return planWriter(deps, listFile);
   const plan = planSecrets(deps.environment, deps.settings);
   if (plan.problems.length > 0) return plan.problems;
   const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);

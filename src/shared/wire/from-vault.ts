@@ -1,2 +1,5 @@
 /** The admission policy serves each Secret whose name begins with this from Vault: docs/how-to/charts.md. */
 export const FROM_VAULT_PREFIX = 'from-vault.';
+
+/** What a message advises wherever a secret can't come from Vault directly. */
+export const A_REAL_SECRET = 'a real Secret (docs/how-to/real-secrets.md)';

@@ -6,6 +6,7 @@
 
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { A_REAL_SECRET } from './from-vault.ts';
 
 /** Why a secret is not up to date. These are also values of the metric label `reason`. */
 export const PROBLEM_REASONS = [
@@ -21,6 +22,10 @@ export const PROBLEM_REASONS = [
   'engine-changed',
   'renewal-denied',
   'notify-failed',
+  'entry-missing',
+  'entry-unusable',
+  'secret-not-owned',
+  'secret-not-written',
   'restart-postponed',
   'variable-outdated',
   'variable-expires',
@@ -74,7 +79,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
   // The sidecar does not send the exact cause, which would tell any caller something about the value.
   unusable: () => [
     "the new value in Vault does not fit, usually because a variable cannot hold a single quote (') or because a field is gone. The app keeps the last value, but new pods will not start with this one",
-    `correct the secret, or use a file for a value with a quote; ${SIDECAR_LOG} has the exact cause`,
+    `correct the secret, or use a file or ${A_REAL_SECRET} for a value with a quote; ${SIDECAR_LOG} has the exact cause`,
   ],
   'vault-unavailable': (time) => [
     `Vault has not answered since ${time}, so the secret is not kept fresh`,
@@ -95,6 +100,22 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
   'notify-failed': () => [
     'the file has changed, but the app has not confirmed that at NOTIFY_URL, so it may still use the old value',
     `check that the app answers a POST there with 2xx; ${SIDECAR_LOG} says what fails`,
+  ],
+  'entry-missing': () => [
+    'its secret is not in Vault, so the Secret is not written',
+    `write or restore the secret, or correct the entry in the chart's values; ${SIDECAR_LOG} has the path`,
+  ],
+  'entry-unusable': () => [
+    'its entry has a mistake, such as a missing field or a secret with a lease, so the Secret is not written',
+    `correct the secret or the chart's values; ${SIDECAR_LOG} has the exact cause`,
+  ],
+  'secret-not-owned': () => [
+    'it belongs to another tool or release, and is left alone',
+    "choose another name, or stop that tool from writing it and set takeOver: true in the chart's values",
+  ],
+  'secret-not-written': () => [
+    'the API server refuses the Secret or does not answer',
+    `check that its type and keys fit, and that it is not immutable; ${SIDECAR_LOG} has the API server's reason`,
   ],
   'restart-postponed': (time) => [
     `the secret has changed, and the app keeps the old value until its restart at about ${time}`,

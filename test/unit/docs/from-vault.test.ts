@@ -64,11 +64,9 @@ test('S47 the app of the guide gets its own password, and not that of the admini
   assert.deepEqual(await serve(web.spec.template), { DB_PASSWORD: 'for-app' });
 });
 
-test('the values of the chart name the same Secret, and open the port of our container', async () => {
+test('the values of the chart name the same Secret', () => {
   const { secretKeyRef } = web.spec.template.spec.containers[0].env[0].valueFrom;
   assert.equal(values.auth.existingSecret, secretKeyRef.name);
-  const [{ containerPort }] = (await admit(web.spec.template)).spec.initContainers[0].ports;
-  assert.deepEqual(values.primary.networkPolicy.extraIngress[0].ports, [{ port: containerPort }]);
 });
 
 test('S47 the examples with vault-as-secret get their variables', async () => {

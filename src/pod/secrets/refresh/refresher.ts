@@ -15,9 +15,9 @@ import { type RequestedSecret, requestKey } from '../read/request.ts';
 import { createsSecret, dueInMs } from './due-time.ts';
 import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 
-const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
+export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 /** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
-const REJECTION_GRACE_MS = 5_000;
+export const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherDeps extends PodSecretsDeps {
   readonly reader: SecretReader;

@@ -10,6 +10,7 @@ import type {
   TokenState,
 } from '../../pod-secrets.ts';
 import type { LocalProblem } from '../../problems.ts';
+import type { SecretPlan } from '../plan/plan.ts';
 import type { SecretAnswer } from '../read/answer.ts';
 import { pathsToRead } from '../read/engine.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from '../read/request.ts';
@@ -33,6 +34,7 @@ import type { Restarts } from './restarts.ts';
 import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 
 interface RotationDeps extends PodSecretsDeps, OutputDeps {
+  readonly plan: SecretPlan;
   readonly restarts: Restarts;
   /** The state of the Vault token that reads the secrets. */
   readonly tokenState: TokenState;

@@ -39,13 +39,15 @@ export interface Output {
 }
 
 export interface OutputDeps {
-  readonly plan: SecretPlan;
+  readonly plan: Pick<SecretPlan, 'files'>;
   readonly reader: SecretReader;
   readonly environment: Environment;
 }
 
 /** Flattens a plan into one list of files and variables. */
-function plannedOutputs(plan: SecretPlan): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
+function plannedOutputs(
+  plan: OutputDeps['plan'],
+): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
   const named = (file: PlannedFile, isVariable: boolean) => ({
     ...file,
     name: file.source.kind === 'volume' ? `volume ${file.source.name}` : file.path,
@@ -99,7 +101,7 @@ export async function renderOutputs(deps: OutputDeps, deadlineAt?: number): Prom
       const files = await renderOutput(planned, read, deps);
       // The result is discarded. `kubeletLine` is called only because it throws if the kubelet could not read the
       // value.
-      if (isVariable) for (const file of files) kubeletLine(file, planned.reference !== undefined);
+      if (isVariable) for (const file of files) kubeletLine(file);
       outputs.push({ name, isVariable, files, sources: [...sources.values()] });
     } catch (cause) {
       const error = toInitError(`cannot write ${name}`, cause);

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Fields } from '../../../shared/base/json.ts';
 import { nearestName } from '../../../shared/base/nearest-name.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { isFileName, type SecretSource } from '../plan/grammar.ts';
 import { unicodeEscape } from '../template/format.ts';
@@ -67,7 +68,7 @@ function fullChainOf({ certificate, issuing_ca, ca_chain }: Fields): Fields {
 }
 
 /** Renders one field as a whole file. Certificate chains of the PKI engine become PEM, and other lists become JSON. */
-function formatField(field: string, value: unknown): string {
+export function formatField(field: string, value: unknown): string {
   if (field !== 'ca_chain' && field !== 'full_chain') return plainText(value);
   const isPem = (item: unknown) => typeof item === 'string' && item.startsWith('-----BEGIN ');
   if (!Array.isArray(value) || value.length === 0 || !value.every(isPem)) return plainText(value);
@@ -159,16 +160,14 @@ const MAX_VALUE_BYTES = 63 * 1024;
 
 /**
  * Renders a variable as a line of the env file from which the kubelet sets the app's variables (`fileKeyRef`).
- * @param isReference whether the variable replaces a secretKeyRef, which changes the advice
  * @throws InitError if the kubelet would not read the value back unchanged
  */
-export function kubeletLine({ path: name, content }: RenderedFile, isReference = false): string {
+export function kubeletLine({ path: name, content }: RenderedFile): string {
   const bytes = Buffer.from(content);
   const problem = valueProblem(bytes);
   if (problem === undefined) return `${name}='${bytes.toString()}'\n`;
-  const advice = `change the secret, or ${isReference ? 'mount the Secret as a volume' : 'ask for a file with vault-secrets'}`;
   const message = `the value of ${name} has ${problem}, which the kubelet cannot put into a variable`;
-  throw new InitError('secret-unusable', `${message}: ${advice}`);
+  throw new InitError('secret-unusable', `${message}: use a file, or ${A_REAL_SECRET}`);
 }
 
 /** The kubelet's format has no escapes, and drops a carriage return at the end of a line. */

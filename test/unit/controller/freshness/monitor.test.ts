@@ -258,3 +258,11 @@ test('the status says what the first round has not covered yet, and what cannot 
   assert.ok(survey.checked);
   assert.match(survey.gap ?? '', /^1 pod could not be checked/);
 });
+
+test('a sidecar that would open a reverse connection for a problem may be silent', async () => {
+  const rig = new FreshnessRig([WEB.withNamespaceRole().connectingTo('kv.home.svc:28200')]);
+  rig.answer = () => undefined;
+  rig.leads();
+  await rig.passes(10);
+  assert.deepEqual([rig.questions.length, await rig.samples()], [1, ['unchecked 0']]);
+});

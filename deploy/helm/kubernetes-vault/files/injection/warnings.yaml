@@ -248,9 +248,9 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: replace it with a secretKeyRef for each key, or with lines in vault-env')).flatten() +
+              ', but variables from Vault must be named: use a real Secret (docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: give the Secrets from Vault a volume and a folder of their own') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -465,7 +465,7 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
@@ -787,7 +787,7 @@ spec:
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
@@ -932,7 +932,7 @@ spec:
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
           .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
           .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
-            'create it with kubectl or External Secrets, under another name')
+            'give it another name, and see docs/how-to/real-secrets.md')
     - name: unservedSecrets
       expression: |-
         variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))

@@ -111,7 +111,7 @@ test('a failure names the container, the key and the path in Vault', async () =>
       { env: [variable('pasword')] },
       /web needs the key pasword of from-vault.app, from secret\/data\/app: .*but password is/,
     ],
-    [{ env: [variable('password')] }, /has a single quote.*mount the Secret as a volume/],
+    [{ env: [variable('password')] }, /has a single quote.*a real Secret/],
     [
       { env: [variable('b', { secret: 'db' })], asSecret: 'db/a = secret/data/app#a' },
       /^bad-settings: .*web needs the key b of db, so add db\/b = /,

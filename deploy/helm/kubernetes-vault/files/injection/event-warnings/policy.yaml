@@ -335,7 +335,7 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
@@ -603,7 +603,7 @@ spec:
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret instead']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
@@ -748,7 +748,7 @@ spec:
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
           .filter(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
           .map(name, 'the pull secret ' + name + ' must be a real Secret, because the kubelet needs it before any container runs: ' +
-            'create it with kubectl or External Secrets, under another name')
+            'give it another name, and see docs/how-to/real-secrets.md')
     - name: unservedSecrets
       expression: |-
         variables.namedSecrets.filter(name, name in variables.definedSecrets || name.startsWith('from-vault.'))

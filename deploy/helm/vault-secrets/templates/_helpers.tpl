@@ -1,0 +1,55 @@
+{{- define "vault-secrets.name" -}}
+{{- printf "%s-writer" .Release.Name -}}
+{{- end -}}
+
+{{- define "vault-secrets.labels" -}}
+app.kubernetes.io/name: vault-secrets
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- /* The list that the writer reads, with all defaults: `Entry` in src/pod/secrets/writer/entries.ts. */ -}}
+{{- define "vault-secrets.entries" -}}
+{{- if eq .Release.Namespace "kube-system" -}}
+{{- fail "pods in kube-system get nothing from Vault: install this release in another namespace, and give its entries namespaces: [kube-system]" -}}
+{{- end -}}
+{{- $entries := list -}}
+{{- range $name, $entry := .Values.secrets -}}
+{{- with $entry -}}
+{{- if hasPrefix "from-vault." $name -}}
+{{- fail (printf "secrets.%s: pods ignore a real Secret with such a name; leave out from-vault." $name) -}}
+{{- end -}}
+{{- if eq (toString .type) "kubernetes.io/service-account-token" -}}
+{{- fail (printf "secrets.%s.type: Kubernetes fills such a Secret itself; remove the type" $name) -}}
+{{- end -}}
+{{- $annotations := dict "secret.boostport.com/written-by" (printf "%s/%s" $.Release.Namespace $.Release.Name) -}}
+{{- if .takeOver -}}
+{{- /* The tool that made the Secret would delete it as soon as its manifest is gone. */ -}}
+{{- $_ := merge $annotations (dict
+  "helm.sh/resource-policy" "keep"
+  "kustomize.toolkit.fluxcd.io/prune" "disabled"
+  "argocd.argoproj.io/sync-options" "Prune=false,Delete=false") -}}
+{{- end -}}
+{{- $entries = append $entries (dict
+  "name" $name
+  "namespaces" (default (list $.Release.Namespace) .namespaces)
+  "type" (default "Opaque" .type)
+  "labels" (merge (deepCopy (default dict .labels)) (dict "secret.boostport.com/release" $.Release.Name))
+  "annotations" (merge $annotations (default dict .annotations))
+  "takeOver" (default false .takeOver)
+  "from" (ternary (list .from) (default list .from) (kindIs "string" .from))
+  "keys" (default dict .keys)
+  "binaryKeys" (default dict .binaryKeys)
+  "constants" (default dict .constants)) -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $entries -}}
+{{- end -}}
+
+{{- /* The names of the Secrets in each namespace. */ -}}
+{{- define "vault-secrets.byNamespace" -}}
+{{- $names := dict -}}
+{{- range $entry := include "vault-secrets.entries" . | fromJsonArray -}}
+{{- range .namespaces }}{{ $_ := append (get $names . | default list) $entry.name | set $names . }}{{ end -}}
+{{- end -}}
+{{- toJson $names -}}
+{{- end -}}

@@ -1,0 +1,77 @@
+{{- $name := include "vault-secrets.name" . -}}
+{{- $entries := include "vault-secrets.entries" . -}}
+{{- $registry := (.Values.global).imageRegistry | default "" | trimSuffix "/" -}}
+{{- if not (or $registry .Values.image) -}}
+{{- fail "global.imageRegistry: is required; set it to the registry that you gave to setup, or set image" -}}
+{{- end -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "vault-secrets.labels" . | nindent 4 }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "vault-secrets.labels" . | nindent 4 }}
+data:
+  .kubernetes-secrets.json: {{ toJson $entries }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "vault-secrets.labels" . | nindent 4 }}
+spec:
+  replicas: 1
+  # Two writers with different lists would undo each other's work. The Secrets stay while there is none.
+  strategy: { type: Recreate }
+  selector:
+    matchLabels:
+      {{- include "vault-secrets.labels" . | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- merge (include "vault-secrets.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      annotations:
+        {{- merge (dict
+          "checksum/secrets" (sha256sum $entries)
+          "kubectl.kubernetes.io/default-container" "kubernetes-vault"
+          "pod.boostport.com/vault-templates" $name
+          "pod.boostport.com/vault-renew" "true"
+          "pod.boostport.com/vault-refresh" .Values.refresh) .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      serviceAccountName: {{ $name | quote }}
+      automountServiceAccountToken: true
+      enableServiceLinks: false
+      {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+      {{- if $value }}
+      {{ $key }}: {{ toJson $value }}
+      {{- end }}
+      {{- end }}
+      containers:
+        # The sidecar that kubernetes-vault adds does the work. This container only waits, and is ready once the Secrets exist.
+        - name: idle
+          image: {{ .Values.image | default (printf "%s/kubernetes-vault-init:%s" $registry .Chart.AppVersion) | quote }}
+          command: [/usr/bin/node, --disable-sigusr1, --v8-pool-size=1, --eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 1e9)"]
+          readinessProbe:
+            httpGet:
+              path: /livez/secrets
+              port: {{ get .Values.podAnnotations "pod.boostport.com/vault-init-port" | default 50000 }}
+              scheme: HTTPS
+            periodSeconds: 5
+            timeoutSeconds: 3
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+            seccompProfile: { type: RuntimeDefault }

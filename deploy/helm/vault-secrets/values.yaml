@@ -1,0 +1,34 @@
+# The Secrets to keep, by name: docs/how-to/real-secrets.md.
+#   secrets:
+#     settings:
+#       from: secret/apps/shop/settings
+#     registry:
+#       type: kubernetes.io/dockerconfigjson
+#       keys: { .dockerconfigjson: 'secret/apps/shop/registry#config' }
+#       namespaces: [shop, shop-jobs]
+secrets: {}
+# How often each Secret is compared with Vault. The installation's injection.minRefresh is the lower limit.
+refresh: 1m
+# If a Secret goes to another namespace, install an admission policy that keeps the writer from creating a service account's
+# token there. That takes Kubernetes 1.30, and the right to create such policies.
+guard: true
+# Values that a parent chart shares.
+global:
+  # The registry that you gave to `setup`.
+  imageRegistry: ''
+# The whole name of the image kubernetes-vault-init, instead of global.imageRegistry.
+image: ''
+# Pull secrets for that image: [{name: registry}].
+imagePullSecrets: []
+# More annotations of the writer's pod, such as pod.boostport.com/vault-approle for another role.
+podAnnotations: {}
+# More labels of the writer's pod.
+podLabels: {}
+# Labels of the nodes on which it may run.
+nodeSelector: { kubernetes.io/os: linux }
+# Taints that it tolerates.
+tolerations: []
+# Name of a PriorityClass.
+priorityClassName: ''
+# CPU and memory of the pod's idle container. The writer itself gets those of any sidecar.
+resources: { requests: { cpu: 1m, memory: 16Mi }, limits: { memory: 64Mi } }

@@ -1,0 +1,273 @@
+/** The chart vault-secrets on kube-apiserver, with its writer as a process that has the chart's account and list. */
+import assert from 'node:assert/strict';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+import { parseExpiry } from '../../src/shared/wire/expiry.ts';
+import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
+import type { KubeObject } from '../support/chart/rendered-chart.ts';
+import { InitContainer } from '../support/init/init-container.ts';
+import { post } from '../support/init/post.ts';
+import { secretsVault } from '../support/init/secrets-vault.ts';
+import { shared } from '../support/installation/shared.ts';
+import { AdminClient } from '../support/real/admin-client.ts';
+import { startControlPlane } from '../support/real/control-plane.ts';
+import { ScratchFolder } from '../support/real/scratch-folder.ts';
+import { until } from '../support/until.ts';
+
+const SECRETS_CHART = join(CHART, '..', 'vault-secrets');
+const LIST = '.kubernetes-secrets.json';
+const [kube, { vault, put, approle }] = await Promise.all([
+  shared(startControlPlane()),
+  shared(secretsVault()),
+]);
+const folder = new ScratchFolder('real-secrets');
+const ACCESS = ['--kubeconfig', kube.laptop().KUBECONFIG, '--namespace=shop'];
+await kube.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+await put('shop/db', { password: "it's a swordfish", port: 5_432, empty: '' });
+const DB = { password: "it's a swordfish", port: '5432', empty: '' };
+const FROM_DB = { from: 'secret/shop/db' };
+
+const pathOf = (name: string, namespace = 'shop') =>
+  `/api/v1/namespaces/${namespace}/secrets/${name}`;
+const secret = (name: string, namespace?: string) =>
+  kube.request<KubeObject>('GET', pathOf(name, namespace));
+
+async function contentOf(name: string, namespace?: string): Promise<Record<string, string>> {
+  const entries = Object.entries<string>((await secret(name, namespace)).data);
+  return Object.fromEntries(entries.map(([key, value]) => [key, atob(value)]));
+}
+
+function becomes(name: string, expected: object): Promise<true> {
+  return until(
+    `${name} has its content`,
+    async () => assert.deepEqual(await contentOf(name), expected) ?? true,
+  );
+}
+
+function valuesFile(secrets: object): string {
+  return `--values=${folder.write('values.json', JSON.stringify({ image: 'init', secrets }))}`;
+}
+
+async function install(release: string, secrets: object): Promise<void> {
+  await helmSucceeds(
+    'upgrade',
+    '--install',
+    release,
+    SECRETS_CHART,
+    valuesFile(secrets),
+    ...ACCESS,
+  );
+}
+
+async function startWriter(release: string, secrets: object) {
+  await install(release, secrets);
+  const { data } = await kube.request<KubeObject>(
+    'GET',
+    `/api/v1/namespaces/shop/configmaps/${release}-writer`,
+  );
+  const volume = dirname(folder.write(`${release}/${LIST}`, data[LIST]));
+  await kube.writeServiceAccountDir('shop', `${release}-writer`, volume);
+  const container = await InitContainer.listening({
+    environment: {
+      VAULT_ROLE_ID: approle.roleId('shop'),
+      KEEP_RENEWING: 'true',
+      SECRETS_REFRESH: '1s',
+      TEMPLATES_PATH: volume,
+      KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: volume,
+      KUBERNETES_SERVICE_HOST: kube.address,
+      KUBERNETES_SERVICE_PORT: String(kube.port),
+    },
+  });
+  await container.push(await approle.push('shop'));
+  const get = (path: string) =>
+    post({ host: container.host, port: container.port, path, method: 'GET' });
+  const isReady = async () => (await get('/livez/secrets')).status === 200;
+  return Object.assign(container, {
+    isReady,
+    ready: () =>
+      until('the writer is ready', async () => (await isReady()) || assert.fail(container.printed)),
+    reports: (...expected: string[]) =>
+      until('the writer reports its problems', async () => {
+        const { problems = [] } = parseExpiry((await get('/expiry')).body);
+        const found = problems.map(
+          ({ reason, names }) => `${reason}: ${names.join().replaceAll('Secret ', '')}`,
+        );
+        return assert.deepEqual(found, expected) ?? true;
+      }),
+  });
+}
+
+test('an entry can have fields, keys, templates, bytes and constants, and a new writer changes nothing', async () => {
+  await put('shop/more', { nested: { host: 'db' }, bytes: '/wA=' });
+  const all = {
+    from: ['/secret/shop/db', 'secret/shop/more#nested'],
+    keys: {
+      ini: '[db]\n{{ with secret "secret/data/shop/db" }}{{ .Data.data.port | print | base64Encode }}{{ end }}\n',
+    },
+    binaryKeys: { bytes: 'secret/shop/more#bytes' },
+    constants: { username: '{{ $(text) }} "no"' },
+    type: 'kubernetes.io/basic-auth',
+    labels: { team: 'yes' },
+    annotations: { note: 'on' },
+    namespaces: ['shop', 'kube-system'],
+  };
+  const written = async () => {
+    await using writer = await startWriter('shapes', { all });
+    await writer.ready();
+    return await secret('all');
+  };
+  const first = await written();
+  const { type, labels, annotations, constants } = all;
+  assert.partialDeepStrictEqual(first, { type, metadata: { labels, annotations } });
+  const expected = { ...DB, ...constants, host: 'db', ini: '[db]\nNTQzMg==\n', bytes: '\xff\0' };
+  assert.deepEqual(await contentOf('all', 'kube-system'), expected);
+  assert.deepEqual(await written(), first);
+  await helmSucceeds('uninstall', 'shapes', ...ACCESS);
+  assert.deepEqual(await secret('all'), first);
+});
+
+test('a change arrives, and nothing that goes wrong in Vault or in the cluster loses a value', async () => {
+  await put('shop/api', { key: 'one', old: 'one' });
+  await using writer = await startWriter('kept', { api: { from: 'secret/shop/api' } });
+  await writer.ready();
+  const two = { key: 'two' };
+  await put('shop/api', two);
+  await becomes('api', two);
+  await kube.request('PUT', pathOf('api'), {
+    metadata: { name: 'api' },
+    stringData: { key: 'x', added: 'x' },
+  });
+  await becomes('api', two);
+  for (const [harm, says] of [
+    [() => put('shop/api', {}), /has no fields/],
+    [() => vault.request('DELETE', 'secret/data/shop/api'), /Vault has no secret/],
+    [() => vault.seal(), /did not deliver/],
+  ] as const) {
+    await harm();
+    await until(`the writer says ${says}`, () => says.test(writer.printed));
+    assert.deepEqual(await contentOf('api'), two);
+    await kube.request('DELETE', pathOf('api'));
+    await becomes('api', two);
+  }
+  await vault.unseal();
+  await put('shop/api', { key: 'three' });
+  await becomes('api', { key: 'three' });
+  await writer.reports();
+});
+
+test('bad entries are reported, and stop no other', async () => {
+  const policy = 'path "auth/token/create" { capabilities = ["update"] }';
+  await vault.request('POST', 'sys/policies/acl/child', { policy });
+  await vault.request('POST', 'auth/approle/role/shop', { token_policies: 'default,shop,child' });
+  await using writer = await startWriter('bad', {
+    denied: { from: 'secret/office/db' },
+    field: { keys: { a: 'secret/shop/db#pasword' } },
+    late: { from: 'secret/shop/late' },
+    leased: { from: 'auth/token/create ttl=1h' },
+    pull: {
+      type: 'kubernetes.io/dockerconfigjson',
+      keys: { '.dockerconfigjson': 'secret/shop/db#password' },
+    },
+    syntax: { keys: { a: '{{ with' } },
+    working: FROM_DB,
+  });
+  await becomes('working', DB);
+  await writer.reports(
+    'denied: denied',
+    'entry-missing: late',
+    'entry-unusable: field,leased,syntax',
+    'secret-not-written: shop/pull',
+  );
+  assert.equal(await writer.isReady(), false);
+  assert.match(writer.printed, /has a lease.*vault-as-secret/);
+  assert.doesNotMatch(writer.printed, /swordfish|invalid character/);
+  await put('shop/late', { key: 'now' });
+  await becomes('late', { key: 'now' });
+});
+
+test("another tool's Secret is taken over only on request, in place, and loses its owner", async () => {
+  const ownerReferences = [{ apiVersion: 'example.com/v1', kind: 'Other', name: 'a', uid: 'a' }];
+  const theirs = await kube.request<KubeObject>('POST', pathOf(''), {
+    metadata: { name: 'theirs', ownerReferences },
+    stringData: { password: 'old', _raw: 'old' },
+  });
+  {
+    await using writer = await startWriter('taker', { theirs: FROM_DB });
+    await writer.reports('secret-not-owned: shop/theirs');
+    assert.deepEqual(await secret('theirs'), theirs);
+  }
+  await using writer = await startWriter('taker', { theirs: { ...FROM_DB, takeOver: true } });
+  await writer.ready();
+  const { metadata } = await secret('theirs');
+  assert.deepEqual(
+    [metadata.uid, metadata.ownerReferences, await contentOf('theirs')],
+    [theirs.metadata.uid, undefined, DB],
+  );
+});
+
+test('a certificate is replaced with its key, and only when it is due', async () => {
+  const tls = (ttl: string) => {
+    const source = (field: string) => `pki/issue/web#${field} common_name=a.test ttl=${ttl}`;
+    return {
+      type: 'kubernetes.io/tls',
+      keys: { 'tls.crt': source('full_chain'), 'tls.key': source('private_key') },
+    };
+  };
+  await using writer = await startWriter('tls', { short: tls('10s'), long: tls('1h') });
+  await writer.ready();
+  const [short, long] = [await contentOf('short'), await contentOf('long')];
+  await until(
+    'it is replaced',
+    async () => (await contentOf('short'))['tls.crt'] !== short['tls.crt'],
+  );
+  const { 'tls.crt': certificate = '', 'tls.key': key = '' } = await contentOf('short');
+  assert.ok(new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key)));
+  assert.deepEqual(await contentOf('long'), long);
+});
+
+test("the writer's account can touch only the listed Secrets, and can't make one a token", async () => {
+  await install('rights', { listed: { ...FROM_DB, namespaces: ['kube-system'] } });
+  const authorization = `Bearer ${await kube.serviceAccountToken('shop', 'rights-writer')}`;
+  const client = new AdminClient(kube.url, { authorization }, kube.caPem);
+  const apply = (name: string, namespace: string, type = 'Opaque') => {
+    const metadata = { name, annotations: { 'kubernetes.io/service-account.name': 'default' } };
+    const path = `${pathOf(name, namespace)}?fieldManager=test&dryRun=All`;
+    return client.request(
+      'PATCH',
+      path,
+      { apiVersion: 'v1', kind: 'Secret', metadata, type },
+      { 'content-type': 'application/apply-patch+yaml' },
+    );
+  };
+  await until('the Role is in effect', () => apply('listed', 'kube-system'));
+  for (const forbidden of [
+    () => apply('other', 'kube-system'),
+    () => apply('listed', 'shop'),
+    () => client.request('GET', pathOf('other', 'kube-system')),
+    () => client.request('GET', pathOf('', 'kube-system')),
+    () => client.request('POST', pathOf('', 'kube-system'), { metadata: { name: 'other' } }),
+    () => client.request('DELETE', pathOf('listed', 'kube-system')),
+  ]) {
+    await assert.rejects(forbidden, { status: 403 });
+  }
+  await until('the guard is in effect', async () =>
+    /may not create/.test(
+      String(
+        await apply('listed', 'kube-system', 'kubernetes.io/service-account-token').catch(String),
+      ),
+    ),
+  );
+});
+
+test('mistakes in the values are refused', async () => {
+  for (const [secrets, says] of [
+    [{ db: { form: 'secret/db' } }, /form/],
+    [{ db: { keys: { user: 'admin' } } }, /user/],
+    [{ db: { constants: { port: 5_432 } } }, /string/],
+    [{ Db: FROM_DB }, /Db/],
+    [{ 'from-vault.db': FROM_DB }, /leave out from-vault/],
+  ] as const) {
+    assert.match((await helm('template', SECRETS_CHART, valuesFile(secrets))).stderr, says);
+  }
+});
