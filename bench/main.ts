@@ -4,16 +4,24 @@ import { Failure } from '../tools/servers/failure.ts';
 import { changedSince, currentCommit, describeMachine, loadAverage } from './machine.ts';
 import { beginInBackground, measureScenario, type Subjects } from './measure.ts';
 import { type Options, parseOptions, USAGE, UsageError } from './options.ts';
-import { document, type Section, section } from './report/document.ts';
+import {
+  type Document,
+  document,
+  type Section,
+  section,
+  withSectionsOf,
+} from './report/document.ts';
 import {
   FULL_REPORT,
+  publish,
+  publishedReport,
   SUMMARY,
+  whyNotMixed,
   whyNotPublished,
   writeReport,
-  writeSummary,
 } from './report/report-file.ts';
 import { createLab } from './rig/lab.ts';
-import { chooseScenarios } from './scenarios/choose.ts';
+import { chooseScenarios, wholeScenarios } from './scenarios/choose.ts';
 import type { Scenario } from './scenarios/scenario.ts';
 import { floorSubject } from './subjects/floor.ts';
 import { ourSubject } from './subjects/ours.ts';
@@ -68,39 +76,44 @@ async function measureAll(
   await using lab = createLab(options.initPort, folder);
   const [machine, commit] = [describeMachine(), currentCommit()];
   const changed = changedSince(commit);
-  const wasPublishable = mayPublish(options, changed);
+  const wasPublishable = mayPublish(options, changed, machine);
   const subjects: Subjects = {
     floor: options.subject === 'ours' ? undefined : baseline(options, folder),
     ours: options.subject === 'floor' ? undefined : ourSubject(),
   };
   announce(scenarios, subjects, options);
   const sections: Section[] = [];
-  const report = () =>
-    document({
-      commit: changed.length === 0 ? commit : `${commit}, with changes not committed`,
-      setting: [...machine, ...lab.versions],
-      sections,
-    });
+  const measured = changed.length === 0 ? commit : `${commit}, with changes not committed`;
+  const setting = () => [...machine, ...lab.versions];
+  const report = () => document({ commit: measured, setting: setting(), sections });
   await using background = new AsyncDisposableStack();
   for (const scenario of await beginInBackground(scenarios, lab, background)) {
     const [runs, load] = [runsOf(scenario, options), loadAverage()];
     const lines = await measureScenario(scenario, subjects, lab, runs);
     const one = { scenario, runs, load, lines, beside: options.beside };
     sections.push(one);
-    console.log(`\n${section(one)}\n`);
+    console.log(`\n${section(one, measured)}\n`);
     // After each scenario, so that a long run that fails loses nothing.
     writeReport(options.out, report());
   }
-  if (wasPublishable && mayPublish(options, changedSince(commit))) {
-    writeReport(FULL_REPORT, report());
-    writeSummary();
+  if (wasPublishable && mayPublish(options, changedSince(commit), setting())) {
+    const names = wholeScenarios().map(({ name }) => name);
+    publish(
+      options.only.length === 0 ? report() : withSectionsOf(report(), publishedReport(), names),
+    );
   }
   return sections;
 }
 
 /** Prints the reason if the answer is no. */
-function mayPublish({ isComplete }: Options, changed: readonly string[]): boolean {
-  const reason = whyNotPublished(isComplete, changed);
+function mayPublish(
+  { isFullLength, only }: Options,
+  changed: readonly string[],
+  setting: Document['setting'],
+): boolean {
+  const reason =
+    whyNotPublished(isFullLength, changed) ??
+    (only.length === 0 ? undefined : whyNotMixed(setting, publishedReport()));
   if (reason !== undefined)
     console.log(`${FULL_REPORT} and ${SUMMARY} stay as they are: ${reason}`);
   return reason === undefined;

@@ -18,21 +18,21 @@ export interface Options {
   readonly initPort: number;
   /** The file that takes the report. */
   readonly out: string;
-  /** Everything is measured, in the way that the published pages describe. */
-  readonly isComplete: boolean;
+  /** The scenarios are measured in the way that the published pages describe. */
+  readonly isFullLength: boolean;
 }
 
 export const USAGE = `Measures the controller and the init container on real servers, beside a floor.
 Usage: tools/node bench/main.ts [OPTION ...]
-A complete run on a clean commit also replaces ${FULL_REPORT} and ${SUMMARY}.
-With --only, --runs, --quick, --subject or --beside, a run is not complete.
-  --only NAME,...   only these scenarios (peers, init, burst1000, idle, idle50000, sidecars, rollouts,
-                    admission, keep-alive, failover, failover-raft, token-life)
+A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMARY}.
+With --runs, --quick, --subject or --beside, it does not.
+  --only NAME,...   only these scenarios (peers, init, burst1000, closed1000, idle, idle50000, sidecars,
+                    rollouts, admission, keep-alive, failover, failover-raft, token-life)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
-                    (init, the burst and the idle scenarios)
+                    (init, burst1000 and the idle scenarios)
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        the file for the report (default ${LAST_RUN})
   --help            this text`;
@@ -66,7 +66,7 @@ export function parseOptions(args: readonly string[]): Options | undefined {
       65_535,
     ),
     out: outOf(values.out),
-    isComplete: only.length === 0 && [runs, subject, beside].every((one) => one === undefined),
+    isFullLength: [runs, subject, beside].every((one) => one === undefined),
   };
 }
 
@@ -98,7 +98,9 @@ function runsOf(text: string | undefined, quick: boolean): number | undefined {
 
 function outOf(file = LAST_RUN): string {
   if ([FULL_REPORT, SUMMARY].every((page) => resolve(page) !== resolve(file))) return file;
-  throw new UsageError(`--out cannot name ${file}: only a complete run writes that page`);
+  throw new UsageError(
+    `--out cannot name ${file}: only a full-length run on a clean commit writes that page`,
+  );
 }
 
 function subjectOf(text: string | undefined): Options['subject'] {

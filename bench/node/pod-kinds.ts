@@ -1,69 +1,75 @@
 import { PAUSE } from '../../e2e/cluster/node-images.ts';
-import { byInjector, byUs } from './peers/pods.ts';
+import { INJECTED } from '../../e2e/support/injector.ts';
+import { kubectlWith } from '../../e2e/support/kubectl.ts';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
+
+/** Which pods are started. The method of the scenario `peers` describes each kind. */
+export type PodKind = 'sidecar' | 'rollout' | 'injector' | 'floor' | 'closed' | 'direct';
+
+export const NAMESPACE = 'shop';
+/** Each app gets the field `greeting` of this secret as a file. */
+export const SECRET = `secret/data/apps/${NAMESPACE}/web`;
+/** The role of the Kubernetes auth method that the Injector's agents log in with. */
+export const LOGIN_ROLE = 'web';
+
+/** The path has no `data/`, as in the manual. */
+const OUR_ANNOTATIONS = {
+  'pod.boostport.com/vault-secrets': `greeting = ${SECRET.replace('/data/', '/')}#greeting`,
+};
+const AGENT_ANNOTATIONS = {
+  'vault.hashicorp.com/agent-inject': 'true',
+  'vault.hashicorp.com/role': LOGIN_ROLE,
+  'vault.hashicorp.com/agent-inject-secret-greeting': SECRET,
+  'vault.hashicorp.com/agent-inject-template-greeting': `{{ with secret "${SECRET}" }}{{ .Data.data.greeting }}{{ end }}`,
+  // Its defaults would let a node of two cores run seven pods, and slow down each start.
+  'vault.hashicorp.com/agent-requests-cpu': '10m',
+  'vault.hashicorp.com/agent-limits-cpu': '',
+};
 
 /**
- * Which pods are started. The first three find a secret in a file: from the sidecar, from the init container with
- * rollouts, and from the Vault Agent Injector. The floor has an init container that exits at once.
+ * The manifest of each kind, for the installation that is on the node.
+ * @throws Error if that installation has no reverse connections
  */
-export type PodKind = 'sidecar' | 'rollout' | 'injector' | 'floor';
-
-/** What is read of the quick start's Deployment. */
-export interface Template {
-  readonly spec: {
-    readonly initContainers: readonly [object];
-    readonly containers: readonly [object];
-    readonly securityContext: object;
+export async function podManifests(): Promise<Record<PodKind, KubeObject>> {
+  const sidecar = podWith({ annotations: OUR_ANNOTATIONS });
+  const dryRun = ['create', '--dry-run=server', '--output=json', '--filename=-'];
+  const { metadata, spec } = JSON.parse(await kubectlWith(JSON.stringify(sidecar), ...dryRun));
+  const init = spec.initContainers?.[0];
+  const env = init?.env.filter((one: KubeObject) => one.name !== 'CONTROLLERS_ADDRESS');
+  if (env?.length === init?.env.length) {
+    throw new Error('the admission policy has added no init container with CONTROLLERS_ADDRESS');
+  }
+  const { image, resources, securityContext } = init;
+  const command = ['/usr/bin/node', '--version'];
+  const empty = { name: 'empty', image, resources, securityContext, command };
+  return {
+    sidecar,
+    closed: sidecar,
+    // The admission policy leaves a pod alone whose annotations already name the init container.
+    direct: podWith(
+      { annotations: metadata.annotations },
+      { ...spec, initContainers: [{ ...init, env }] },
+    ),
+    rollout: podWith({
+      annotations: { ...OUR_ANNOTATIONS, 'pod.boostport.com/vault-on-change': 'rollout' },
+    }),
+    injector: podWith({ labels: INJECTED, annotations: AGENT_ANNOTATIONS }),
+    floor: podWith({}, { initContainers: [empty] }),
   };
 }
 
-/** What the pods of a kind have of their own. */
-export interface Own {
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly spec?: object;
-}
-
-/** The label of all pods that are measured, by which they are deleted. */
-export const LABEL = { name: 'kubernetes-vault-bench', value: 'pod' } as const;
-
-/** An image out of one file names no user. */
-const USER = 65_532;
-/** About the least that a program of the init container's image can do. */
-const ENDS_AT_ONCE = { command: ['/usr/bin/node', '--version'], env: [], ports: [] };
-
-/** The pod, as it is posted. Its app does nothing: what it did at its start would be measured, too. */
-export function podOf(kind: PodKind, name: string, template: Template): object {
-  const { spec } = template;
-  const app = { ...spec.containers[0], image: PAUSE };
-  const own = ownOf(kind, template, { ...app, volumeMounts: [] });
+/** The app does nothing, because whatever it did at its start would be measured too. */
+function podWith(metadata: object, spec: object = {}): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: {
-      name,
-      labels: { ...own.labels, [LABEL.name]: LABEL.value },
-      annotations: own.annotations ?? {},
-    },
+    metadata: { generateName: 'bench-', namespace: NAMESPACE, ...metadata },
     spec: {
-      ...spec,
       terminationGracePeriodSeconds: 1,
-      securityContext: { ...spec.securityContext, runAsUser: USER },
-      containers: [app],
-      ...own.spec,
+      // The app's image names no user.
+      securityContext: { runAsUser: 65_532 },
+      containers: [{ name: 'app', image: PAUSE }],
+      ...spec,
     },
   };
-}
-
-function ownOf(kind: PodKind, { spec }: Template, bareApp: object): Own {
-  const [init] = spec.initContainers;
-  const bare = { initContainers: [], containers: [bareApp], volumes: [] };
-  switch (kind) {
-    case 'floor':
-      return { spec: { initContainers: [{ ...init, ...ENDS_AT_ONCE }] } };
-    case 'sidecar':
-    case 'rollout':
-      return { annotations: byUs(kind), spec: bare };
-    case 'injector':
-      return byInjector(bare);
-  }
 }

@@ -1,13 +1,15 @@
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { APPS } from '../../e2e/support/apps.ts';
 import { eventually } from '../../e2e/support/eventually.ts';
 import { kubectl } from '../../e2e/support/kubectl.ts';
 import { podsOf } from '../../e2e/support/pods.ts';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { until } from '../../test/support/until.ts';
-import { type Api, type ApiAccess, createApi } from '../rig/api.ts';
+import { type ApiAccess, createApi } from '../rig/api.ts';
 import { type Watch, watchLines } from '../rig/watch-lines.ts';
-import { type Costs, countCosts } from './peers/costs.ts';
-import { LABEL, type PodKind, podOf, type Template } from './pod-kinds.ts';
+import { closeInitPort, requireReverseConnection } from './closed-port.ts';
+import { type Costs, countCosts } from './costs.ts';
+import { NAMESPACE, type PodKind } from './pod-kinds.ts';
 import { type Sighting, see } from './sightings.ts';
 
 /** Some pods that are created at the same moment. */
@@ -22,6 +24,7 @@ export interface WaveOrder {
 
 /** What became of them. */
 export interface WaveResult {
+  readonly kind: PodKind;
   /** How many had an init container that failed or ran again. */
   readonly faulty: number;
   /** From the first request to the last app that was seen to run, in milliseconds. */
@@ -32,8 +35,8 @@ export interface WaveResult {
 /** What all waves share. */
 export interface Ground {
   readonly access: ApiAccess;
-  readonly template: Template;
-  nextName(): string;
+  readonly manifests: Readonly<Record<PodKind, KubeObject>>;
+  readonly auditFile: string;
 }
 
 /** As many connections as pods that are ever posted at once. */
@@ -42,42 +45,73 @@ const RUN_WITHIN_MS = 180_000;
 /** More than any one wave is known to have taken. */
 const WATCHES = 10;
 const GONE_WITHIN_MS = 120_000;
-/** What the node does after the last pod is gone from the API is over by then: so long, and for each pod. */
-const SETTLE_MS = 500;
-const SETTLE_MS_PER_POD = 50;
-const PODS = `/api/v1/namespaces/${APPS}/pods`;
-const SELECTOR = encodeURIComponent(`${LABEL.name}=${LABEL.value}`);
+/** The time that the node gets to finish its work after a pod has started, or after the last one is gone from the API. */
+const SETTLE_MS = { started: 300, gone: 1_000 };
+const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 
-/** Creates pods, waits until their apps run, says how long that took, and removes them. */
-export async function runWave(ground: Ground, order: WaveOrder): Promise<WaveResult> {
-  const { kind, count, phaseMs, withCosts } = order;
-  const { access, template, nextName } = ground;
+/** Runs the waves one after the other. Their pods are removed together, because that takes as long as a start. */
+export async function runWaves(
+  ground: Ground,
+  orders: readonly WaveOrder[],
+): Promise<WaveResult[]> {
+  const results: WaveResult[] = [];
+  for (const order of orders) {
+    if (results.length > 0) await sleep(SETTLE_MS.started);
+    await using _closed = order.kind === 'closed' ? await closeInitPort() : undefined;
+    results.push(await runWave(ground, order));
+  }
+  using api = createApi(ground.access, 1);
+  await api.send('DELETE', PODS);
+  await eventually('they are gone', noneLeft, GONE_WITHIN_MS);
+  await sleep(SETTLE_MS.gone);
+  return results;
+}
+
+/** Creates pods, waits until their apps run, and says how long that took. */
+async function runWave(
+  { access, manifests, auditFile }: Ground,
+  { kind, count, phaseMs, withCosts }: WaveOrder,
+): Promise<WaveResult> {
+  const wave = randomUUID();
+  const pod = structuredClone(manifests[kind]);
+  pod.metadata.labels = { ...pod.metadata.labels, wave };
+  const selector = `wave=${wave}`;
   const sightings = new Map<string, Sighting>();
   using api = createApi(access, CONNECTIONS);
-  using watch = watchPods(access, sightings);
-  const names = Array.from({ length: count }, nextName);
-  const bodies = names.map((name) => [name, JSON.stringify(podOf(kind, name, template))] as const);
-  const costs = withCosts && (await countCosts());
+  using watch = watchPods(access, selector, sightings);
+  const endCount = withCosts && countCosts(auditFile);
   if (phaseMs !== undefined) await sleep((phaseMs + 1_000 - (Date.now() % 1_000)) % 1_000);
-  const posted = await post(api, bodies);
+
+  const start = wallClock();
+  await Promise.all(
+    Array.from({ length: count }, () => api.send('POST', PODS, JSON.stringify(pod))),
+  );
   const allRun = () => sightings.size === count && [...sightings.values()].every(doesRun);
-  await Promise.race([until(`${count} pods run`, allRun, RUN_WITHIN_MS), watch.failed]);
-  const cost = await costs?.(await podsOf(APPS, `${LABEL.name}=${LABEL.value}`));
-  const result = { ...resultOf(posted, sightings), ...(cost && { costs: cost }) };
-  await api.send('DELETE', `${PODS}?labelSelector=${SELECTOR}`);
-  await eventually('they are gone', noneLeft, GONE_WITHIN_MS);
-  await sleep(SETTLE_MS + count * SETTLE_MS_PER_POD);
-  return result;
+  await Promise.race([
+    until(`${count} pods of the kind ${kind} run`, allRun, RUN_WITHIN_MS),
+    watch.failed,
+  ]);
+
+  const pods = () => podsOf(NAMESPACE, selector);
+  const costs = await endCount?.(await pods());
+  if (kind === 'closed') await Promise.all((await pods()).map(requireReverseConnection));
+  const seen = [...sightings.values()];
+  return {
+    kind,
+    faulty: seen.filter(({ faulty }) => faulty).length,
+    allRun: Math.max(...seen.map(({ appSeen = Number.NaN }) => appSeen)) - start,
+    ...(costs && { costs }),
+  };
 }
 
 /**
  * Keeps the sightings up to date. An API server that is short of time ends the watch of a client:
  * the next one begins with all pods as they are.
  */
-function watchPods(access: ApiAccess, sightings: Map<string, Sighting>): Watch {
+function watchPods(access: ApiAccess, selector: string, sightings: Map<string, Sighting>): Watch {
   const { promise: failed, reject } = Promise.withResolvers<never>();
   failed.catch(() => {});
-  const path = `${PODS}?watch=1&labelSelector=${SELECTOR}`;
+  const path = `${PODS}?watch=1&labelSelector=${encodeURIComponent(selector)}`;
   let [left, isOver] = [WATCHES, false];
   const open = () => {
     left -= 1;
@@ -99,28 +133,7 @@ function watchPods(access: ApiAccess, sightings: Map<string, Sighting>): Watch {
 }
 
 async function noneLeft(): Promise<boolean> {
-  const which = [`--namespace=${APPS}`, `--selector=${LABEL.name}=${LABEL.value}`];
-  return (await kubectl('get', 'pods', ...which, '--output=name')) === '';
-}
-
-/** When each was sent, by its name. */
-async function post(api: Api, bodies: readonly (readonly [string, string])[]) {
-  const posted = new Map<string, number>();
-  const creations = bodies.map(([name, body]) =>
-    api.send('POST', PODS, body, () => posted.set(name, wallClock())),
-  );
-  await Promise.all(creations);
-  return posted;
-}
-
-function resultOf(
-  posted: ReadonlyMap<string, number>,
-  sightings: ReadonlyMap<string, Sighting>,
-): WaveResult {
-  const all = [...sightings.values()];
-  const last = Math.max(...all.map(({ appSeen = Number.NaN }) => appSeen));
-  const allRun = last - Math.min(...posted.values());
-  return { faulty: all.filter(({ faulty }) => faulty).length, allRun };
+  return (await kubectl('get', 'pods', `--namespace=${NAMESPACE}`, '--output=name')) === '';
 }
 
 function doesRun({ appSeen }: Sighting): boolean {

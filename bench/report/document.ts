@@ -24,7 +24,12 @@ export interface Document {
 /** The whole report in Markdown. */
 export function document({ commit, setting, sections }: Document): string {
   const origin = `> All figures come from one run, at commit ${commit}.`;
-  const parts = [INTRODUCTION, origin, settingTable(setting), ...sections.map(section)];
+  const parts = [
+    INTRODUCTION,
+    origin,
+    settingTable(setting),
+    ...sections.map((one) => section(one, commit)),
+  ];
   return `${parts.join('\n\n')}\n`;
 }
 
@@ -39,11 +44,35 @@ export function scenarioOf(text: string): string | undefined {
   return /^Measured by .* --only ([\w-]+)/m.exec(text)?.[1];
 }
 
+/** The commit at which a section was measured. */
+export function commitOf(text: string): string | undefined {
+  return /^Measured by .* at commit (\w+)/m.exec(text)?.[1];
+}
+
+export const SEVERAL_RUNS =
+  '> The figures come from several runs. Each section names the commit at which it was measured.';
+
+/**
+ * The published report, with the sections of a newer one in place of its own.
+ * @param names those of all scenarios, in the order of the report
+ */
+export function withSectionsOf(newer: string, published: string, names: readonly string[]): string {
+  const { head, sections } = partsOf(published);
+  const latest = new Map(
+    [...sections, ...partsOf(newer).sections].map((text) => [scenarioOf(text), text]),
+  );
+  const parts = [
+    head.replace(/^>.*/m, SEVERAL_RUNS),
+    ...names.flatMap((name) => latest.get(name) ?? []),
+  ];
+  return `${parts.map((text) => text.trim()).join('\n\n')}\n`;
+}
+
 const INTRODUCTION = `# Benchmarks: the full report
 
 \`make bench\` runs against real servers (OpenBao, etcd, kube-apiserver) and a real node, then writes this report and
-[the headline figures](../docs/explanation/benchmarks.md). Only a complete run on a clean commit writes these two pages. The command below
-a section repeats that measurement alone, and prints the result.
+[the headline figures](../docs/explanation/benchmarks.md). The command below a section repeats that measurement alone. On a clean
+commit, and with the processor and servers of the last complete run (see the table below), it replaces that section.
 
 - **The floor** is the baseline, unless a section names another: [a hundred lines](floor.ts) that watch pods, create
   secret_ids and push them, with no retries, limits or checks. The two programs take turns on fresh servers, and warm up on a
@@ -59,7 +88,7 @@ function settingTable(setting: Document['setting']): string {
 }
 
 /** One scenario's part of the report. */
-export function section(one: Section): string {
+export function section(one: Section, commit: string): string {
   const { scenario, runs, load, lines, beside } = one;
   const option = beside === undefined ? '' : ` --beside ${beside}`;
   const command = `tools/node bench/main.ts --only ${scenario.name}${option}`;
@@ -68,6 +97,6 @@ export function section(one: Section): string {
     `## ${scenario.title}`,
     scenario.method,
     table(lines, beside),
-    `Measured by \`${command}\`: ${times}, load before it ${load.toFixed(2)}.`,
+    `Measured by \`${command}\` at commit ${commit}: ${times}, load before it ${load.toFixed(2)}.`,
   ].join('\n\n');
 }

@@ -12,11 +12,9 @@ export type Unit =
   | 'a second'
   | 'times';
 
-/** What a figure should reach. */
+/** What a figure should reach. A figure has a target only if a user would notice a miss. */
 export type Target =
-  /** At most this many times the floor's, by pairs of runs. */
-  | { readonly kind: 'times-floor'; readonly atMost: number }
-  /** At most this much, whatever the floor is. */
+  /** At most this much, as the median of the runs. */
   | { readonly kind: 'absolute'; readonly atMost: number }
   /** At most this much in each run, the worst one too. */
   | { readonly kind: 'every-run'; readonly atMost: number }
@@ -70,14 +68,12 @@ export function summarise({ figure, floor, ours }: Measured): Line {
   return { ...line, verdict: verdict(line) };
 }
 
-function verdict({ figure, ours, ratio }: Omit<Line, 'verdict'>): Line['verdict'] {
+function verdict({ figure, ours }: Omit<Line, 'verdict'>): Line['verdict'] {
   const { target } = figure;
   if (target === undefined || ours === undefined) return 'none';
   if (target.kind === 'zero') return ours.value === 0 ? 'met' : 'wrong';
   if (target.kind === 'every-run') return ours.most <= target.atMost ? 'met' : 'missed';
-  const measured = target.kind === 'times-floor' ? ratio : ours;
-  if (measured === undefined) return 'none';
-  return measured.value <= target.atMost ? 'met' : 'missed';
+  return ours.value <= target.atMost ? 'met' : 'missed';
 }
 
 function spread(

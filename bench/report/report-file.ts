@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Document } from './document.ts';
 import { summary } from './summary.ts';
 
 export const FULL_REPORT = 'bench/README.md';
@@ -13,20 +14,40 @@ export function writeReport(file: string, text: string): void {
   console.log(`written to ${file}`);
 }
 
-export function writeSummary(): void {
-  writeReport(SUMMARY, summary(readFileSync(FULL_REPORT, 'utf8')));
+export function publishedReport(): string {
+  return readFileSync(FULL_REPORT, 'utf8');
+}
+
+export function publish(report: string): void {
+  const headlines = summary(report);
+  writeReport(FULL_REPORT, report);
+  writeReport(SUMMARY, headlines);
 }
 
 /**
- * Why a run must leave the published pages alone; undefined if it may replace them. Their figures are compared with
- * each other, so all of them must come from one run, of code that anyone can check out.
+ * Why a run must leave the published pages alone; undefined if it may write to them. Their figures must be of code
+ * that anyone can check out.
  * @param changed the files that differ from the commit at which the run began
  */
 export function whyNotPublished(
-  isComplete: boolean,
+  isFullLength: boolean,
   changed: readonly string[],
 ): string | undefined {
-  if (!isComplete) return 'only a complete run, with the default number of runs, replaces them';
+  if (!isFullLength) return 'a run with --runs, --quick, --subject or --beside is not published';
   if (changed.length === 0) return undefined;
   return `these files differ from the commit that is measured: ${changed.join(', ')}`;
+}
+
+/** The summary names these once, for all of its figures. */
+const SHARED_SETTING = ['processor', 'cores', 'kubelet', 'kube-apiserver', 'OpenBao'];
+
+/** Why the sections of a run with this setting can't stand beside the published ones; undefined if they can. */
+export function whyNotMixed(setting: Document['setting'], published: string): string | undefined {
+  const other = setting.find(
+    ([name, value]) =>
+      SHARED_SETTING.includes(name) && !published.includes(`| ${name} | ${value} |`),
+  );
+  return (
+    other && `their other sections were not measured with ${other.join(' ')}: run all scenarios`
+  );
 }

@@ -1,4 +1,4 @@
-import { partsOf, scenarioOf } from './document.ts';
+import { commitOf, partsOf, SEVERAL_RUNS, scenarioOf } from './document.ts';
 
 /** A figure of the full report: what the summary calls it, its scenario, and its row there. */
 type Headline = readonly [text: string, scenario: string, row: string];
@@ -39,6 +39,12 @@ const SPEED: readonly Headline[] = [
   ['Requests to Vault for following 500 secrets', 'rollouts', 'requests to Vault'],
 ];
 
+const CLOSED_BURST: Headline = [
+  'The same, if the pods admit no connections',
+  'closed1000',
+  'first status sent → last push',
+];
+
 const KEEP_ALIVE: readonly Headline[] = [
   [
     'Additional memory of each controller, with 50,000 pods',
@@ -75,10 +81,8 @@ const FAILOVERS = [
 ] as const;
 
 const ONE_POD = 'one pod: time until the app runs';
-const MANY_PODS = '20 pods: time until all apps run';
+const CLOSED_POD = 'closed pod';
 const POD_COSTS = [
-  ['Time until the app runs', ONE_POD],
-  ['Time until 20 pods run that were created at once', MANY_PODS],
   ['CPU time of the whole node for starting a pod', 'CPU per pod'],
   ['Memory that stays in each pod', 'memory that stays in each pod'],
   ['Requests to Vault for starting a pod', 'Vault requests per pod'],
@@ -95,6 +99,9 @@ export function summary(report: string): string {
   const figure = (scenario: string, row: string) => cell(tables.get(scenario) ?? [], row);
   const machine = (row: string) => cell(mediansIn(head), row);
   const origin = head.match(/^>.*/gm) ?? [];
+  const measuredAt = (...scenarios: string[]) =>
+    head.includes(SEVERAL_RUNS) ? commitsOf(scenarios, sections) : '';
+  const speed = tables.has('closed1000') ? SPEED.toSpliced(1, 0, CLOSED_BURST) : SPEED;
   const headlines = (all: readonly Headline[]) =>
     markdown([
       ['Figure', 'Measured'],
@@ -123,14 +130,14 @@ ${origin.join('\n')}
 
 ## What a pod costs
 
-${podCosts(tables.get('peers') ?? [])}
+${podCosts(tables.get('peers') ?? [])}${measuredAt('peers')}
 
 ## The init container
 
 These figures are for an init container that is asked for secrets. The sidecar is the same program, which here keeps a token
 and three secrets fresh. A CPU figure of 1 ms/s equals \`1m\` in a pod's resources, a thousandth of a core.
 
-${headlines(INIT_CONTAINER)}
+${headlines(INIT_CONTAINER)}${measuredAt('init', 'token-life')}
 
 ## The controller
 
@@ -141,29 +148,47 @@ ${markdown([['The leader is', 'CPU', 'Memory'], ...loads])}
 
 The next table shows how long pods wait, and what Vault has to answer while no secret changes.
 
-${headlines(SPEED)}
+${headlines(speed)}${measuredAt(...[...LOADS, ...speed].map(([, scenario]) => scenario))}
 
 ## When the leader fails
 
 Three controllers serve 20 new pods a second, and then the leader fails. The figures are the longest time that any of those pods
 waited for its push.
 
-${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}
+${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}${measuredAt('failover', 'failover-raft')}
 
 ## Renewing tokens in the controllers
 
 With \`tokens.keepAlive\`, the leader renews the tokens of pods that have no sidecar. That takes memory, and it slows down the
 logins of those pods. [The page on tokens](tokens.md) explains why.
 
-${headlines(KEEP_ALIVE)}
+${headlines(KEEP_ALIVE)}${measuredAt('keep-alive')}
 `;
 }
 
+/** A paragraph that says at which commits these scenarios were measured. */
+function commitsOf(scenarios: readonly string[], sections: readonly string[]): string {
+  const own = sections.filter((text) => scenarios.includes(scenarioOf(text) ?? ''));
+  const commits = [...Map.groupBy(own, commitOf)].map(([commit, texts], _, all) =>
+    all.length === 1 ? commit : `${commit} (${texts.map(scenarioOf).join(', ')})`,
+  );
+  return `\n\nMeasured at commit ${commits.join(', and at ')}.`;
+}
+
 function podCosts(peers: Rows): string {
+  const many = /(\d+) pods: time/.exec(peers.join())?.[1];
+  const manyPods = `${many} pods: time until all apps run`;
+  const times = [
+    ['Time until the app runs', ONE_POD],
+    [`Time until ${many} pods run that were created at once`, manyPods],
+  ] as const;
+  const closed = peers[0]?.includes(CLOSED_POD)
+    ? `\n\nA default pod that admits no connections, as behind a NetworkPolicy, runs after ${cell(peers, ONE_POD, CLOSED_POD)}.`
+    : '';
   const ours = ['default pod', 'pod with rollouts'];
   const ratio = (row: string, column: string) =>
     cell(peers, `${row}, ratio to the Injector`, column).replace(' times', '×');
-  const rows = POD_COSTS.map(([text, row]) => [
+  const rows = [...times, ...POD_COSTS].map(([text, row]) => [
     text,
     ...ours.map((column) => `**${ratio(row, column)}** (${cell(peers, row, column)})`),
     cell(peers, row, 'Vault Agent Injector'),
@@ -181,7 +206,7 @@ A ratio is the median of the ratios in each run, so it can differ from the ratio
 ${markdown([['Cost', 'Default pod', 'Pod with rollouts', 'Injector'], ...rows])}
 
 Much of the time is what Kubernetes needs for any init container. With an init container that does nothing, one pod takes
-${floor(ONE_POD)}, and 20 pods take ${floor(MANY_PODS)}.
+${floor(ONE_POD)}, and ${many} pods take ${floor(manyPods)}.${closed}
 
 If the app can read a changed file while it runs, keep the default. If it reads its secrets only at its start,
 [use rollouts](../how-to/rollouts.md), which also save the sidecar’s memory. The Injector can run without its sidecar too. That

@@ -85,19 +85,20 @@ export function number(value: number): string {
 
 function spreadText(spread: Spread | undefined, { unit }: Figure): string {
   if (spread === undefined) return '–';
-  const { value, least, most } = spread;
-  const range = least === most ? '' : ` (${number(least)} to ${number(most)})`;
-  return `${number(value)} ${unit}${range}`;
+  return `${number(spread.value)} ${unit}${rangeText(spread)}`;
+}
+
+function rangeText({ least, most }: Spread): string {
+  return least === most ? '' : ` (${number(least)} to ${number(most)})`;
 }
 
 function ratioText(ratio: Spread | undefined): string {
-  return ratio === undefined ? '–' : `${ratio.value.toFixed(2)}×`;
+  return ratio === undefined ? '–' : `${ratio.value.toFixed(2)}×${rangeText(ratio)}`;
 }
 
 function targetText(target: Target | undefined, { unit }: Figure): string {
   if (target === undefined) return '';
   if (target.kind === 'zero') return `0 ${unit}`;
-  if (target.kind === 'times-floor') return `≤ ${target.atMost}× the floor`;
   const inEach = target.kind === 'every-run' ? ' in every run' : '';
   return `≤ ${target.atMost} ${unit}${inEach}`;
 }

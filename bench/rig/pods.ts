@@ -1,7 +1,7 @@
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { DEFAULT_INIT_PORT } from '../../src/shared/wire/push.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
-import { POD_ROLE } from './names.ts';
+import { CLOSED_NETWORK, POD_ROLE } from './names.ts';
 
 /** A pod of the benchmark. */
 export interface BenchPod {
@@ -9,6 +9,8 @@ export interface BenchPod {
   readonly ip: string;
   /** Its init container stays, as a native sidecar. */
   readonly hasSidecar?: boolean;
+  /** It has its namespace's role, and opens reverse connections to this port of 127.0.0.1. */
+  readonly reversePort?: number;
   /** It asks for rollouts of this Deployment, and its init container ends with this message. */
   readonly rollout?: { readonly deployment: string; readonly message: string };
 }
@@ -26,6 +28,11 @@ export function podSource(): () => BenchPod {
     made += 1;
     return { name: `pod-${made}`, ip: ipv4(FIRST_IP + made) };
   };
+}
+
+/** The same pod, but the controller can reach it only over a reverse connection. */
+export function asClosed(pod: BenchPod, reversePort: number): BenchPod {
+  return { ...pod, ip: pod.ip.replace(/^\d+\.\d+\./, CLOSED_NETWORK), reversePort };
 }
 
 function ipv4(address: number): string {
@@ -56,6 +63,12 @@ export function creation(pod: BenchPod, initPort: number): string {
         {
           name: INIT_CONTAINER,
           image: IMAGE,
+          ...(pod.reversePort && {
+            env: [
+              { name: 'VAULT_ROLE_ID_LOGIN', value: 'role-id' },
+              { name: 'CONTROLLERS_ADDRESS', value: `127.0.0.1:${pod.reversePort}` },
+            ],
+          }),
           ...(pod.hasSidecar ? { restartPolicy: 'Always' } : {}),
           ...(otherPort ? { ports: [{ containerPort: initPort }] } : {}),
         },

@@ -1,7 +1,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { PushReceived, ReceiverMessage } from './receiver-process.ts';
+import type { ConnectOrder, PushReceived, ReceiverMessage } from './receiver-process.ts';
 
 /** The process that plays all init containers. */
 export interface Receiver extends AsyncDisposable {
@@ -9,6 +9,7 @@ export interface Receiver extends AsyncDisposable {
   readonly died: Promise<never>;
   /** Who is told of every push, until the next one takes over. */
   listen(listener: (push: PushReceived) => void): void;
+  order(order: ConnectOrder): void;
   /** How often sidecars have been asked about their secrets so far. */
   questions(): number;
 }
@@ -45,6 +46,8 @@ export async function startReceiver(port: number, network = '127.'): Promise<Rec
   });
   return {
     died,
+    // `died` reports a receiver that can no longer be reached.
+    order: (order) => void child.send(order, () => {}),
     questions: () => questions,
     listen(next) {
       listener = next;

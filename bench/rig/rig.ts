@@ -19,7 +19,7 @@ export interface Rig extends AsyncDisposable {
   /** The API server, as its administrator. */
   readonly api: Pick<ControlPlane, 'request'>;
   /** Vault, as its administrator. */
-  readonly vault: Pick<OpenBao, 'request'>;
+  readonly vault: OpenBao;
   /** Where controllers are installed. */
   readonly home: ControllerEnvironment['home'];
   /** What a controller is given; `folder` is for its configuration and its log. */

@@ -18,7 +18,7 @@ export type Pace = (
 
 export interface Wave {
   readonly kubelet: Pick<Kubelet, 'reportStarted' | 'reportRunning'>;
-  readonly receiver: Pick<Receiver, 'listen' | 'died'>;
+  readonly receiver: Pick<Receiver, 'listen' | 'order' | 'died'>;
   readonly program: Pick<Program, 'died'>;
   readonly pods: readonly BenchPod[];
   readonly pace: Pace;
@@ -41,7 +41,12 @@ export async function runWave(wave: Wave): Promise<Summary> {
     ledger.endTaken(pod.ip, monotonicMs());
   });
   const malformed = followPushes(receiver, pods, ledger, ending);
+  using connecting = new DisposableStack();
   const report = async (pod: BenchPod) => {
+    if (pod.reversePort !== undefined) {
+      connecting.defer(() => receiver.order({ ip: pod.ip }));
+      receiver.order(pod);
+    }
     await kubelet.reportStarted(pod, () => ledger.startSent(pod.ip, monotonicMs()));
   };
   const delivered = async () => {

@@ -62,12 +62,7 @@ export const admission: Scenario = {
   figures: [
     { id: 'without-time', label: 'without the policies: request → answer', unit: 'ms' },
     { id: 'without-cpu', label: 'without the policies: CPU', unit: 'ms' },
-    {
-      id: 'owned-time',
-      label: "a workload's pod: added time",
-      unit: 'ms',
-      target: { kind: 'absolute', atMost: 1 },
-    },
+    { id: 'owned-time', label: "a workload's pod: added time", unit: 'ms' },
     { id: 'owned-cpu', label: "a workload's pod: added CPU", unit: 'ms' },
     { id: 'bare-time', label: 'a pod without an owner: added time', unit: 'ms' },
     { id: 'bare-cpu', label: 'a pod without an owner: added CPU', unit: 'ms' },

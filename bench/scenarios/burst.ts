@@ -9,7 +9,7 @@ const GRACE_MS = 60_000;
 const MS_PER_POD = 30;
 
 /** Pods that start as fast as the API server takes their statuses. */
-export function burst(pods: number): Scenario {
+export function burst(pods: number, { areClosed = false } = {}): Scenario {
   return {
     name: `burst${pods}`,
     title: `Burst: ${pods.toLocaleString('en')} pods at once`,
@@ -19,12 +19,7 @@ export function burst(pods: number): Scenario {
       'if that report takes more than 30 s, so a second push does not count as unneeded when the ' +
       'benchmark itself was that late (see the last row).',
     figures: [
-      {
-        id: 'total',
-        label: 'first status sent → last push',
-        unit: 's',
-        target: { kind: 'times-floor', atMost: 1.3 },
-      },
+      { id: 'total', label: 'first status sent → last push', unit: 's' },
       { id: 'p99', label: 'status sent → push, p99', unit: 'ms' },
       { id: 'cpu', label: 'CPU per pod', unit: 'ms/pod' },
       {
@@ -40,7 +35,7 @@ export function burst(pods: number): Scenario {
     prepare: async (lab) => ({
       async measure(subject) {
         const withinMs = GRACE_MS + pods * MS_PER_POD;
-        const run = { pods, pace: bursting(WRITES_AT_ONCE), withinMs };
+        const run = { pods, areClosed, pace: bursting(WRITES_AT_ONCE), withinMs };
         const delivered = await deliveryRun(lab, subject, run);
         return {
           total: delivered.totalMs / 1_000,
@@ -53,5 +48,19 @@ export function burst(pods: number): Scenario {
       },
       [Symbol.asyncDispose]: async () => {},
     }),
+  };
+}
+
+/** The same burst, of pods that get their push only over a reverse connection. */
+export function closedBurst(pods: number): Scenario {
+  return {
+    ...burst(pods, { areClosed: true }),
+    name: `closed${pods}`,
+    title: `Burst: ${pods.toLocaleString('en')} closed pods at once`,
+    method:
+      'The same burst, but the pods have their namespace’s role, and the controller cannot reach them: their port ' +
+      'accepts a connection and never answers. From its start until its push, each pod opens reverse connections from ' +
+      'its own loopback address, with the init container’s code. All pods are in one namespace, and need no DNS.',
+    withoutFloor: true,
   };
 }

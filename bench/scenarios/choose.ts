@@ -1,6 +1,6 @@
 import { type Options, UsageError } from '../options.ts';
 import { admission } from './admission.ts';
-import { burst } from './burst.ts';
+import { burst, closedBurst } from './burst.ts';
 import { failover } from './failover.ts';
 import { followedSecrets } from './followed-secrets.ts';
 import { idle } from './idle.ts';
@@ -35,21 +35,15 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
   return only.length === 0 ? all : all.filter(({ name }) => only.includes(name));
 }
 
-const IDLE = { name: 'idle', atMost: { cpu: 2, memory: 95 } };
-
 /** The node comes first, because it has the most ways to fail, and a failure ends the run. */
-function wholeScenarios(): Scenario[] {
+export function wholeScenarios(): Scenario[] {
   return [
-    peers({ singles: 5, many: 20 }),
+    peers({ singles: 3, many: 8 }),
     initStart,
     burst(1_000),
-    idle({ ...IDLE, runningPods: 5_000, idleSeconds: 60 }),
-    idle({
-      name: 'idle50000',
-      runningPods: 50_000,
-      idleSeconds: 30,
-      atMost: { cpu: 3, memory: 110 },
-    }),
+    closedBurst(1_000),
+    idle({ name: 'idle', runningPods: 5_000, idleSeconds: 60 }),
+    idle({ name: 'idle50000', runningPods: 50_000, idleSeconds: 30 }),
     sidecars({ count: 5_000, seconds: 30 }),
     followedSecrets({ pods: 5_000, paths: 500, intervalSeconds: 60 }),
     admission,
@@ -65,7 +59,8 @@ function quickScenarios(): Scenario[] {
     peers({ singles: 1, many: 5 }),
     initStart,
     burst(1_000),
-    idle({ ...IDLE, runningPods: 500, idleSeconds: 5 }),
+    closedBurst(1_000),
+    idle({ name: 'idle', runningPods: 500, idleSeconds: 5 }),
     sidecars({ count: 500, seconds: 10 }),
     followedSecrets({ pods: 200, paths: 30, intervalSeconds: 5 }),
     admission,

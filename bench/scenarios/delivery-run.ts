@@ -1,7 +1,13 @@
+import { creationRule, mintRules } from '../../test/support/installation/namespace-roles.ts';
+import { freePort } from '../../test/support/real/process/free-port.ts';
+import { addToPolicy } from '../../test/support/real/provision-vault.ts';
+import { namespaceRolesOn } from '../../test/support/vault/service-accounts.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { Summary } from '../rig/ledger.ts';
+import { asClosed } from '../rig/pods.ts';
 import { forEachAtOnce } from '../rig/pool.ts';
 import { usageOf } from '../rig/process-usage.ts';
+import type { Rig } from '../rig/rig.ts';
 import { type Pace, runWave } from '../rig/wave.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { bursting } from './pace.ts';
@@ -15,6 +21,7 @@ const SETTLE_MS = 2_000;
 
 export interface DeliveryRun {
   readonly pods: number;
+  readonly areClosed: boolean;
   readonly pace: Pace;
   /** When to give up on pods that got no push, in milliseconds from the first start. */
   readonly withinMs: number;
@@ -31,13 +38,18 @@ export interface Delivered extends Summary {
 export async function deliveryRun(
   lab: Lab,
   subject: Subject,
-  { pods: count, pace, withinMs }: DeliveryRun,
+  { pods: count, areClosed, pace, withinMs }: DeliveryRun,
 ): Promise<Delivered> {
   await using rig = await lab.startRig();
   const { kubelet } = rig;
-  const [warmUp, pods] = [lab.pods(WARM_UP_PODS), lab.pods(count)];
-  await forEachAtOnce([...warmUp, ...pods], WRITES_AT_ONCE, (pod) => kubelet.create(pod));
-  await using program = await subject.startController(await rig.environment(lab.folder()));
+  const namespaceRoles = areClosed ? await prepareNamespaceRoles(rig) : undefined;
+  const all = lab
+    .pods(WARM_UP_PODS + count)
+    .map((pod) => (namespaceRoles ? asClosed(pod, namespaceRoles.reversePort) : pod));
+  const [warmUp, pods] = [all.slice(0, WARM_UP_PODS), all.slice(WARM_UP_PODS)];
+  await forEachAtOnce(all, WRITES_AT_ONCE, (pod) => kubelet.create(pod));
+  const environment = await rig.environment(lab.folder());
+  await using program = await subject.startController({ ...environment, namespaceRoles });
   const common = { kubelet, receiver: await lab.receiver(), program };
   const warm = { pods: warmUp, pace: bursting(1), withinMs: WARM_UP_WITHIN_MS, settleMs: 0 };
   const { pushed } = await runWave({ ...common, ...warm });
@@ -49,4 +61,12 @@ export async function deliveryRun(
   const after = usageOf(program.pid);
   const cpuMsPerPod = (after.cpuMs - before.cpuMs) / count;
   return { ...summary, cpuMsPerPod, peakMb: after.peakMb };
+}
+
+/** Returns the section of the controller's configuration. */
+async function prepareNamespaceRoles({ vault }: Rig) {
+  const roles = 'auth/pods/role/+';
+  await namespaceRolesOn(vault);
+  await addToPolicy(vault, `${creationRule(roles)}\n${mintRules(roles)}`);
+  return { mount: 'pods', reversePort: await freePort() };
 }

@@ -53,12 +53,7 @@ export function followedSecrets(size: Size): Scenario {
         unit: 'a second',
         target: { kind: 'absolute', atMost: 10 },
       },
-      {
-        id: 'cpu',
-        label: 'CPU of the leader',
-        unit: 'ms/s',
-        target: { kind: 'absolute', atMost: 20 },
-      },
+      { id: 'cpu', label: 'CPU of the leader', unit: 'ms/s' },
       { id: 'memory', label: 'memory of the leader', unit: 'MB' },
     ],
     withoutFloor: true,

@@ -17,18 +17,18 @@ const SETTLED_AFTER_MS = 10_000;
 /** Above this, a program is still at work on its start: on a busy machine, the list of all pods takes long. */
 const BUSY_MS_PER_SECOND = 20;
 const SETTLED_WITHIN_MS = 60_000;
+/** The 128Mi that the chart requests for a controller. */
+const REQUESTED_MB = 134;
 
 export interface IdleRun {
   readonly name: string;
   readonly runningPods: number;
   /** How long the program is watched while it has nothing to do. */
   readonly idleSeconds: number;
-  /** Targets: CPU time in milliseconds a second, and memory in MB. */
-  readonly atMost: { readonly cpu: number; readonly memory: number };
 }
 
 /** A start among running pods, and then nothing to do. */
-export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scenario {
+export function idle({ name, runningPods, idleSeconds }: IdleRun): Scenario {
   const many = runningPods.toLocaleString('en');
   return {
     name,
@@ -45,17 +45,12 @@ export function idle({ name, runningPods, idleSeconds, atMost }: IdleRun): Scena
         unit: 's',
         target: { kind: 'absolute', atMost: 1.5 },
       },
-      {
-        id: 'cpu',
-        label: 'CPU when idle',
-        unit: 'ms/s',
-        target: { kind: 'absolute', atMost: atMost.cpu },
-      },
+      { id: 'cpu', label: 'CPU when idle', unit: 'ms/s' },
       {
         id: 'memory',
         label: 'memory when idle',
         unit: 'MB',
-        target: { kind: 'absolute', atMost: atMost.memory },
+        target: { kind: 'absolute', atMost: REQUESTED_MB },
       },
       ...faultFigures,
     ],

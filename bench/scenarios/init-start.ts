@@ -22,12 +22,7 @@ export const initStart: Scenario = {
     'port accepts a TCP connection. The init container is asked for a secret, so it loads the code for secrets. The floor is Node.js with a bare https server. Both have ' +
     'the options and variables of the image.',
   figures: [
-    {
-      id: 'listening',
-      label: 'process start → listening',
-      unit: 'ms',
-      target: { kind: 'times-floor', atMost: 1.5 },
-    },
+    { id: 'listening', label: 'process start → listening', unit: 'ms' },
     {
       id: 'peak',
       label: 'peak memory',

@@ -23,7 +23,6 @@ import type { Scenario, Values } from './scenario.ts';
 const PODS = 3;
 /** The kubelet's default, which our manifests keep. */
 const PROBE_PERIOD_S = 10;
-const TARGET = { kind: 'absolute', atMost: 15 } as const;
 /** The receiver of the other scenarios has the default one, on all addresses. */
 const OWN_PORT = '50100';
 
@@ -56,12 +55,11 @@ export function tokenLife(life: Life): Scenario {
       'anonymous memory; the rest is mostly the binary, which all pods on a node share. The ' +
       'minutes pass while the other scenarios run.',
     figures: [
-      ...figuresOf('sidecar', 'native sidecar', { target: TARGET }),
+      ...figuresOf('sidecar', 'native sidecar'),
       {
         id: 'sidecarProbed',
         label: `native sidecar: private, during ${probes} more probes`,
         unit: 'MB',
-        target: TARGET,
       },
       ...figuresOf('agent', 'OpenBao agent'),
     ],
@@ -86,12 +84,12 @@ export function tokenLife(life: Life): Scenario {
   };
 }
 
-function figuresOf(id: string, name: string, ofOwn: Pick<Figure, 'target'> = {}): Figure[] {
+function figuresOf(id: string, name: string): Figure[] {
   return [
     { id: `${id}Start`, label: `${name}: CPU until the files are written`, unit: 'ms' },
     { id: `${id}Cpu`, label: `${name}: CPU afterwards`, unit: 'ms/s' },
     { id: `${id}Resident`, label: `${name}: resident`, unit: 'MB' },
-    { id: `${id}Own`, label: `${name}: private`, unit: 'MB', ...ofOwn },
+    { id: `${id}Own`, label: `${name}: private`, unit: 'MB' },
   ];
 }
 

@@ -54,7 +54,7 @@ async function startController(file: string, environment: ControllerEnvironment)
  * that ports and folders are such as the machine does not use.
  */
 function configuration(environment: ControllerEnvironment): object {
-  const { vault, home, ports, folder, pod, raft, rollouts } = environment;
+  const { vault, home, ports, folder, pod, raft, rollouts, namespaceRoles } = environment;
   return {
     raftDir: raft?.raftDir ?? join(folder, 'raft'),
     ...(raft === undefined ? {} : { election: 'raft', cluster: { keyFile: raft.keyFile } }),
@@ -65,6 +65,7 @@ function configuration(environment: ControllerEnvironment): object {
       service: home.service,
     },
     authorization: { rules: [{ approles: [POD_ROLE], namespaces: [POD_NAMESPACE] }] },
+    namespaceRoles,
     rollouts,
     prometheus: { address: pod?.ip ?? '127.0.0.1', port: ports.metrics },
     health: { port: ports.health },

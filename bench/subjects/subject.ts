@@ -14,7 +14,8 @@ export interface ControllerEnvironment {
   readonly folder: string;
   /** The pod that it runs as, where there are several. */
   readonly pod?: OwnPod;
-  /** That section of its configuration. */
+  /** These sections of its configuration. */
+  readonly namespaceRoles?: object | undefined;
   readonly rollouts?: object;
   /** Where it elects by Raft; by the Lease otherwise. */
   readonly raft?: RaftEnvironment | undefined;

@@ -4,9 +4,20 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { changedSince, currentCommit } from '../../../bench/machine.ts';
 import { parseOptions } from '../../../bench/options.ts';
-import { document } from '../../../bench/report/document.ts';
+import {
+  commitOf,
+  document,
+  partsOf,
+  scenarioOf,
+  withSectionsOf,
+} from '../../../bench/report/document.ts';
 import { summarise } from '../../../bench/report/figure.ts';
-import { FULL_REPORT, SUMMARY, whyNotPublished } from '../../../bench/report/report-file.ts';
+import {
+  FULL_REPORT,
+  SUMMARY,
+  whyNotMixed,
+  whyNotPublished,
+} from '../../../bench/report/report-file.ts';
 import { summary } from '../../../bench/report/summary.ts';
 import { chooseScenarios } from '../../../bench/scenarios/choose.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -14,9 +25,9 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 const report = readFileSync(FULL_REPORT, 'utf8');
 const optionsOf = (...args: string[]) => parseOptions(args) ?? assert.fail();
 
-/** The report of a complete run, in which the figures of one scenario, or the one with that ID, are 800, and all others 2. */
-function completeReport(slow?: string): string {
-  const sections = chooseScenarios(optionsOf()).map((scenario) => {
+/** The report of a run with these options, in which the figures of one scenario, or the one with that ID, are 800, and all others 2. */
+function reportOf(slow?: string, ...args: string[]): string {
+  const sections = chooseScenarios(optionsOf(...args)).map((scenario) => {
     const lines = scenario.figures.map((figure) => {
       const ours = scenario.name === slow || figure.id === slow ? [700, 900, 800] : [1, 2, 3];
       return summarise({ figure, floor: [], ours });
@@ -35,20 +46,20 @@ test('the headline figures are those of the full report', () => {
 
 /** The lines of the summary that depend on a scenario or a figure. */
 function linesChangedBy(slow: string): string[] {
-  const before = summary(completeReport()).split('\n');
-  const after = summary(completeReport(slow)).split('\n');
+  const before = summary(reportOf()).split('\n');
+  const after = summary(reportOf(slow)).split('\n');
   return after.filter((line, at) => line !== before[at]);
 }
 
 test('a complete run has every headline, each from its own scenario, and names its commit', () => {
-  assert.match(summary(completeReport()), /^> All figures come from one run, at commit abc\.$/m);
+  assert.match(summary(reportOf()), /^> All figures come from one run, at commit abc\.$/m);
   assert.deepEqual(linesChangedBy('idle'), [
     '| Idle among 5,000 pods without a sidecar | 800 ms/s | 800 MB |',
   ]);
 });
 
 test('the default pod and the pod with rollouts each have their own ratio to the Injector', () => {
-  const row = '| Time until 20 pods run that were created at once |';
+  const row = '| Time until 8 pods run that were created at once |';
   assert.deepEqual(
     ['sidecar-all/injector', 'rollout-all/injector', 'injector-all'].flatMap(linesChangedBy),
     [
@@ -60,33 +71,70 @@ test('the default pod and the pod with rollouts each have their own ratio to the
 });
 
 test('a target among the columns of programs has its verdict', () => {
-  const verdicts = /2 times \(1 to 3\); target ≤ 2 times: met .* ≤ 1\.5 times: \*\*missed\*\*/;
-  assert.match(completeReport(), verdicts);
+  const verdicts = /later than the default pod .* 2 s \(1 to 3\); target ≤ 0\.5 s: \*\*missed\*\*/;
+  assert.match(reportOf(), verdicts);
 });
 
 test('a complete run writes every section that other pages can link to', () => {
-  const titles = (text: string) => text.match(/^## .*/gm)?.toSorted();
-  assert.deepEqual(titles(completeReport()), titles(report));
+  const written = reportOf().split('\n');
+  for (const title of report.match(/^## .*/gm) ?? []) assert.ok(written.includes(title), title);
 });
 
 test('a headline whose row was renamed is an error', () => {
-  const renamed = completeReport().replaceAll('CPU when idle', 'renamed');
+  const renamed = reportOf().replaceAll('CPU when idle', 'renamed');
   assert.throws(() => summary(renamed), /lacks a row "CPU when idle"/);
 });
 
-test('only a complete run of unchanged code is published', () => {
-  const whyNot = (...args: string[]) => whyNotPublished(optionsOf(...args).isComplete, []);
+test('only a full-length run of unchanged code is published', () => {
+  const whyNot = (...args: string[]) => whyNotPublished(optionsOf(...args).isFullLength, []);
   assert.equal(whyNot(), undefined);
-  for (const option of ['--only=peers', '--runs=1', '--quick', '--subject=ours', '--beside=b']) {
-    assert.match(whyNot(option) ?? '', /only a complete run/);
+  assert.equal(whyNot('--only=peers'), undefined);
+  for (const option of ['--runs=1', '--quick', '--subject=ours', '--beside=b']) {
+    assert.match(whyNot(option) ?? '', /is not published/);
   }
   assert.match(whyNotPublished(true, ['src/a.ts']) ?? '', /differ .*: src\/a\.ts$/);
+});
+
+test('a run of some scenarios replaces only their sections, and both pages name the commits', () => {
+  const names = chooseScenarios(optionsOf()).map(({ name }) => name);
+  const newer = reportOf('closed1000', '--only=peers,closed1000');
+  const mixed = withSectionsOf(newer, report, names);
+  const { sections } = partsOf(mixed);
+  assert.deepEqual(sections.map(scenarioOf), names);
+  assert.ok(sections.every(commitOf));
+  assert.deepEqual(sections.filter((text) => !report.includes(text)).map(scenarioOf), [
+    'peers',
+    'closed1000',
+  ]);
+  assert.equal(withSectionsOf(newer, mixed, names), mixed);
+
+  const page = summary(mixed);
+  assert.doesNotMatch(page, /from one run/);
+  assert.match(page, /NetworkPolicy, runs after 2 s\./);
+  assert.match(page, /admit no connections \| 800 s/);
+  assert.match(page, /^Measured at commit abc\.\n\n## The init container/m);
+  assert.match(page, /, and at abc \(closed1000\)/);
+  assert.ok(partsOf(page).sections.every((text) => text.includes('Measured at commit')));
+});
+
+test('sections from another kind of machine are not mixed with the published ones', () => {
+  assert.equal(
+    whyNotMixed(
+      [
+        ['cores', 'any'],
+        ['load before the start', '1'],
+      ],
+      reportOf(),
+    ),
+    undefined,
+  );
+  assert.match(whyNotMixed([['cores', '64']], reportOf()) ?? '', /with cores 64/);
 });
 
 test('--out cannot name a published page', () => {
   assert.equal(optionsOf('--out=mine.md').out, 'mine.md');
   for (const page of [FULL_REPORT, `./${SUMMARY}`]) {
-    assert.throws(() => optionsOf(`--out=${page}`), /only a complete run writes that page/);
+    assert.throws(() => optionsOf(`--out=${page}`), /writes that page/);
   }
 });
 

@@ -1,8 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { PodSeen } from '../../../e2e/support/pods.ts';
-import { vaultCli } from '../../../e2e/support/vault-cli.ts';
-import { memoryOf } from '../../rig/memory-maps.ts';
+import type { PodSeen } from '../../e2e/support/pods.ts';
+import { memoryOf } from '../rig/memory-maps.ts';
 
 /** What each pod has cost. */
 export interface Costs {
@@ -10,18 +9,21 @@ export interface Costs {
   readonly cpuMs: number;
   /** What the processes beside the app hold of their own. */
   readonly staysMb: number;
+  /** Includes the requests that the controllers would have made in `countedMs` without any pod. */
   readonly vaultRequests: number;
+  readonly countedMs: number;
 }
 
-/** What a sidecar needs to begin its work after the app runs. */
-const SETTLE_MS = 10_000;
+/** Our sidecar first collects its garbage after 5 s, which counts for both CPU time and memory. */
+const SETTLE_MS = 6_000;
 const USER_HZ = 100;
 /** The app, and what holds the pod's network. */
 const PAUSE = 'pause';
 
 /** Begins to count; the function that it gives ends that, when the apps of `pods` run. */
-export async function countCosts(): Promise<(pods: readonly PodSeen[]) => Promise<Costs>> {
-  const requests = await vaultRequests();
+export function countCosts(auditFile: string): (pods: readonly PodSeen[]) => Promise<Costs> {
+  const requests = vaultRequests(auditFile);
+  const start = performance.now();
   const cpu = machineCpuMs();
   return async (pods) => {
     await sleep(SETTLE_MS);
@@ -29,7 +31,8 @@ export async function countCosts(): Promise<(pods: readonly PodSeen[]) => Promis
     return {
       cpuMs: (machineCpuMs() - cpu) / pods.length,
       staysMb: memoryBesideApps(uids) / pods.length,
-      vaultRequests: ((await vaultRequests()) - requests) / pods.length,
+      vaultRequests: (vaultRequests(auditFile) - requests) / pods.length,
+      countedMs: performance.now() - start,
     };
   };
 }
@@ -64,9 +67,7 @@ function read(pid: string, file: string): string {
   }
 }
 
-/** As Vault itself has counted them since it started: logins apart from all others. */
-async function vaultRequests(): Promise<number> {
-  const metrics = await vaultCli('read', '-format=raw', 'sys/metrics', 'format=prometheus');
-  const counts = metrics.matchAll(/^vault_core_handle_(?:login_)?request_count (\d+)$/gm);
-  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
+/** The audit log has one line for each request, and one for each answer. */
+function vaultRequests(auditFile: string): number {
+  return readFileSync(auditFile, 'utf8').match(/"type":"request"/g)?.length ?? 0;
 }

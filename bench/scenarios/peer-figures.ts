@@ -1,0 +1,123 @@
+/** The table of the scenario `peers`, and how its values follow from the waves of one run. */
+import type { PodKind } from '../node/pod-kinds.ts';
+import type { WaveResult } from '../node/wave.ts';
+import type { Figure, Target, Unit } from '../report/figure.ts';
+import type { Values } from './scenario.ts';
+
+const COLUMNS: Readonly<Record<PodKind, string>> = {
+  sidecar: 'default pod',
+  injector: 'Vault Agent Injector',
+  rollout: 'pod with rollouts',
+  floor: 'empty init container',
+  closed: 'closed pod',
+  direct: 'direct push only',
+};
+export const ALL_KINDS = Object.keys(COLUMNS) as readonly PodKind[];
+/** The kinds of which many pods are also started at once, to count what they cost. */
+export const COSTED_KINDS = ['sidecar', 'injector', 'rollout', 'floor'] as const;
+const OURS = ['sidecar', 'rollout'] as const;
+const COMPARED = ['one', 'all', 'cpu', 'memory', 'requests', 'image'] as const;
+const NO_MORE: Target = { kind: 'absolute', atMost: 1 };
+
+/** In MB. */
+export interface ImageSizes {
+  readonly ours: number;
+  readonly agent: number;
+}
+
+export function peerFigures(many: number): Figure[] {
+  const one = { id: 'one', label: 'one pod: time until the app runs', unit: 's' } as const;
+  const cost = (id: string, label: string, unit: Unit, target?: Target) => [
+    ...row(COSTED_KINDS, { id, label, unit }),
+    ...ratioRow({ id, label, unit }, target),
+  ];
+  return [
+    ...row(ALL_KINDS, one),
+    ...ratioRow(one, NO_MORE),
+    ...row(ALL_KINDS, { id: 'fastest', label: 'one pod: the fastest of a run', unit: 's' }),
+    ...row(ALL_KINDS, { id: 'slowest', label: 'one pod: the slowest of a run', unit: 's' }),
+    ...row(['closed'], {
+      id: 'later',
+      label: 'one pod: later than the default pod',
+      unit: 's',
+      target: { kind: 'absolute', atMost: 0.5 },
+    }),
+    ...row(['sidecar'], {
+      id: 'later',
+      label: 'one pod: later than with direct push only',
+      unit: 's',
+    }),
+    ...cost('all', `${many} pods: time until all apps run`, 's', NO_MORE),
+    ...cost('cpu', 'CPU per pod', 'ms'),
+    ...cost('memory', 'memory that stays in each pod', 'MB'),
+    ...cost('requests', 'Vault requests per pod', 'requests', NO_MORE),
+    ...cost('image', 'image', 'MB'),
+    ...row([...OURS, 'closed', 'direct'], {
+      id: 'faulty',
+      label: 'pods whose init container failed',
+      unit: 'pods',
+      target: { kind: 'zero' },
+    }),
+  ];
+}
+
+function row(kinds: readonly PodKind[], figure: Figure): Figure[] {
+  return kinds.map((kind) => ({ ...figure, id: `${kind}-${figure.id}`, program: COLUMNS[kind] }));
+}
+
+/** @param target applies to the default pod */
+function ratioRow({ id, label }: Figure, target: Target | undefined): Figure[] {
+  const ratio: Figure = {
+    id: `${id}/injector`,
+    label: `${label}, ratio to the Injector`,
+    unit: 'times',
+  };
+  return [...row(['sidecar'], { ...ratio, ...(target && { target }) }), ...row(['rollout'], ratio)];
+}
+
+export function peerValues(results: readonly WaveResult[], images: ImageSizes): Values {
+  const values: Record<string, number> = {};
+  const read = (id: string) => values[id] ?? Number.NaN;
+  for (const kind of ALL_KINDS) {
+    const image = kind === 'injector' ? images.agent : images.ours;
+    const own = { ...startsOf(kind, results), ...costsOf(kind, results), image };
+    for (const [id, value] of Object.entries(own)) values[`${kind}-${id}`] = value;
+  }
+  for (const kind of OURS) {
+    for (const id of COMPARED) {
+      values[`${kind}-${id}/injector`] = read(`${kind}-${id}`) / read(`injector-${id}`);
+    }
+  }
+  return {
+    ...values,
+    'closed-later': read('closed-one') - read('sidecar-one'),
+    'sidecar-later': read('sidecar-one') - read('direct-one'),
+  };
+}
+
+function startsOf(kind: PodKind, results: readonly WaveResult[]): Values {
+  const waves = results.filter((wave) => wave.kind === kind);
+  const singles = waves.filter(({ costs }) => !costs).map(({ allRun }) => allRun / 1_000);
+  return {
+    one: singles.reduce((sum, seconds) => sum + seconds, 0) / singles.length,
+    fastest: Math.min(...singles),
+    slowest: Math.max(...singles),
+    faulty: waves.reduce((sum, { faulty }) => sum + faulty, 0),
+  };
+}
+
+function costsOf(kind: PodKind, results: readonly WaveResult[]): Values {
+  const [wave, floor] = [kind, 'floor'].map((wanted) =>
+    results.find((one) => one.kind === wanted && one.costs),
+  );
+  if (!wave?.costs || !floor?.costs) return {};
+  const { cpuMs, staysMb, vaultRequests, countedMs } = wave.costs;
+  // The floor's pods ask Vault for nothing. Its requests are the controllers' routine, so a longer wave has more of them.
+  const routine = floor.costs.vaultRequests * (countedMs / floor.costs.countedMs);
+  return {
+    all: wave.allRun / 1_000,
+    cpu: cpuMs,
+    memory: staysMb,
+    requests: vaultRequests - routine,
+  };
+}
