@@ -32,6 +32,7 @@ import {
 import { examinePod } from './pod/one-pod.ts';
 import { examineTokens } from './pod/tokens.ts';
 import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
+import { examineRefusedPods } from './pod/variables.ts';
 import { type ExaminedPods, examinePods } from './pod/waiting-pods.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
 import { examineVault } from './vault/vault.ts';
@@ -162,5 +163,6 @@ async function examineAllPods(
   const pods = await examinePods(api, { ...deps, policy });
   const injection = await examineInjection(policy, kubernetes.watch, pods.namespaces ?? []);
   const unwatched = await examineUnwatchedPods(client, kubernetes);
-  return { ...pods, findings: [...injection, ...pods.findings, ...unwatched] };
+  const refused = await examineRefusedPods(client, kubernetes.watch);
+  return { ...pods, findings: [...injection, ...pods.findings, ...unwatched, ...refused] };
 }

@@ -3,6 +3,7 @@ import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { variableOrigins } from '../../shared/kube/kubelet-versions.ts';
 import { type Feature, FIRST_MINOR, isTooOldFor } from '../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { A_REAL_SECRET } from '../../shared/wire/from-vault.ts';
 
 /** Something that a pod uses, and that not every cluster has. */
 export interface Need {
@@ -15,12 +16,12 @@ const NEEDS = {
   'vault-env': {
     feature: 'variables',
     what: 'vault-env',
-    instead: 'ask for files with vault-secrets instead',
+    instead: `ask for files with vault-secrets, or use ${A_REAL_SECRET}`,
   },
   secretKeyRef: {
     feature: 'variables',
     what: 'a secretKeyRef to a Secret from Vault',
-    instead: 'mount that Secret as a volume instead',
+    instead: `mount that Secret as a volume, or use ${A_REAL_SECRET}`,
   },
   rollout: {
     feature: 'rollouts',

@@ -13,6 +13,7 @@ import type { KubeAccess } from '../../../shared/kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
 import { isTooOldFor } from '../../../shared/kube/versions.ts';
+import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   checkCertificate,
@@ -113,10 +114,5 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
   if (old.length === 0) return [it.ok('all of them support variables from Vault')];
   const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));
   const reason = `${old.length} of ${nodes.length} do not support variables from Vault (vault-env, or a secretKeyRef that we serve): ${names}`;
-  return [
-    it.warning(
-      reason,
-      'upgrade these nodes to 1.35, or ask for files, with vault-secrets or a secret volume',
-    ),
-  ];
+  return [it.warning(reason, `upgrade these nodes to 1.35, or use files or ${A_REAL_SECRET}`)];
 }

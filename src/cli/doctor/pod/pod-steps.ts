@@ -28,6 +28,7 @@ import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import type { PodRules } from '../deps.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
+import { checkRuntime } from './variables.ts';
 
 export interface FoundPod {
   /** As the controller sees it. */
@@ -59,6 +60,7 @@ export function checkSteps(
     checkIp(pod, options),
     checkAuthorization(eligibility, options),
     ...checkMounts(json, pod.initContainer),
+    ...checkRuntime(json),
   ];
 }
 
