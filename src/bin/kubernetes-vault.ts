@@ -50,6 +50,8 @@ async function carryOut(command: CommandLine): Promise<number> {
     case 'complete':
       print((await onDemand()).complete(command, variables));
       return 0;
+    case 'check':
+      return (await onDemand()).runCheck(command.options, { variables, print, complain });
     case 'doctor':
       return (await onDemand()).doctor(command, variables);
     case 'inject':

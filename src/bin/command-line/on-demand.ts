@@ -28,6 +28,7 @@ import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { versionInKubeconfig } from '../../shared/kube/kubeconfig-version.ts';
 import type { CommandLine } from './parse.ts';
 
+export { runCheck } from '../../cli/check/run-check.ts';
 export { complete } from './complete.ts';
 export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
 export { runStatus } from './status.ts';

@@ -43,7 +43,8 @@ export function parseCommandLine(
 ): CommandLine {
   const { chosen, flags } = parse(args, inputs.version, addSubcommands);
   const { kind } = chosen;
-  if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
+  if (kind === 'exit' || kind === 'completion' || kind === 'complete' || kind === 'check')
+    return chosen;
   const { config, context, kubeconfig } = flags;
   // Shells leave the tilde of --kubeconfig=~/file as it is.
   const path = kubeconfig?.replace(/^~(?=\/)/, (tilde) => inputs.environment['HOME'] ?? tilde);
@@ -77,7 +78,13 @@ function parse(
   };
   const program = defineProgram(version, addSubcommands, choose, (text) => printed.push(text));
   try {
-    program.parse(inOurNotation(args, program), { from: 'user' });
+    const words = inOurNotation(args, program);
+    // After `check`, --version is the chart's. Printing ours would end with the exit code of a passed check.
+    // Each of the program's own flags that can come before a command has a value.
+    const command = words.find(
+      (word, i) => !(word.startsWith('-') || /^--[^=]+$/.test(words[i - 1] ?? '')),
+    );
+    program.enablePositionalOptions(command === 'check').parse(words, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     chosen = { kind: 'exit', code: error.exitCode === 0 ? 0 : 2, output: printed.join('') };

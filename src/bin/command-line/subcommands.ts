@@ -1,4 +1,5 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
 import type { SetupCommand } from '../../cli/setup/options/options.ts';
@@ -6,6 +7,7 @@ import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts
 import { parsePort } from '../../shared/config/schema/value-types.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
+import { addCheck } from './check-flags.ts';
 import type { CompletionRequest } from './complete.ts';
 import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSetup } from './setup-flags.ts';
@@ -18,6 +20,7 @@ export type Shell = (typeof SHELLS)[number];
 
 export type Subcommand =
   | { readonly kind: 'setup'; readonly options: SetupCommand }
+  | { readonly kind: 'check'; readonly options: CheckCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
   | { readonly kind: 'doctor'; readonly options: DoctorCommand }
   | { readonly kind: 'members'; readonly options: { readonly output: OutputFormat } }
@@ -29,6 +32,7 @@ type Choose = (command: Subcommand) => void;
 
 export function addSubcommands(program: Command, choose: Choose): void {
   addSetup(program, (options) => choose({ kind: 'setup', options }));
+  addCheck(program, parseNamespace, (options) => choose({ kind: 'check', options }));
   for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])
     add(program, choose);
 }

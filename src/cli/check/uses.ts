@@ -1,0 +1,156 @@
+/**
+ * Finds the Secrets from Vault in manifests. Only a pod's variables and volumes are served. So a name in any other
+ * place counts as a need for a real Secret, which covers every operator without knowing any.
+ */
+import { type Fields, fields, listOf, text } from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { namedSecrets } from '../../shared/kube/named-secrets.ts';
+import { sandboxProblem } from '../../shared/kube/sandbox.ts';
+import { FIRST_MINOR, isTooOldFor } from '../../shared/kube/versions.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
+import { annotationsOf, findWorkloads } from '../inject/workloads.ts';
+
+export interface Use {
+  readonly secret: string;
+  readonly namespace: string;
+  /** Such as `Deployment web`. */
+  readonly user: string;
+  /** Such as `spec.tls[].secretName`. */
+  readonly path: string;
+  /** Why a Secret from Vault doesn't work here, if it doesn't. */
+  readonly obstacle: string | undefined;
+}
+
+interface Place {
+  readonly path: string;
+  readonly value: string;
+  /** The objects around the text, the outermost first. */
+  readonly parents: readonly Fields[];
+}
+
+/** Lists all texts in a value. */
+export function placesIn(value: unknown, path = '', parents: readonly Fields[] = []): Place[] {
+  if (typeof value === 'string') return [{ path, value, parents }];
+  if (Array.isArray(value)) return value.flatMap((item) => placesIn(item, `${path}[]`, parents));
+  return Object.entries(fields(value)).flatMap(([key, inner]) =>
+    placesIn(inner, path ? `${path}.${key}` : key, [...parents, fields(value)]),
+  );
+}
+
+/** Finds the names also in a flag or a configuration file. A mount's path that is named after the Secret is harmless. */
+export function namesIn(content: string): string[] {
+  return (content.match(/[\w./-]+/g) ?? [])
+    .flatMap((word) => (word.startsWith('/') ? [] : word.split('/')))
+    .filter((word) => word.startsWith(FROM_VAULT_PREFIX));
+}
+
+/** The names that a text defines, if it is the annotation vault-as-secret. */
+export function definedIn({ path, value }: Place): string[] {
+  return path.endsWith(ANNOTATION.asSecret)
+    ? (value.match(/(?<=^[ \t]*)[a-z0-9][a-z0-9.-]*(?=\/)/gm) ?? [])
+    : [];
+}
+
+const VARIABLE = /\.env\[\]\.valueFrom\.secretKeyRef\.name$/;
+const VOLUME = /\.volumes\[\]\.(secret\.secretName|projected\.sources\[\]\.secret\.name)$/;
+const EXPLANATIONS = [
+  [/\.envFrom\[\]/, 'it is in envFrom, but variables from Vault must be named'],
+  [/imagePullSecrets/, 'it is a pull secret, which the kubelet needs before any container runs'],
+  [/\.volumes\[\]\.name$/, "a volume is named after it, and a volume's name cannot have a dot"],
+] as const;
+
+export function findUses(
+  objects: readonly Fields[],
+  defaultNamespace: string,
+  kubeVersion?: string,
+): Use[] {
+  const places = placesIn(objects);
+  const defined = places.flatMap(definedIn);
+  const fromVault = places.flatMap(({ path, value }) => (VOLUME.test(path) ? namesIn(value) : []));
+  const secretsAt = ({ path, value }: Place) => {
+    if (path.endsWith(ANNOTATION.asSecret) || path.includes('.volumeMounts[]')) return [];
+    // A name such as `db` can also mean many other things.
+    if (defined.includes(value) && /secret(name|\w*(\[\])?\.name)?$/i.test(path)) return [value];
+    // Charts also build names from a Secret's name, such as `secret-NAME-volume`.
+    if (path.endsWith('.volumes[].name')) return fromVault.filter((name) => value.includes(name));
+    return namesIn(value);
+  };
+  return objects.flatMap((object) => {
+    const metadata = fields(object['metadata']);
+    const namespace = text(metadata['namespace']) ?? defaultNamespace;
+    const user = sanitize(
+      `${text(object['kind'])} ${text(metadata['name'] ?? metadata['generateName'])}`,
+    );
+    const pods = findWorkloads([object], () => namespace, []).workloads.map(({ pod }) => pod);
+    const context = { namespace, kubeVersion, watchers: kindsThatTarget(object, objects) };
+    return placesIn(decoded(object)).flatMap((place) =>
+      secretsAt(place).flatMap((secret): Use[] => {
+        const { path, parents } = place;
+        const use = { secret, namespace, user, path };
+        const pod = pods.find((one) => parents.includes(one));
+        if (pod === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
+          return [{ ...use, obstacle: explain(path) }];
+        }
+        const reachesContainer = namedSecrets(fields(pod['spec'])).includes(secret);
+        return reachesContainer ? [{ ...use, obstacle: obstacleInPod(pod, place, context) }] : [];
+      }),
+    );
+  });
+}
+
+function explain(path: string): string {
+  const known = EXPLANATIONS.find(([pattern]) => pattern.test(path));
+  return known?.[1] ?? `it is named in ${sanitize(path)}, so something may read it through the API`;
+}
+
+/** A chart can keep its app's configuration in a Secret of its own. */
+function decoded(object: Fields): Fields {
+  if (object['kind'] !== 'Secret') return object;
+  const data = placesIn(object['data']).map(({ value }) => Buffer.from(value, 'base64').toString());
+  return { ...object, data };
+}
+
+/** The object's own kind, and those of the objects that point to it, as an autoscaler does. */
+function kindsThatTarget(object: Fields, objects: readonly Fields[]): unknown[] {
+  const pointing = objects.filter(({ spec }) => {
+    const { targetRef, scaleTargetRef } = fields(spec);
+    const { kind = 'Deployment', name } = fields(targetRef ?? scaleTargetRef);
+    return kind === object['kind'] && name === fields(object['metadata'])['name'];
+  });
+  return [object, ...pointing].map(({ kind }) => kind);
+}
+
+interface Context {
+  readonly namespace: string;
+  readonly kubeVersion: string | undefined;
+  readonly watchers: readonly unknown[];
+}
+
+function obstacleInPod(
+  pod: Fields,
+  { path, value, parents }: Place,
+  context: Context,
+): string | undefined {
+  const spec = fields(pod['spec']);
+  const defined = placesIn(annotationsOf(pod)).flatMap(definedIn);
+  const isFromVault = (name = '') => name.startsWith(FROM_VAULT_PREFIX) || defined.includes(name);
+  if (!isFromVault(value)) return 'the pod has no line for it in vault-as-secret';
+  if (context.namespace === 'kube-system') return 'pods in kube-system are not served';
+  const systems = [fields(spec['os'])['name'], fields(spec['nodeSelector'])['kubernetes.io/os']];
+  if (systems.includes('windows')) return 'Windows pods are not served';
+  if (context.watchers.includes('Canary')) return "Flagger reads the pod's Secrets through the API";
+  if (VARIABLE.test(path)) return obstacleToVariables(spec, context);
+  const sources = parents.flatMap(({ projected }) => listOf(fields(projected), 'sources'));
+  const isMixed = sources.some(({ secret }) => !isFromVault(text(fields(secret)['name'])));
+  return isMixed ? 'a projected volume mixes it with other sources' : undefined;
+}
+
+function obstacleToVariables(spec: Fields, { watchers, kubeVersion }: Context): string | undefined {
+  if (watchers.includes('ScaledObject') || watchers.includes('ScaledJob')) {
+    return "KEDA reads the Secrets of the pod's variables through the API";
+  }
+  return isTooOldFor('variables', kubeVersion)
+    ? `variables from Vault need Kubernetes 1.${FIRST_MINOR.variables}`
+    : sandboxProblem(spec);
+}
