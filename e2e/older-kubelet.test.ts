@@ -29,7 +29,7 @@ const REFERENCE = [
   { name: 'KEY', valueFrom: { secretKeyRef: { name: 'from-vault.api', key: 'key' } } },
 ];
 const USE_FILES = /needs kubelet 1\.35, and this node has 1\.34: .*files with vault-secrets/;
-const USE_VOLUME = /needs kubelet 1\.35, and this node has 1\.34: .*use a file or a real Secret/;
+const USE_VOLUME = /needs kubelet 1\.35, and this node has 1\.34: .*mount the Secret as a volume/;
 
 const reader = new Reader();
 afterEach(reportIfFailed);

@@ -48,7 +48,7 @@ function machineCpuMs(): number {
 }
 
 /** In units of 10^6 bytes. */
-function memoryBesideApps(uids: readonly string[]): number {
+export function memoryBesideApps(uids: readonly string[]): number {
   const processes = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const beside = processes.filter((pid) => {
     const cgroups = read(pid, 'cgroup');

@@ -11,10 +11,6 @@ import {
 } from '../../e2e/cluster/cluster.ts';
 import { Failure } from '../../tools/servers/failure.ts';
 import { type Remote, startRemote } from '../rig/remote.ts';
-import type { WaveOrder, WaveResult } from './wave.ts';
-
-/** The process that starts pods on the cluster. */
-export type NodeProcess = Remote<readonly WaveOrder[], WaveResult[]>;
 
 /** @throws Failure in one line, saying what to do, where there can be no cluster */
 export function requireNode(): void {
@@ -24,18 +20,22 @@ export function requireNode(): void {
 
 /**
  * Brings up a cluster of one node for this alone, which goes with it.
+ * @param file the program in this folder that runs on the node
  * @param peers the archives of the Injector's images
  */
-export async function startOnNode(peers: readonly string[]): Promise<NodeProcess> {
+export async function startOnNode<Order extends object, Result>(
+  file: string,
+  peers: readonly string[] = [],
+): Promise<Remote<Order, Result>> {
   process.env['E2E_STATE'] ??= join(tmpdir(), 'kubernetes-vault-bench');
   await using undo = new AsyncDisposableStack();
   undo.defer(takeDown);
   await bringUp(false);
   for (const archive of [...builtArchives(), ...peers]) await load(archive);
-  const process_ = fileURLToPath(new URL('process.ts', import.meta.url));
+  const process_ = fileURLToPath(new URL(file, import.meta.url));
   const command = commandOnNode([process.execPath, process_]);
-  const remote: NodeProcess = undo.use(
-    await startRemote<readonly WaveOrder[], WaveResult[]>({
+  const remote = undo.use(
+    await startRemote<Order, Result>({
       name: 'the process on the node',
       ...command,
     }),

@@ -7,6 +7,7 @@ import { idle } from './idle.ts';
 import { initStart } from './init-start.ts';
 import { keepAlive } from './keep-alive.ts';
 import { peers } from './peers.ts';
+import { realSecrets } from './real-secrets.ts';
 import type { Scenario } from './scenario.ts';
 import { sidecars } from './sidecars.ts';
 import { tokenLife } from './token-life.ts';
@@ -39,6 +40,7 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
 export function wholeScenarios(): Scenario[] {
   return [
     peers({ singles: 3, many: 8 }),
+    realSecrets,
     initStart,
     burst(1_000),
     closedBurst(1_000),

@@ -43,7 +43,9 @@ export function peers(size: Size): Scenario {
       const archives = await buildPeerImages(() => lab.folder());
       const sizes = await imageSizes(lab, archives[0]);
       await using undo = new AsyncDisposableStack();
-      const node = undo.use(await startOnNode(archives));
+      const node = undo.use(
+        await startOnNode<readonly WaveOrder[], WaveResult[]>('process.ts', archives),
+      );
       lab.noteVersions(node.versions);
       // The first pods warm up the node, and make the leader create the namespace's role.
       await node.ask((['closed', 'injector'] as const).map((kind) => ({ kind, count: 1 })));

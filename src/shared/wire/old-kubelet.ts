@@ -1,5 +1,4 @@
 /** The message about a kubelet that is too old for variables. The init container writes it, and so does the leader. */
-import { A_REAL_SECRET } from './from-vault.ts';
 
 /** How a pod asks for variables: with the annotation, or with a reference to a Secret from Vault. */
 export type VariableOrigin = 'vault-env' | 'secretKeyRef';
@@ -20,6 +19,7 @@ export function oldKubeletProblem(
 ): string | undefined {
   const minor = Number(/^(?:v|kube-probe\/)1\.(\d{1,2})\b/.exec(version ?? '')?.[1]);
   if (!(minor < FIRST_KUBELET_WITH_VARIABLES)) return undefined;
-  const what = origin === 'vault-env' ? origin : 'a secretKeyRef to Vault';
-  return `${what} ${NEEDS} 1.${minor}: upgrade the node, or use a file or ${A_REAL_SECRET}`;
+  return origin === 'vault-env'
+    ? `vault-env ${NEEDS} 1.${minor}: upgrade the node, or ask for files with vault-secrets`
+    : `a secretKeyRef to Vault ${NEEDS} 1.${minor}: upgrade the node, or mount the Secret as a volume`;
 }
