@@ -62,6 +62,7 @@ test('with only a role_id, everything else is as in the original', () => {
     logLevel: 'debug',
     listenAddress: undefined,
     listenPort: 50_000,
+    controllers: [],
     pinnedVault: undefined,
     clientCertificate: undefined,
   });

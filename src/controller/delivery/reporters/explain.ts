@@ -3,6 +3,7 @@ import { shortened } from '../../../shared/base/bounded.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
+import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
 import { describeGrant } from '../../../shared/wire/grant.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
@@ -278,7 +279,10 @@ function separateRemedy(
   setup: KnownSetup | undefined,
 ): { readonly says: string; readonly remedy?: Remedy } {
   if (cause === 'old-kubelet')
-    return { says: text, remedy: 'do that, or move the pod to a newer node' };
+    return {
+      says: text,
+      remedy: `do that, or move the pod to a newer node, or use ${A_REAL_SECRET}`,
+    };
   // The pod's owner controls the grant, so it must be for the pod's namespace.
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace) {
     return { says: text };

@@ -379,7 +379,7 @@ test('only a pod with a namespace role and an address of its own connects to the
   };
   const { namespace, role } = SERVED_WITH_LOGINS;
   assert.deepEqual(await reverseOf(namespace), ['kv.home.svc:28200', '8200,28200']);
-  const onHost = { ...namespace, spec: { ...namespace.spec, hostNetwork: true } };
+  const onHost = ourPod({ approle: 'shop' }, { hostNetwork: true });
   for (const pod of [onHost, role, SERVED.token]) {
     assert.deepEqual(await reverseOf(pod), [undefined, '8200']);
   }

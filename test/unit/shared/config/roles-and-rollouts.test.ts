@@ -14,6 +14,7 @@ test('namespace roles need only their mount, and then apply to all namespaces', 
     audience: 'kubernetes-vault',
     grants: [],
     managedBy: 'script',
+    reversePort: 28_200,
   });
   assert.ok(namespaces[0]?.matches.test('shop'));
 });
