@@ -130,5 +130,5 @@ function adviceFor(
 Use ${A_REAL_SECRET}. Give your chart each name below instead, and add
 this to the values of the chart vault-secrets, in ${home === namespace ? 'the namespace' : 'a namespace such as'} ${home}:
 
-${stringify({ secrets: Object.fromEntries(entries) })}`;
+${stringify({ secrets: Object.fromEntries(entries) }, { version: '1.1' })}`;
 }

@@ -120,6 +120,13 @@ test('the entry has the type, and reaches kube-system from another namespace', (
   });
 });
 
+test('the entry quotes a name that Helm would read as a boolean', () => {
+  assert.match(
+    check([object('Ingress', { tls: [{ secretName: 'from-vault.no' }] })]).text,
+    /"no":/,
+  );
+});
+
 test("a name in the chart's own Secret is found, and the rest is not shown", () => {
   const { text } = check([
     { ...object('Secret', {}), data: { config: btoa(`password: hunter2\nsecret: ${name}`) } },
