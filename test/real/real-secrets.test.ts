@@ -156,6 +156,62 @@ test('a change arrives, and nothing that goes wrong in Vault or in the cluster l
   await writer.reports();
 });
 
+test('a template keeps its value when its secret is emptied, or its engine is upgraded', async () => {
+  const policy = 'path "old/data/shop/*" { capabilities = ["read"] }';
+  await vault.request('POST', 'sys/policies/acl/upgraded', { policy });
+  await vault.request('POST', 'auth/approle/role/shop', {
+    token_policies: 'default,shop,upgraded',
+  });
+  await vault.request('POST', 'old/shop/env', { a: '1' });
+  await put('shop/env', { a: '1' });
+  const listing = (path: string, fields: string) => ({
+    keys: { env: `{{ with secret "${path}" }}{{ range ${fields} }}{{ . }}{{ end }}{{ end }}` },
+  });
+  await using writer = await startWriter('templates', {
+    emptied: listing('secret/data/shop/env', '.Data.data'),
+    upgraded: listing('old/shop/env', '.Data'),
+    plain: { from: 'old/shop/env' },
+  });
+  await writer.ready();
+  await put('shop/env', {});
+  await vault.request('POST', 'sys/mounts/old/tune', { options: { version: '2' } });
+  await until('the engine is upgraded', () =>
+    vault.request('POST', 'old/data/shop/env', { data: { a: '2' } }),
+  );
+  await becomes('plain', { a: '2' });
+  for (const says of [/has no fields/, /adapt the path or the template/])
+    await until(`the writer says ${says}`, () => says.test(writer.printed));
+  for (const name of ['emptied', 'upgraded']) assert.deepEqual(await contentOf(name), { env: '1' });
+});
+
+test('the writer advises deleting a Secret only if it can be written again', async () => {
+  for (const name of ['fits', 'unfit'])
+    await kube.request('POST', pathOf(''), { metadata: { name } });
+  await using writer = await startWriter('types', {
+    fits: { ...FROM_DB, takeOver: true, type: 'kubernetes.io/basic-auth' },
+    unfit: { ...FROM_DB, takeOver: true, type: 'kubernetes.io/tls' },
+  });
+  for (const says of [/shop\/fits.*delete the Secret/, /shop\/unfit.*tls\.crt/])
+    await until(`the writer says ${says}`, () => says.test(writer.printed));
+  assert.doesNotMatch(writer.printed, /shop\/unfit.*delete/);
+  await kube.request('DELETE', pathOf('fits'));
+  await becomes('fits', DB);
+});
+
+test('the writer says how to get back the Role that a recreated namespace has lost', async () => {
+  const secrets = { lost: FROM_DB };
+  await using writer = await startWriter('lost', secrets);
+  await writer.ready();
+  await kube.request(
+    'DELETE',
+    '/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles/lost-writer.shop',
+  );
+  await until('the writer gives advice', () => /upgrade the release/.test(writer.printed));
+  await kube.request('DELETE', pathOf('lost'));
+  await install('lost', secrets);
+  await becomes('lost', DB);
+});
+
 test('bad entries are reported, and stop no other', async () => {
   const policy = 'path "auth/token/create" { capabilities = ["update"] }';
   await vault.request('POST', 'sys/policies/acl/child', { policy });
@@ -197,9 +253,15 @@ test("another tool's Secret is taken over only on request, in place, and loses i
     await writer.reports('secret-not-owned: shop/theirs');
     assert.deepEqual(await secret('theirs'), theirs);
   }
-  await using writer = await startWriter('taker', { theirs: { ...FROM_DB, takeOver: true } });
-  await writer.ready();
+  for (const takeOver of [true, false]) {
+    await using writer = await startWriter('taker', { theirs: { ...FROM_DB, takeOver } });
+    await writer.ready();
+  }
   const { metadata } = await secret('theirs');
+  assert.partialDeepStrictEqual(metadata.annotations, {
+    'helm.sh/resource-policy': 'keep',
+    'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
+  });
   assert.deepEqual(
     [metadata.uid, metadata.ownerReferences, await contentOf('theirs')],
     [theirs.metadata.uid, undefined, DB],

@@ -115,7 +115,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (time: string) => readonly [strin
   ],
   'secret-not-written': () => [
     'the API server refuses the Secret or does not answer',
-    `check that its type and keys fit, and that it is not immutable; ${SIDECAR_LOG} has the API server's reason`,
+    `check its type and keys, or upgrade the release if its namespace was recreated; ${SIDECAR_LOG} has the exact cause`,
   ],
   'restart-postponed': (time) => [
     `the secret has changed, and the app keeps the old value until its restart at about ${time}`,

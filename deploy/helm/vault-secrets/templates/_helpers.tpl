@@ -22,19 +22,18 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- fail (printf "secrets.%s.type: Kubernetes fills such a Secret itself; remove the type" $name) -}}
 {{- end -}}
 {{- $annotations := dict "secret.boostport.com/written-by" (printf "%s/%s" $.Release.Namespace $.Release.Name) -}}
-{{- if .takeOver -}}
-{{- /* The tool that made the Secret would delete it as soon as its manifest is gone. */ -}}
-{{- $_ := merge $annotations (dict
+{{- /* A tool that once made the Secret still counts it as its own after takeOver is removed, and would delete it. */ -}}
+{{- $keep := dict
   "helm.sh/resource-policy" "keep"
   "kustomize.toolkit.fluxcd.io/prune" "disabled"
-  "argocd.argoproj.io/sync-options" "Prune=false,Delete=false") -}}
-{{- end -}}
+  "argocd.argoproj.io/sync-options" "Prune=false,Delete=false"
+  "argocd.argoproj.io/compare-options" "IgnoreExtraneous" -}}
 {{- $entries = append $entries (dict
   "name" $name
   "namespaces" (default (list $.Release.Namespace) .namespaces)
   "type" (default "Opaque" .type)
   "labels" (merge (deepCopy (default dict .labels)) (dict "secret.boostport.com/release" $.Release.Name))
-  "annotations" (merge $annotations (default dict .annotations))
+  "annotations" (merge $annotations (default dict .annotations) $keep)
   "takeOver" (default false .takeOver)
   "from" (ternary (list .from) (default list .from) (kindIs "string" .from))
   "keys" (default dict .keys)

@@ -5,10 +5,11 @@ import { InitError } from '../../../shared/wire/termination.ts';
 import { LineError, parseLine } from '../plan/grammar.ts';
 import type { PlannedFile } from '../plan/planned-file.ts';
 import { isSecretKey } from '../plan/references.ts';
-import { keepDigits, type SecretAnswer } from '../read/answer.ts';
+import { fieldsOf, keepDigits, kvVersionOf, type SecretAnswer } from '../read/answer.ts';
 import { isGenerated } from '../read/lifetime.ts';
+import { EngineChangedError } from '../read/read-errors.ts';
 import { parseTemplate, TemplateError } from '../template/template.ts';
-import { type OutputDeps, renderOutputs } from '../write/outputs.ts';
+import { type OutputDeps, type OutputSource, renderOutputs } from '../write/outputs.ts';
 import { formatField } from '../write/render.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -30,7 +31,10 @@ export interface Entry {
 /** The `data` of a Secret, whose values are in base64. */
 export type SecretData = Texts;
 
-type EntryDeps = Omit<OutputDeps, 'plan'>;
+interface EntryDeps extends Omit<OutputDeps, 'plan'> {
+  /** For each path in a template, the version of the KV engine that first answered. `readEntry` adds to it. */
+  readonly kvVersions: Map<string, number>;
+}
 
 /**
  * Returns all keys of the entry's Secret. Only secrets that the reader has no answer for are read from Vault.
@@ -48,7 +52,6 @@ export async function readEntry(entry: Entry, deps: EntryDeps): Promise<SecretDa
   };
   for (const source of entry.from) {
     const json = String(await render('from', source, deps));
-    // An empty secret is most likely a mistake, which must not empty the Secret.
     if (Object.keys(fieldsIn(json)).length === 0) {
       throw unusable(
         'a source in from has no fields: add them in Vault, or use keys for a single value',
@@ -80,7 +83,10 @@ async function render(
     },
   ];
   const [output] = await renderOutputs({ ...deps, plan: { files } });
-  for (const { answer } of output?.sources ?? []) if (answer) requireLasting(answer);
+  for (const used of output?.sources ?? []) {
+    if (used.answer) requireLasting(used.answer);
+    requireIntact(used, deps);
+  }
   if (output?.error) throw output.error;
   return output?.files[0]?.content ?? '';
 }
@@ -112,6 +118,24 @@ function requireLasting(answer: SecretAnswer): void {
       `${path} would give each new pod another value: store one in a KV secret instead`,
     );
   }
+}
+
+/**
+ * A template with `range` or `if` doesn't fail when a KV secret is emptied, or when an upgrade of its engine moves the
+ * fields to `.Data.data`. The result would replace a value that works.
+ */
+function requireIntact(
+  { request: { path }, answer, inTemplate }: OutputSource,
+  { kvVersions }: EntryDeps,
+): void {
+  const version = answer && kvVersionOf(answer);
+  if (answer === undefined || version === undefined) return;
+  if (Object.keys(fieldsOf(answer)).length === 0)
+    throw unusable(`${sanitize(path)} has no fields: add them in Vault`);
+  if (!inTemplate) return;
+  if (version !== (kvVersions.get(path) ?? version))
+    throw new EngineChangedError(path, `is now KV version ${version}`);
+  kvVersions.set(path, version);
 }
 
 function unusable(text: string): InitError {

@@ -29,6 +29,7 @@ export class EntryKeeper {
   readonly #secrets: readonly KeptSecret[];
   /** By the name of the entry for a failed read, and by `NAMESPACE/NAME` for a failed write. */
   readonly #problems = new Map<string, LocalProblem & { readonly message: string }>();
+  readonly #kvVersions = new Map<string, number>();
   /** The certificates and other expiring secrets in the Secrets. */
   #expiring: readonly SecretAnswer[] = [];
   #failures = 0;
@@ -86,7 +87,11 @@ export class EntryKeeper {
 
   async #read(reader: SecretReader): Promise<SecretData | undefined> {
     try {
-      const data = await readEntry(this.#entry, { ...this.#deps, reader });
+      const data = await readEntry(this.#entry, {
+        ...this.#deps,
+        reader,
+        kvVersions: this.#kvVersions,
+      });
       this.#problems.delete(this.#entry.name);
       return data;
     } catch (error) {

@@ -37,6 +37,11 @@ export class KeptSecret {
    */
   async write(data: SecretData): Promise<boolean> {
     const found = await this.#send();
+    if (found.status === 403) {
+      throw new Error(
+        'the writer has no Role for it, as after its namespace was deleted: once the namespace exists, upgrade the release',
+      );
+    }
     const live = found.status === 404 ? undefined : metadataOf(accepted(found, data));
     const resourceVersion = live?.['resourceVersion'];
     const isUntouched = live !== undefined && resourceVersion === this.#written?.version;
@@ -89,13 +94,18 @@ function metadataOf(secret: Fields): Fields {
 function accepted({ status, object }: ApiAnswer, data: SecretData): Fields {
   if (status === 200 || status === 201) return object;
   const message = text(object['message']) ?? '';
-  if (message.includes('field is immutable')) {
+  const causes = listOf(fields(object['details']), 'causes');
+  const mistakes = causes.filter(
+    (cause) => !text(cause['message'])?.includes('field is immutable'),
+  );
+  // With any other mistake, a Secret that is deleted on this advice could not be written again.
+  if (causes.length > 0 && mistakes.length === 0) {
     throw new Error(
       'it is immutable, or has another type: correct type in the values, or delete the Secret to have it written again',
     );
   }
   // The API server's message about an invalid field can quote a part of its value.
-  const invalid = listOf(fields(object['details']), 'causes').flatMap(({ field, reason }) =>
+  const invalid = mistakes.flatMap(({ field, reason }) =>
     text(field) ? `${String(field)}: ${String(reason)}` : [],
   );
   const values = Object.values(data).flatMap((value) => [
