@@ -43,11 +43,11 @@ export function assemble(
     // An empty line before the check of the line ends would be a command that is not found.
     `#!/bin/sh\n${parts.about}\n#\n${shellFile('line-ends.sh').trimEnd()}`,
     '# ======== THE DATA',
-    `export VAULT_ADDR=${quoted(vault.address)} VAULT_NAMESPACE=${quoted(vault.namespace ?? '')}`,
+    `# The Vault that the script changes.\n${variables({ ADDRESS: vault.address, NAMESPACE_IN_VAULT: vault.namespace ?? '' })}`,
     ...parts.data,
     `# The names and marks by which the script knows its own mounts and policies.\n${common}`,
     '# ======== THE CODE, which is the same for every cluster',
-    ...[...parts.code, 'vault', 'text'].map((name) => shellFile(`${name}.sh`).trimEnd()),
+    ...[...parts.code, 'vault', 'advice', 'text'].map((name) => shellFile(`${name}.sh`).trimEnd()),
     'main "$@"\n',
   ].join('\n\n');
 }

@@ -4,7 +4,7 @@ check_engines() {
   ENGINES=$(read_settings sys/mounts)
   find_engine "$KV"
   [ -n "$version" ] ||
-    refuse "Found no KV engine at $KV/. Name yours with --kv, or create one: vault secrets enable -path=$KV kv-v2"
+    refuse "Found no KV engine at $KV/. Name yours with --kv, or create one: $YOUR_VAULT secrets enable -path=$KV kv-v2"
   [ "$engine" = "$KV" ] || refuse "$KV/ is not an engine, but a folder in the engine $engine/." \
     "Run setup with: --kv $engine --folder '${KV#"$engine/"}/$FOLDER'"
   if [ "$version" = 2 ]; then

@@ -9,7 +9,7 @@ plan_keys() {
     note 'Vault has the keys that the cluster had when this script was printed. For newer keys, print it again.'
     # Trying discovery is a change, and would fail logins for a moment if Vault cannot fetch the keys.
     $COPY_KEYS || $IS_LOCAL_ISSUER || note "Once Vault can reach $ISSUER, let it follow their rotation:" \
-      "  printf %s '$with_discovery' | vault write $config -"
+      "  printf %s $(as_word "$with_discovery") | $YOUR_VAULT write $config -"
   elif $COPY_KEYS; then
     plan_copy_of_keys 'setup was given --copy-keys'
   elif $IS_LOCAL_ISSUER; then

@@ -2,7 +2,7 @@
 
 main() {
   read_arguments "$@"
-  start
+  start "$@"
   check_rights
   read_mounts 'Remove the resources there. See docs/how-to/terraform.md for what to check first.'
   check_mounts
@@ -55,7 +55,7 @@ check_mounts() {
     has_mount "$mount" || continue
     case $(description "$mount") in "$MARK_PREFIX"*) continue ;; esac
     refuse "setup has not created auth/$mount for this cluster. Its description is:" "  $(description "$mount")" \
-      "Check --cluster and your kubeconfig. If that cluster no longer exists, run: sh $0 --cluster-is-gone"
+      "Check --cluster and your kubeconfig. If that cluster no longer exists, run: $THIS_RUN --cluster-is-gone"
   done
 }
 
@@ -64,7 +64,7 @@ check_tokens() {
   [ -z "$tokens" ] || refuse "Some pods still have tokens of auth/$PODS: $(lines "$tokens" | grep -c .)." \
     'Removing the mount would end them, together with their database users and other leases. Stop those pods first.' \
     'The token of a pod that is gone expires within a day. To end all of them now:' \
-    "  vault lease revoke -prefix -sync auth/$PODS/login"
+    "  $YOUR_VAULT lease revoke -prefix -sync auth/$PODS/login"
 }
 
 plan_logins() {
@@ -112,7 +112,7 @@ plan_policies() {
     if matches "$text" "^$MARKER"; then
       plan delete-policy "$policy" '' "delete the policy $policy"
     else
-      UNMARKED="$UNMARKED$NEWLINE  vault policy delete $policy"
+      UNMARKED="$UNMARKED$NEWLINE  $YOUR_VAULT policy delete $policy"
     fi
   done
 }

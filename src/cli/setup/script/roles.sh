@@ -22,11 +22,11 @@ advice_on_unlisted_roles() {
 These roles belong to namespaces that are not listed:$1
 Add those namespaces to "namespaces". Or stop their pods, and then delete the roles and end their tokens:
   for role in$1; do
-    vault delete auth/$PODS/role/\$role
-    vault list auth/token/accessors | tail -n +3 | while read -r accessor; do
-      vault token lookup -accessor "\$accessor" | tr '\n' ' ' |
+    $YOUR_VAULT delete auth/$PODS/role/\$role
+    $YOUR_VAULT list auth/token/accessors | tail -n +3 | while read -r accessor; do
+      $YOUR_VAULT token lookup -accessor "\$accessor" | tr '\n' ' ' |
         grep -q "role_name:\${role}[] ].* path  *auth/$PODS/login " || continue
-      vault token revoke -accessor "\$accessor"
+      $YOUR_VAULT token revoke -accessor "\$accessor"
     done
   done
 ADVICE
@@ -57,7 +57,7 @@ keep_named_approles() {
     contains "$(setting "$current" token_policies)" , || contains "$(text_below_marker "$CONTROLLERS")" /secret-id ||
       refuse 'With the new values, the controllers could no longer serve the named AppRoles in your own values.' \
         'Give their new login the policy that they have now, here kubernetes-vault:' \
-        "  sh $0 --add-policy kubernetes-vault"
+        "  $THIS_RUN --add-policy kubernetes-vault"
   fi
 }
 
@@ -124,7 +124,7 @@ role_update() {
 
 # refuse_to_undo PATH JSON MESSAGE...
 refuse_to_undo() {
-  command="  printf %s '$2' | vault write $1 -"
+  command="  printf %s $(as_word "$2") | $YOUR_VAULT write $1 -"
   shift 2
   refuse "$@" 'To give up that setting, run this, and then the script again:' "$command"
 }

@@ -80,7 +80,7 @@ check_moved_paths() {
 # The stop comes after all policies are planned, because one flag confirms them all.
 stop_for_moved_paths() {
   [ ! -e "$WORK/moved-paths" ] || refuse "$(cat "$WORK/moved-paths")" \
-    "Below the marker, add the rules that the new paths need. Then run: sh $0 --rules-checked"
+    "Below the marker, add the rules that the new paths need. Then run: $THIS_RUN --rules-checked"
 }
 
 policies_used_with() {

@@ -2,7 +2,7 @@
 
 main() {
   read_arguments "$@"
-  start
+  start "$@"
   store_wanted
   check_rights
   read_mounts 'Run kubernetes-vault setup with --output terraform, and apply that file.'
@@ -76,7 +76,7 @@ check_omissions() {
   [ -z "$lacking" ] ||
     refuse "The last setup had $lacking, unlike this one, which could take away grants or settings. Last time, it was:" \
       "  $last" \
-      "Run setup again with $lacking. To go on without, run: sh $0 --as-given"
+      "Run setup again with $lacking. To go on without, run: $THIS_RUN --as-given"
 }
 
 # Vault remembers the command since 1.0.0-alpha.7. For an older setup, this prints what its traces show.

@@ -3,16 +3,25 @@
 start() {
   set -euf
   export LC_ALL=C
-  # Each of these would override the address or the namespace in the data.
-  unset VAULT_AGENT_ADDR BAO_AGENT_ADDR BAO_ADDR BAO_NAMESPACE
-  unset BAO_FORMAT VAULT_FORMAT BAO_WRAP_TTL VAULT_WRAP_TTL CHANGES STEPS
+  unset CHANGES STEPS
   for tool in awk cat cut grep mkdir mktemp paste rm sed tr; do
     command -v "$tool" >/dev/null || refuse "Found no $tool on the PATH."
   done
   PROGRAM=$(unset -f vault; command -v vault || command -v bao) || refuse 'Found neither vault nor bao on the PATH.'
+  THIS_RUN=$(this_run "$@")
+  export THIS_RUN
+  set_vault_variables
   WORK=$(mktemp -d)
   trap 'rm -rf "$WORK"' EXIT
   : >"$WORK/changes"
+}
+
+set_vault_variables() {
+  # Each of these would override the address or the namespace in the data, or change the form of Vault's answers.
+  set -- VAULT_AGENT_ADDR BAO_AGENT_ADDR BAO_ADDR BAO_NAMESPACE VAULT_FORMAT BAO_FORMAT VAULT_WRAP_TTL BAO_WRAP_TTL
+  YOUR_VAULT=$(vault_in_your_shell "$@")
+  unset "$@"
+  export YOUR_VAULT VAULT_ADDR="$ADDRESS" VAULT_NAMESPACE="$NAMESPACE_IN_VAULT"
 }
 
 # Vault's address may lead to a sealed node among others. Only a new process opens a new connection.

@@ -72,7 +72,7 @@ async function setUp(
 test('through a port-forward, the script uses that address, and the values that of the pods', async () => {
   const { code, script, said } = await setUp([FOR_PODS], { ...FORWARDED, VAULT_CACERT: 'ca.crt' });
   assert.deepEqual([code, said], [0, '']);
-  assert.ok(script.includes(`export VAULT_ADDR='${FORWARDED.VAULT_ADDR}'`));
+  assert.ok(script.includes(`\nADDRESS='${FORWARDED.VAULT_ADDR}'`));
   assert.match(script, /^ {2}addr: https:\/\/vault\.vault:8200$/m);
   assert.ok(script.includes(JSON.stringify(publicKeyPem.trim())));
   assert.match(script, /^ {6}-----BEGIN CERTIFICATE-----$/m);
@@ -83,7 +83,7 @@ test('the variables of OpenBao count too', async () => {
   const variables = { BAO_ADDR: FORWARDED.VAULT_ADDR, BAO_CACERT: 'ca.crt', BAO_NAMESPACE: 'a/b/' };
   const { script, said } = await setUp([FOR_PODS], variables);
   assert.equal(said, '');
-  assert.match(script, /VAULT_NAMESPACE='a\/b'/);
+  assert.match(script, /NAMESPACE_IN_VAULT='a\/b'/);
 });
 
 const WARNINGS: readonly [what: string, flag: string, more: Environment, says: RegExp][] = [
