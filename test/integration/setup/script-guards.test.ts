@@ -328,3 +328,16 @@ test('a script that was saved with CRLF stops with one message, whose command re
   const [, repair = ''] = (await refusal(administrator.types('sh saved.sh'))).split('\n');
   assert.match(await administrator.types(`${repair}; sh saved.sh.lf --dry-run`), /^Would enable/);
 });
+
+test('a forgotten flag is noticed even if the role or the mounts that showed it are gone', async () => {
+  const administrator = new Administrator(vault);
+  const flags = { folder: 'lost', namespaces: ['shop'] };
+  const run = (given: object, more = '') =>
+    administrator.setsUp(planOf('lost', given, given), more);
+  await run(flags);
+  await vault.request('DELETE', 'auth/lost-accounts/role/role-id');
+  assert.match(await refusal(run({ folder: 'lost' })), /had --namespaces,/);
+  for (const mount of ['accounts', 'pods']) await vault.request('DELETE', `sys/auth/lost-${mount}`);
+  assert.match(await refusal(run({})), /had --folder and --namespaces,/);
+  await run(flags, '--dry-run');
+});

@@ -70,13 +70,25 @@ check_omissions() {
   last=$(last_command)
   given=" $last $(last_variables | tr '\n' ' ') "
   lacking=''
-  for name in $OMITTED; do
+  names=$OMITTED
+  # The mounts and the role role-id show whether any other flag is missing. If they are gone, every flag counts.
+  login=''
+  if has_mount "$ACCOUNTS"; then login=$(read_settings "auth/$ACCOUNTS/role/role-id"); fi
+  [ -n "$login" ] || names="$names $(flags_not_repeated "$last")"
+  for name in $names; do
     if contains "$given" " $name "; then lacking=${lacking:+$lacking and }$name; fi
   done
   [ -z "$lacking" ] ||
     refuse "The last setup had $lacking, unlike this one, which could take away grants or settings. Last time, it was:" \
       "  $last" \
       "Run setup again with $lacking. To go on without, run: $THIS_RUN --as-given"
+}
+
+# Prints the flags of a command that this one lacks, apart from those in $OMITTED.
+flags_not_repeated() {
+  for word in $1; do
+    case $word in --*) contains " $COMMAND $OMITTED " " $word " || lines "$word" ;; esac
+  done
 }
 
 # Vault remembers the command since 1.0.0-alpha.7. For an older setup, this prints what its traces show.
