@@ -341,3 +341,13 @@ test('a forgotten flag is noticed even if the role or the mounts that showed it 
   assert.match(await refusal(run({})), /had --folder and --namespaces,/);
   await run(flags, '--dry-run');
 });
+
+test('a value that setup has dropped gets a warning while an edited values.yaml keeps it in force', async () => {
+  const [administrator, plan] = [new Administrator(vault), planOf('public')];
+  await administrator.setsUp({ ...plan, vault: { ...plan.vault, ca: PEM, serverName: 'old' } });
+  await administrator.types('echo "replicas: 5" >>values.yaml');
+  const run = () => administrator.setsUp(plan, '--as-given 2>&1');
+  assert.match(await run(), /^Warning: .*: vault.ca.pem vault.tlsServerName\n/);
+  administrator.folder.write('values.own.yaml', 'vault: { tlsServerName: old }');
+  assert.match(await run(), /^Warning: .*: vault.ca.pem\n/);
+});

@@ -101,9 +101,9 @@ last_command() {
 
 last_variables() {
   # Without its namespace, the script reads another part of Vault, so only the values can tell.
-  if had_value config.namespace; then lines VAULT_NAMESPACE; fi
+  if had_value config.vault.namespace; then lines VAULT_NAMESPACE; fi
   stored_policy "$CONTROLLERS" | sed -n "s/^$VARIABLES_MARK//p" | grep . && return
-  if had_value vault.pem; then lines VAULT_CACERT; fi
+  if had_value vault.ca.pem; then lines VAULT_CACERT; fi
   if had_value vault.tlsServerName; then lines VAULT_TLS_SERVER_NAME; fi
 }
 

@@ -10,7 +10,18 @@ check_values() {
       refuse "$file is for the cluster ${mount%-accounts}, and this script is for $CLUSTER." \
         "Give each cluster a directory of its own. If they are the same cluster, pass --cluster ${mount%-accounts} to setup."
   done
-  if is_copy_of_values; then IS_COPY=true; else IS_COPY=false; check_own_limits; fi
+  if is_copy_of_values; then IS_COPY=true; else IS_COPY=false; check_own_limits; warn_of_leftovers; fi
+}
+
+# The script's values have these keys only if setup was given them. Otherwise, Helm takes them from an edited values.yaml.
+warn_of_leftovers() {
+  leftovers=''
+  for name in vault.ca.pem vault.tlsServerName config.vault.namespace global.imageRegistry; do
+    has_value "$(plain_yaml values.yaml)" "$name" || continue
+    [ -n "$(value_in "$(values; plain_yaml values.own.yaml)" "$name")" ] || leftovers="$leftovers $name"
+  done
+  [ -z "$leftovers" ] || lines "Warning: setup was not given these settings, but your values.yaml keeps them in force:$leftovers" \
+    'Delete them there. If you want to keep them, move them to values.own.yaml.' >&2
 }
 
 # values.setup.yaml overrides an edited values.yaml. If that lifts a limit, the first run stops, and later ones warn.
@@ -43,7 +54,7 @@ lifted_limits() {
 
 # Prints the first such key in a section, and the words of its value, one on each line: value_in PLAIN_YAML SECTION[.KEY]
 value_in() {
-  lines "$1" | awk -v section="${2%.*}:" -v key="${2#*.}:" '
+  lines "$1" | awk -v section="${2%%.*}:" -v key="${2##*.}:" '
     /^[^ -]/ { inside = $1 == section; taking = 0 }
     inside {
       gsub(/[{},]|\[|]/, " ")
@@ -53,12 +64,13 @@ value_in() {
       }
     }'
 }
+has_value() { contains "$(value_in "$1" "$2")" "$NEWLINE"; }
 
 # Whether the values of the last run had this one. Up to 1.0.0-alpha.6, only values.yaml had all of them.
 had_value() {
   for file in values.setup.yaml values.yaml; do
     text=$(plain_yaml "$file")
-    if contains "$text" "loginMount: $ACCOUNTS"; then contains "$(value_in "$text" "$1")" "$NEWLINE"; return; fi
+    if contains "$text" "loginMount: $ACCOUNTS"; then has_value "$text" "$1"; return; fi
   done
   return 1
 }
