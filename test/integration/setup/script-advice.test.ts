@@ -85,3 +85,22 @@ test('the advised commands reach the script’s Vault from a shell that is set u
   await follow(planOf('shell'));
   assert.deepEqual((await read(login))['bound_claims'], own);
 });
+
+test('a deny can be written for a mount that has no accessor yet, as the stop says', async () => {
+  const [administrator, plan] = [new Administrator(vault), planOf('accessor')];
+  await administrator.setsUp(plan);
+  const path = 'sys/policies/acl/accessor-own-folder';
+  const policy = async () => String((await read(path))['policy']);
+  const denyFor = (text: string) =>
+    `${/^(?: {2}> )?(path ".*)\*"/m.exec(text)?.[1]}admin/*" { capabilities = ["deny"] }\n`;
+  const first = await policy();
+  await write(path, { policy: first + denyFor(first) });
+  await vault.request('DELETE', 'sys/auth/accessor-pods');
+
+  const message = await refusal(administrator.setsUp(plan));
+  assert.match(message, /can have the same placeholder/);
+  await write(path, { policy: first + denyFor(message) });
+  await administrator.setsUp(plan, '--rules-checked');
+  const last = await policy();
+  assert.ok(last.endsWith(denyFor(last)), last);
+});

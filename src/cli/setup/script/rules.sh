@@ -79,8 +79,12 @@ check_moved_paths() {
 
 # The stop comes after all policies are planned, because one flag confirms them all.
 stop_for_moved_paths() {
-  [ ! -e "$WORK/moved-paths" ] || refuse "$(cat "$WORK/moved-paths")" \
-    "Below the marker, add the rules that the new paths need. Then run: $THIS_RUN --rules-checked"
+  [ -e "$WORK/moved-paths" ] || return 0
+  moved=$(cat "$WORK/moved-paths")
+  if contains "$moved" '-accessor>'; then
+    moved=$(lines "$moved" 'Your rules can have the same placeholder for the new accessor. The script fills it in.')
+  fi
+  refuse "$moved" "Below the marker, add the rules that the new paths need. Then run: $THIS_RUN --rules-checked"
 }
 
 policies_used_with() {
