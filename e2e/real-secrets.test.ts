@@ -17,7 +17,6 @@ import {
   existingVault,
   guide,
   installBySetup,
-  readyPod,
   SERVING_APP,
   SHOP,
   shownIn,
@@ -101,7 +100,8 @@ describe('real Secrets', { skip: !isOwnCluster() && 'runs Vault on the node' }, 
     await applyObjects(
       workload('Deployment', { metadata: { name: 'web', namespace: 'shop' }, spec }),
     );
-    assert.equal((await environmentOf(await readyPod())).PASSWORD, "it's a secret");
+    const [app = assert.fail()] = await readyPods('shop', 'app=web', 1);
+    assert.equal((await environmentOf(app)).PASSWORD, "it's a secret");
     await vault.unseal();
   });
 });

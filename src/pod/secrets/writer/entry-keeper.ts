@@ -122,14 +122,14 @@ export class EntryKeeper {
     const previous = this.#problems.get(secret);
     if (message !== previous?.message)
       log.error({ secret, reason: message }, 'could not update a Secret: it stays as it is');
-    const time = previous?.time ?? clock.now();
+    const time = (previous?.reason === reason && previous.time) || clock.now();
     const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
     this.#problems.set(secret, {
       reason,
       name: `Secret ${secret}`,
       message,
       time,
-      reportFrom: time + graceMs,
+      reportFrom: previous?.reportFrom ?? time + graceMs,
     });
   }
 }
