@@ -195,7 +195,7 @@ async function examinePort(
   if (eligible.kind !== 'eligible') return [it.skipped('the controller would not connect to it')];
   const target = { ip, port: eligible.pod.port };
   const probe = await tlsProbe(target, clock);
-  const port = checkPort(eligible.pod, probe, inPod);
+  const port = checkPort({ ...eligible.pod, ip }, probe, inPod);
   if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return [port, probe];
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
   const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
