@@ -20,11 +20,11 @@ export function requireNode(): void {
 
 /**
  * Brings up a cluster of one node for this alone, which goes with it.
- * @param file the program in this folder that runs on the node
+ * @param file the program that runs on the node
  * @param peers the archives of the Injector's images
  */
 export async function startOnNode<Order extends object, Result>(
-  file: string,
+  file: URL,
   peers: readonly string[] = [],
 ): Promise<Remote<Order, Result>> {
   process.env['E2E_STATE'] ??= join(tmpdir(), 'kubernetes-vault-bench');
@@ -32,7 +32,7 @@ export async function startOnNode<Order extends object, Result>(
   undo.defer(takeDown);
   await bringUp(false);
   for (const archive of [...builtArchives(), ...peers]) await load(archive);
-  const process_ = fileURLToPath(new URL(file, import.meta.url));
+  const process_ = fileURLToPath(file);
   const command = commandOnNode([process.execPath, process_]);
   const remote = undo.use(
     await startRemote<Order, Result>({

@@ -44,7 +44,10 @@ export function peers(size: Size): Scenario {
       const sizes = await imageSizes(lab, archives[0]);
       await using undo = new AsyncDisposableStack();
       const node = undo.use(
-        await startOnNode<readonly WaveOrder[], WaveResult[]>('process.ts', archives),
+        await startOnNode<readonly WaveOrder[], WaveResult[]>(
+          new URL('../node/process.ts', import.meta.url),
+          archives,
+        ),
       );
       lab.noteVersions(node.versions);
       // The first pods warm up the node, and make the leader create the namespace's role.

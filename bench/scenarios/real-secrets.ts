@@ -30,7 +30,9 @@ export const realSecrets: Scenario = {
   prepareSeconds: 60,
   require: requireNode,
   async prepare() {
-    const node = await startOnNode<object, Values>('writer-process.ts');
+    const node = await startOnNode<object, Values>(
+      new URL('../node/writer-process.ts', import.meta.url),
+    );
     return {
       measure: () => node.ask({}),
       [Symbol.asyncDispose]: () => node[Symbol.asyncDispose](),
