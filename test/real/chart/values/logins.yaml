@@ -14,6 +14,7 @@ namespaceRoles:
   folder: kv/{namespace}/prod
   grants: [{ namespaces: [shop], read: [kv/shared/mail, 'kv/payments/*'], write: [pki/issue/shop] }]
   managedBy: terraform
+  reversePort: 28201
   loginMount: prod-accounts
   audience: pods
 rollouts: { enabled: true, interval: 30s, paths: [{ namespaces: [shop], prefixes: [secret/shop] }] }
