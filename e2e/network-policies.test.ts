@@ -154,7 +154,9 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
 
     const usual = `kubectl -n ${CONTROLLERS} exec deploy/${CONTROLLERS} -- kubernetes-vault doctor pod shop/denied`;
     const unread = /! pod\.network +the NetworkPolicies cannot be read .*\n.* them: (.*)/;
-    assert.equal(unread.exec(await reader.typed(`! ${usual}`))?.[1], command);
+    const report = await reader.typed(`! ${usual}`);
+    assert.equal(unread.exec(report)?.[1], command);
+    assert.equal(/✗ pod\.port +(\S+)/.exec(report)?.[1], `${pod.status.podIP}:50000`);
 
     const first =
       /^shop\/denied: pod\.network push: both directions are closed: the NetworkPolicy shop\/deny-all \(ingress\)/;

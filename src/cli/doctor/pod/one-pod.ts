@@ -1,4 +1,5 @@
 import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
+import { HAS_NOT_CONNECTED } from '../../../controller/delivery/reporters/explain.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
@@ -164,12 +165,18 @@ async function examineConnections(
   if (pod.vaultRole !== undefined) {
     return await examineNetwork(deps, client, found, { port: undefined, seen: 'unknown' });
   }
-  const [finding, probe] = await examinePort(deps, found);
+  // Only the leader sees whether a reverse connection arrives.
+  const lastEvent = pod.connectsToControllers
+    ? await examineLastEvent(client, pod, deps.clock.wallClock())
+    : undefined;
+  const hasNotConnected = lastEvent?.reason.includes(HAS_NOT_CONNECTED) ?? false;
+  const [finding, probe] = await examinePort(deps, found, hasNotConnected);
   const eligible = eligibilityIfRunning(pod, deps.eligibility);
   if (eligible.kind !== 'eligible') return [finding];
   const { port, connectsFrom } = eligible.pod;
   const reversePort = connectsFrom && deps.settings.namespaceRoles?.reversePort;
-  const push = { port, reversePort, seen: deps.inPod ? portSeen(probe) : 'unknown' } as const;
+  const seen = deps.inPod ? portSeen(probe) : 'unknown';
+  const push = { port, reversePort, seen, hasNotConnected };
   return [...(await examineNetwork(deps, client, found, push)), finding];
 }
 
@@ -183,6 +190,7 @@ function portSeen(probe: TlsProbe | undefined): PortSeen {
 async function examinePort(
   deps: DoctorDeps,
   { pod, json }: FoundPod,
+  hasNotConnected: boolean,
 ): Promise<[Finding, TlsProbe?]> {
   const { eligibility, inPod, clock } = deps;
   const it = about('pod.port');
@@ -193,9 +201,10 @@ async function examinePort(
   }
   const eligible = eligibilityIfRunning(pod, eligibility);
   if (eligible.kind !== 'eligible') return [it.skipped('the controller would not connect to it')];
-  const target = { ip, port: eligible.pod.port };
+  // The eligibility was checked with a placeholder for the address.
+  const target = { ...eligible.pod, ip };
   const probe = await tlsProbe(target, clock);
-  const port = checkPort({ ...eligible.pod, ip }, probe, inPod);
+  const port = checkPort(target, probe, inPod, hasNotConnected);
   if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return [port, probe];
   // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
   const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
@@ -229,11 +238,13 @@ const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
 /**
  * Checks the port that the secret_id is pushed to.
  * @param inPod whether this runs in the controller's pod; from elsewhere, pods may not be reachable
+ * @param hasNotConnected whether the leader has reported that no reverse connection has come
  */
 export function checkPort(
   { ip, port, connectsFrom }: PushTarget,
   probe: TlsProbe,
   inPod: boolean,
+  hasNotConnected = false,
 ): Finding {
   const it = about('pod.port');
   const address = hostPort(ip, port);
@@ -251,7 +262,7 @@ export function checkPort(
     probe.kind === 'no-connection'
       ? `${address} ${CONNECTION_WORDS[problem] ?? 'cannot be reached'} (${detail})`
       : `${address} accepts connections, but ${problem === 'reset' ? 'closes them' : 'the TLS handshake fails'} (${detail})`;
-  if (connectsFrom && probe.kind === 'no-connection') {
+  if (connectsFrom && !hasNotConnected && probe.kind === 'no-connection') {
     return it.warning(
       reason,
       `if its last Event says that it has not connected to the controllers either, ${remedy}`,

@@ -429,6 +429,9 @@ const ANSWER_REMEDIES: Readonly<Record<Result, string>> = {
   'write-failed': 'fix the problem that the pod names',
 };
 
+/** The doctor looks for these words in the pod's last Event. */
+export const HAS_NOT_CONNECTED = 'the pod has not connected to the controllers either';
+
 function explainNoConnection({
   address,
   detail,
@@ -437,7 +440,7 @@ function explainNoConnection({
   const message = `cannot connect to ${address} (${detail})`;
   return isBothWays
     ? {
-        message: `${message}, and the pod has not connected to the controllers either`,
+        message: `${message}, and ${HAS_NOT_CONNECTED}`,
         remedy: `if NetworkPolicies close both directions, one rule is enough: allow ingress from the controllers to TCP port ${address.split(':').at(-1)}. Otherwise, check the init container's log`,
       }
     : {

@@ -37,6 +37,8 @@ export async function examineNetwork(
     readonly port: number | undefined;
     readonly reversePort?: number | undefined;
     readonly seen: PortSeen;
+    /** The leader has reported that no reverse connection has come. */
+    readonly hasNotConnected?: boolean;
   },
 ): Promise<Finding[]> {
   const it = about('pod.network');
@@ -62,7 +64,8 @@ export async function examineNetwork(
   const { port: pushPort, reversePort } = push;
   const waiting = { json, initContainer: pod.initContainer, pushPort, reversePort };
   const installation = { ...settings.kubernetes, vaultUrl: settings.vault.url };
-  return await checkNeeds(objects, await findNeeds(objects, waiting, installation), push.seen);
+  const needs = await findNeeds(objects, waiting, installation);
+  return await checkNeeds(objects, needs, push.seen, push.hasNotConnected);
 }
 
 /** Returns one finding for each need. */
@@ -70,6 +73,7 @@ export async function checkNeeds(
   objects: ClusterObjects,
   needs: readonly Need[],
   seen: PortSeen,
+  hasNotConnected = false,
 ): Promise<Finding[]> {
   const policies: Fields[] = [];
   const unread = new Set<string>();
@@ -88,7 +92,7 @@ export async function checkNeeds(
     const blocks = blocksOf(policies, need);
     const [isPush, isBlocked] = [need.subject === 'push', blocks.some(isCertain)];
     if (isPush && seen === 'answers' && !isBlocked) return it.ok(`nothing keeps ${need.words}`);
-    if (blocks.length > 0) return blockedFinding(policies, need, isIgnored);
+    if (blocks.length > 0) return blockedFinding(policies, need, isIgnored, hasNotConnected);
     const missing = [...new Set(namespacesOf(need))].filter((one) => unread.has(one));
     const but = missing.length > 0 ? `, but those in ${missing.join(' and ')} cannot be read` : '';
     const reason = `no NetworkPolicy keeps ${need.words}${but}`;
@@ -132,7 +136,12 @@ function blocksOf(policies: readonly Fields[], { connections }: Need): Block[] {
 }
 
 /** @param isIgnored whether the pod's port answers although policies forbid that */
-function blockedFinding(policies: readonly Fields[], need: Need, isIgnored: boolean): Finding {
+function blockedFinding(
+  policies: readonly Fields[],
+  need: Need,
+  isIgnored: boolean,
+  hasNotConnected: boolean,
+): Finding {
   const it = about('pod.network', need.subject);
   const direct = obstacleTo(policies, need);
   const reverse = need.reverse && obstacleTo(policies, need.reverse);
@@ -141,9 +150,9 @@ function blockedFinding(policies: readonly Fields[], need: Need, isIgnored: bool
     const reason = `${which} may keep ${need.words}: that depends on the network plugin, or on addresses and labels that the doctor cannot see`;
     return { ...it.warning(reason, `if that connection fails, ${apply}`), manifests };
   }
-  if (reverse?.isCertain === false) {
+  if (reverse?.isCertain === false && !hasNotConnected) {
     const reason = `${direct.sentence}, so the pod connects to the controllers instead`;
-    const remedy = `nothing, unless its last Event says that it has not connected. Then its init image is too old, DNS fails, or the network blocks it or hides its address: ${apply}`;
+    const remedy = `nothing, unless its last Event says that it has not connected. Then ${apply}`;
     return { ...it.warning(reason, remedy), manifests };
   }
   if (isIgnored) {
@@ -151,6 +160,11 @@ function blockedFinding(policies: readonly Fields[], need: Need, isIgnored: bool
     return { ...it.warning(reason, `before policies are enforced, ${apply}`), manifests };
   }
   if (reverse === undefined) return { ...it.failed(direct.sentence, apply), manifests };
+  if (!reverse.isCertain) {
+    const reason = `${direct.sentence}, and the pod has not connected to the controllers either`;
+    const remedy = `${apply}. Or see the init container's log: its image is too old, DNS fails, or the network blocks it or hides its address`;
+    return { ...it.failed(reason, remedy), manifests };
+  }
   const smaller = reverse.manifests.length < manifests.length ? reverse : direct;
   const reason = `both directions are closed: ${direct.sentence}, and ${reverse.sentence}`;
   return { ...it.failed(reason, smaller.apply), manifests: smaller.manifests };

@@ -102,6 +102,13 @@ for (const [probe, says] of PORTS) {
   });
 }
 
+test('a silent port is a failure unless a reverse connection may still stand in', () => {
+  const target = { ip: '10.0.0.1', port: 50_000, connectsFrom: ['10.0.0.1'] };
+  const result = (hasNotConnected: boolean) =>
+    checkPort(target, failing('no-connection', 'timeout'), true, hasNotConnected).result;
+  assert.deepEqual([result(false), result(true)], ['warning', 'failed']);
+});
+
 test('from a laptop, an unreachable port is no failure', () => {
   const probe = failing('no-connection', 'timeout');
   const told = inShort(checkPort({ ip: 'fd00::1', port: 50_000 }, probe, false));

@@ -38,7 +38,12 @@ const VAULT = object('Service', 'vault/bao', {
 
 async function examined(
   items: readonly Fields[] | ClusterObjects,
-  { seen = 'silent' as PortSeen, address = 'https://bao.vault.svc', reversePort = 0 } = {},
+  {
+    seen = 'silent' as PortSeen,
+    address = 'https://bao.vault.svc',
+    reversePort = 0,
+    hasNotConnected = false,
+  } = {},
 ): Promise<Record<string, Finding>> {
   const objects = 'policies' in items ? items : objectsFromList(items, NO_RIGHTS);
   const pod = {
@@ -48,7 +53,12 @@ async function examined(
     reversePort: reversePort || undefined,
   };
   const home = { serviceNamespace: 'home', service: 'kv', vaultUrl: new URL(address) };
-  const findings = await checkNeeds(objects, await findNeeds(objects, pod, home), seen);
+  const findings = await checkNeeds(
+    objects,
+    await findNeeds(objects, pod, home),
+    seen,
+    hasNotConnected,
+  );
   return Object.fromEntries(findings.map((finding) => [finding.subject, finding]));
 }
 
@@ -143,4 +153,9 @@ test('a pod that connects by itself fails only if both directions are closed, an
   assert.deepEqual(added(locked), ['all-from-home-50000']);
   const atHome = await push(DENY, policy('home/all', { policyTypes: ['Ingress', 'Egress'] }));
   assert.deepEqual(added(atHome), ['all-from-shop-28200']);
+});
+
+test('a closed pod that may connect, but has not, is a failure', async () => {
+  const { push } = await examined([DENY], { reversePort: 28_200, hasNotConnected: true });
+  assertSays(push, /^failed .*has not connected.* → apply .* DNS/);
 });
