@@ -22,6 +22,11 @@ export interface ReportDeps {
 const FAILED_CONNECTIONS_BEFORE_REPORT = 9;
 /** If a NetworkPolicy drops the packets, each connection takes seconds to fail, so the time counts too. */
 const FAILING_MS_BEFORE_REPORT = 5_000;
+/**
+ * A healthy sidecar opens no reverse connection. If its status is in doubt, as after a restart of the kubelet, only the
+ * next readiness probe can show that it needs nothing.
+ */
+const DOUBTFUL_MS_BEFORE_REPORT = 30_000;
 /** A change of leader takes less time than this. */
 const MAX_TAKEOVER_MS = 15_000;
 /** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
@@ -95,12 +100,7 @@ export class PodReports {
   waiting(delivery: Delivery, reason: DelayReason): void {
     this.#leadership.stepDownIfExpired();
     if (!this.#leadership.isLeading()) return;
-    if (
-      reason.kind === 'not-listening' &&
-      delivery.failedConnections < FAILED_CONNECTIONS_BEFORE_REPORT &&
-      this.#clock.now() - delivery.failingSince < FAILING_MS_BEFORE_REPORT
-    )
-      return;
+    if (reason.kind === 'not-listening' && !isSilentTooLong(delivery, this.#clock.now())) return;
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
     const waitReason = waitReasonOf(reason);
@@ -188,4 +188,15 @@ export class PodReports {
     });
     if (served.length > EVENT_QUEUE_LENGTH) served.shift();
   }
+}
+
+function isSilentTooLong(
+  { target, hadNoCredential, failedConnections, failingSince }: Delivery,
+  now: number,
+): boolean {
+  const silentMs = now - failingSince;
+  if (target.connectsFrom && !hadNoCredential) return silentMs >= DOUBTFUL_MS_BEFORE_REPORT;
+  return (
+    failedConnections >= FAILED_CONNECTIONS_BEFORE_REPORT || silentMs >= FAILING_MS_BEFORE_REPORT
+  );
 }

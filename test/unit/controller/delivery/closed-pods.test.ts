@@ -48,3 +48,19 @@ test('a restarted sidecar that is ready needs nothing, although no probe reaches
   await rig.sees(again.asSidecar(true));
   assert.deepEqual([rig.remembered(), rig.events(), rig.open('arrival')], [[], [], []]);
 });
+
+test('after a restart of the kubelet, a silent sidecar has time to pass its readiness probe', async () => {
+  const doubted = CLOSED.inPhase('Running').afterKubeletRestart(false);
+  const rig = await leading([doubted], { namespaceRoles });
+  const staysSilentFor = async (ms: number) => {
+    const end = rig.clock.now() + ms;
+    while (rig.clock.now() < end) {
+      await rig.ends('probe', REFUSED);
+      await rig.until('probe');
+    }
+  };
+  await staysSilentFor(20_000);
+  assert.deepEqual(rig.events(), []);
+  await staysSilentFor(20_000);
+  assert.match(rig.events().join(), /has not connected/);
+});
