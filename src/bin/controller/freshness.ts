@@ -22,7 +22,7 @@ export function monitorFreshness(
     logger,
     tokens,
     write,
-    ask: (sidecar, signal) => askSidecar(sidecar, { clock, reverse, signal }),
+    ask: (sidecar, signal) => askSidecar(sidecar, { clock, reverse, signal, isLeader: true }),
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),
   });

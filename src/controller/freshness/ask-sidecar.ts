@@ -1,5 +1,5 @@
 import { readHead } from '../../shared/base/read-head.ts';
-import { EXPIRY_PATH, parseExpiry } from '../../shared/wire/expiry.ts';
+import { EXPIRY_PATH, FROM_LEADER_HEADER, parseExpiry } from '../../shared/wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type ConnectionDeps, connectToPod } from '../delivery/pod-connection.ts';
@@ -13,12 +13,13 @@ const DEADLINE_MS = 5_000;
  */
 export async function askSidecar(
   sidecar: PushTarget,
-  deps: ConnectionDeps,
+  deps: ConnectionDeps & { readonly isLeader?: boolean },
 ): Promise<SidecarAnswer | undefined> {
   using connection = connectToPod(sidecar, DEADLINE_MS, deps);
   try {
     await connection.secured;
-    const response = await connection.request({ method: 'GET', path: EXPIRY_PATH });
+    const headers = deps.isLeader ? { [FROM_LEADER_HEADER]: 'true' } : {};
+    const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });
     if (response.statusCode !== 200) return undefined;
     const text = await readHead(response, LARGEST_ANSWER_BYTES);
     return { ...parseExpiry(text), at: deps.clock.wallClock() };

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { pause } from '../../shared/base/clock.ts';
-import { EXPIRY_PATH, type Expiry } from '../../shared/wire/expiry.ts';
+import { EXPIRY_PATH, type Expiry, FROM_LEADER_HEADER } from '../../shared/wire/expiry.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import { logsInItself } from '../login/login-settings.ts';
@@ -67,7 +67,9 @@ export function serveProbes(
     return { ...sidecar?.health.expiry(), ...(problems.length > 0 && { problems }) };
   };
   const updateConnector = () =>
-    connector.stayConnectedFor(awaitsPoll(currentExpiry(), lastPoll) ? 'report' : undefined);
+    connector.stayConnectedFor(
+      awaitsPoll(currentExpiry(), lastPoll, clock.now()) ? 'report' : undefined,
+    );
   const answerReadiness = async ({ headers }: IncomingMessage): Promise<HttpReply> => {
     const tooOld = kubelet.recordProbe(headers['user-agent']);
     if (tooOld !== undefined) return textReply(503, tooOld.message);
@@ -83,10 +85,11 @@ export function serveProbes(
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
     return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
-  const answerExpiry = ({ socket }: IncomingMessage): HttpReply => {
+  const answerExpiry = ({ socket, headers }: IncomingMessage): HttpReply => {
     const expiry = currentExpiry();
-    if (sidecar) {
+    if (sidecar && FROM_LEADER_HEADER in headers) {
       lastPoll = {
+        at: clock.now(),
         troubles: troublesIn(expiry),
         wasReverse: socket.localPort !== server.address.port,
       };
@@ -114,8 +117,12 @@ export function serveProbes(
   };
 }
 
-/** What the last request for `/expiry` was told, and whether it came through a reverse connection. */
+/** After this long without a poll, a sidecar with a problem assumes that a new NetworkPolicy keeps the leader out. */
+const POLL_OVERDUE_MS = 5 * 60_000;
+
+/** What the leader's last request for `/expiry` was told, and whether it came through a reverse connection. */
 interface Poll {
+  readonly at: number;
   readonly troubles: string;
   readonly wasReverse: boolean;
 }
@@ -124,9 +131,10 @@ interface Poll {
  * Whether the leader must be able to reach this sidecar. That is so until it has heard the current state. A pod that it
  * can't reach directly also stays connected while anything is wrong, because a new leader has heard nothing.
  */
-function awaitsPoll(expiry: Expiry, last: Poll | undefined): boolean {
+function awaitsPoll(expiry: Expiry, last: Poll | undefined, now: number): boolean {
   const troubles = troublesIn(expiry);
-  return troubles !== last?.troubles || (last.wasReverse && troubles !== '');
+  if (troubles !== last?.troubles) return true;
+  return troubles !== '' && (last.wasReverse || now - last.at > POLL_OVERDUE_MS);
 }
 
 /** Sums up a report without its times, which change all the time. It is empty if all is well. */

@@ -4,6 +4,8 @@ import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
 /** Where a native sidecar says what it has failed to renew. Anyone can ask, so the answer has only times and names. */
 export const EXPIRY_PATH = '/expiry';
+/** Tells the leader's request from others, such as the doctor's. It proves nothing, and doesn't change the answer. */
+export const FROM_LEADER_HEADER = 'x-from-leader';
 
 /** The milliseconds that are left, negative after the end. A field is missing unless it expires soon. */
 export interface Expiry {

@@ -6,6 +6,7 @@ import { fullName } from '../../../../src/pod/server/find-controllers.ts';
 import { serveProbes } from '../../../../src/pod/server/probes.ts';
 import { type Endpoint, NO_SERVER } from '../../../../src/pod/server/server.ts';
 import { createLog } from '../../../../src/shared/base/logger.ts';
+import { FROM_LEADER_HEADER } from '../../../../src/shared/wire/expiry.ts';
 import { initSettings } from '../../../support/init/parts.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
@@ -23,36 +24,66 @@ test("a Service's name gets the cluster's domain from the search list", () => {
   assert.equal(fullName('kv.example.com', assert.fail), 'kv.example.com');
 });
 
+const [DIRECT, REVERSE] = [NO_SERVER.address.port, 40_000];
+const MISSING: LocalProblem = { reason: 'missing', name: 'A', reportFrom: 0 };
+
+function aSidecar() {
+  const clock = virtualClock();
+  const endpoints = new Map<string, Endpoint>();
+  let isConnected = false;
+  const problems: LocalProblem[] = [];
+  const settings = initSettings({ KEEP_RENEWING: 'true' });
+  serveProbes(
+    { clock, settings, log: createLog('error', clock, () => {}), secrets: undefined },
+    { ...NO_SERVER, serve: (path, endpoint) => endpoints.set(path, endpoint) },
+    {
+      stayConnectedFor(purpose) {
+        isConnected = purpose !== undefined;
+      },
+    },
+  ).setSidecar({ problems: () => problems, expiry: () => ({}) });
+  const isConnectedAfter = async (path: string, localPort = DIRECT, headers = {}) => {
+    const request = { method: 'GET', headers, socket: { localPort } } as IncomingMessage;
+    await endpoints.get(path)?.(request, Buffer.alloc(0));
+    return isConnected;
+  };
+  const aroundPoll = async (localPort: number) => [
+    await isConnectedAfter('/readyz'),
+    await isConnectedAfter('/expiry', localPort, { [FROM_LEADER_HEADER]: 'true' }),
+  ];
+  return { clock, problems, isConnectedAfter, aroundPoll };
+}
+
 for (const [way, localPort, staysConnected] of [
-  ['directly', 0, false],
-  ['in reverse', 40_000, true],
+  ['directly', DIRECT, false],
+  ['in reverse', REVERSE, true],
 ] as const) {
   test(`a sidecar that is polled ${way} connects only while the leader may have something to hear`, async () => {
-    const clock = virtualClock();
-    const endpoints = new Map<string, Endpoint>();
-    let isConnected = false;
-    let problems: LocalProblem[] = [];
-    const settings = initSettings({ KEEP_RENEWING: 'true' });
-    serveProbes(
-      { clock, settings, log: createLog('error', clock, () => {}), secrets: undefined },
-      { ...NO_SERVER, serve: (path, endpoint) => endpoints.set(path, endpoint) },
-      {
-        stayConnectedFor(purpose) {
-          isConnected = purpose !== undefined;
-        },
-      },
-    ).setSidecar({ problems: () => problems, expiry: () => ({}) });
-    const after = async (path: string) => {
-      const request = { method: 'GET', headers: {}, socket: { localPort } } as IncomingMessage;
-      await endpoints.get(path)?.(request, Buffer.alloc(0));
-      return isConnected;
-    };
-    const aroundPoll = async () => [await after('/readyz'), await after('/expiry')];
-    assert.deepEqual(await aroundPoll(), [true, false]);
-    assert.deepEqual(await aroundPoll(), [false, false]);
-    problems = [{ reason: 'missing', name: 'A', reportFrom: 0 }];
-    assert.deepEqual(await aroundPoll(), [true, staysConnected]);
-    problems = [];
-    assert.deepEqual(await aroundPoll(), [true, false]);
+    const { problems, aroundPoll } = aSidecar();
+    assert.deepEqual(await aroundPoll(localPort), [true, false]);
+    assert.deepEqual(await aroundPoll(localPort), [false, false]);
+    problems.push(MISSING);
+    assert.deepEqual(await aroundPoll(localPort), [true, staysConnected]);
+    problems.pop();
+    assert.deepEqual(await aroundPoll(localPort), [true, false]);
   });
 }
+
+test('the leader hears of a problem and of its end, although the doctor has asked first', async () => {
+  const { problems, isConnectedAfter, aroundPoll } = aSidecar();
+  problems.push(MISSING);
+  assert.ok(await isConnectedAfter('/expiry'));
+  await aroundPoll(REVERSE);
+  problems.pop();
+  assert.ok(await isConnectedAfter('/expiry'));
+});
+
+test('a sidecar with a problem connects when the direct polls stop', async () => {
+  const { clock, problems, aroundPoll } = aSidecar();
+  problems.push(MISSING);
+  await aroundPoll(DIRECT);
+  await clock.advanceAsync(60_000);
+  assert.deepEqual(await aroundPoll(DIRECT), [false, false]);
+  await clock.advanceAsync(600_000);
+  assert.deepEqual(await aroundPoll(DIRECT), [true, false]);
+});
