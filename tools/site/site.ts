@@ -22,7 +22,7 @@ export const site = {
     'Any pod gets its secrets from HashiCorp Vault or OpenBao, through a token of its own.',
   base: process.env['SITE_BASE'] || '/',
   srcDir: inRoot('.'),
-  srcExclude: ['.*/**', 'test/**'],
+  srcExclude: ['.*/**', 'test/*/**'],
   rewrites: { 'README.md': 'index.md' },
   outDir: inRoot('dist/site'),
   cacheDir: inRoot('.cache/site'),
