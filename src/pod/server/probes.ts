@@ -91,6 +91,7 @@ export function serveProbes(
       lastPoll = {
         at: clock.now(),
         troubles: troublesIn(expiry),
+        hadTroubles: Boolean(lastPoll?.troubles),
         wasReverse: socket.localPort !== server.address.port,
       };
       updateConnector();
@@ -124,6 +125,8 @@ const POLL_OVERDUE_MS = 5 * 60_000;
 interface Poll {
   readonly at: number;
   readonly troubles: string;
+  /** Whether anything was wrong at the poll before. */
+  readonly hadTroubles: boolean;
   readonly wasReverse: boolean;
 }
 
@@ -134,7 +137,9 @@ interface Poll {
 function awaitsPoll(expiry: Expiry, last: Poll | undefined, now: number): boolean {
   const troubles = troublesIn(expiry);
   if (troubles !== last?.troubles) return true;
-  return troubles !== '' && (last.wasReverse || now - last.at > POLL_OVERDUE_MS);
+  // A recovery is told twice. If the only answer were lost, the leader would never learn that the problem is over.
+  if (troubles === '') return last.wasReverse && last.hadTroubles;
+  return last.wasReverse || now - last.at > POLL_OVERDUE_MS;
 }
 
 /** Sums up a report without its times, which change all the time. It is empty if all is well. */
