@@ -65,7 +65,8 @@ for (const [way, localPort, staysConnected] of [
     problems.push(MISSING);
     assert.deepEqual(await aroundPoll(localPort), [true, staysConnected]);
     problems.pop();
-    assert.deepEqual(await aroundPoll(localPort), [true, false]);
+    assert.deepEqual(await aroundPoll(localPort), [true, staysConnected]);
+    assert.deepEqual(await aroundPoll(localPort), [staysConnected, false]);
   });
 }
 
