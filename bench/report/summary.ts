@@ -26,6 +26,7 @@ const LOADS = [
 
 const SPEED: readonly Headline[] = [
   ['Time to serve 1,000 pods that start at once', 'burst1000', 'first status sent → last push'],
+  ['The same, if the pods admit no connections', 'closed1000', 'first status sent → last push'],
   [
     'Time from a controller’s start to its first push, among 50,000 pods',
     'idle50000',
@@ -37,12 +38,6 @@ const SPEED: readonly Headline[] = [
     "a workload's pod: added time",
   ],
   ['Requests to Vault for following 500 secrets', 'rollouts', 'requests to Vault'],
-];
-
-const CLOSED_BURST: Headline = [
-  'The same, if the pods admit no connections',
-  'closed1000',
-  'first status sent → last push',
 ];
 
 const KEEP_ALIVE: readonly Headline[] = [
@@ -101,7 +96,6 @@ export function summary(report: string): string {
   const origin = head.match(/^>.*/gm) ?? [];
   const measuredAt = (...scenarios: string[]) =>
     head.includes(SEVERAL_RUNS) ? commitsOf(scenarios, sections) : '';
-  const speed = tables.has('closed1000') ? SPEED.toSpliced(1, 0, CLOSED_BURST) : SPEED;
   const headlines = (all: readonly Headline[]) =>
     markdown([
       ['Figure', 'Measured'],
@@ -148,7 +142,7 @@ ${markdown([['The leader is', 'CPU', 'Memory'], ...loads])}
 
 The next table shows how long pods wait, and what Vault has to answer while no secret changes.
 
-${headlines(speed)}${measuredAt(...[...LOADS, ...speed].map(([, scenario]) => scenario))}
+${headlines(SPEED)}${measuredAt(...[...LOADS, ...SPEED].map(([, scenario]) => scenario))}
 
 ## When the leader fails
 
