@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const ROOT = join(import.meta.dirname, '..', '..');
-const SCENARIOS = join(ROOT, 'docs', 'scenarios.md');
+const SCENARIOS = join(ROOT, 'test', 'scenarios.md');
 
 const ROW = /^\| (S\d+) \| (.*?) \| .*\|$/;
 /** A test's title that starts with one or more ids: `test('S2 S7 …'`, `` it(`S2 … ``. */

@@ -63,7 +63,7 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'docs/reference/metrics.md', rewrite: withMetricsTable },
   { files: 'docs/reference/setup.md', rewrite: withSetupKeys },
   { files: 'docs/start/quick-start.md', rewrite: withSteps },
-  { files: 'docs/scenarios.md', rewrite: withTests },
+  { files: 'test/scenarios.md', rewrite: withTests },
   { files: '.gitattributes', rewrite: gitAttributes },
   { files: PROMISED_NAMES, rewrite: withNewNames },
 ];

@@ -82,7 +82,7 @@ export interface PodGroup {
   readonly severity: Severity;
   readonly message: string;
   readonly remedy: string;
-  /** The commands in `remedy` that act on the cluster. Missing before 1.0.0-alpha.7. */
+  /** The commands in `remedy` that act on the cluster. Missing before 1.0.0-rc.1. */
   readonly commands?: readonly string[];
   /** Only in `waiting`: the pods have no init container of ours, so they get no secrets from Vault. */
   readonly lacksContainer?: boolean;

@@ -29,7 +29,7 @@ export interface Answer {
   readonly reason: string;
   /** Whether this init container has used up the wrapping token. */
   readonly tokenUsed: boolean;
-  /** The reason as fields, with `write-failed`. Missing before 1.0.0-alpha.7. */
+  /** The reason as fields, with `write-failed`. Missing before 1.0.0-rc.1. */
   readonly diagnosis?: Diagnosis;
 }
 

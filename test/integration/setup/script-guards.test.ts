@@ -257,7 +257,7 @@ for (const [start, setUp] of Object.entries({ alpha6, current })) {
     const bare = planOf(`${start}-tls`);
     const withTls = (changes: object) => ({ ...bare, vault: { ...bare.vault, ...changes } });
     await setUp(administrator, withTls({ ca: PEM, serverName: 'vault.example' }));
-    // Since alpha7, Vault remembers them for a run in another directory.
+    // Since rc.1, Vault remembers them for a run in another directory.
     const next = start === 'current' ? new Administrator(vault) : administrator;
     assert.match(await refusal(next.setsUp(bare)), /had VAULT_CACERT and VAULT_TLS_SERVER_NAME,/);
     assert.match(await refusal(next.setsUp(withTls({ ca: PEM }))), /had VAULT_TLS_SERVER_NAME,/);

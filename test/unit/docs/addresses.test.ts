@@ -14,9 +14,20 @@ const deadAmong = (addresses: readonly string[]) =>
 /** What the programs, the chart and the manifests of released versions print. The list never shrinks. */
 const RELEASED = `
   adr/0006-init-container.md adr/0011-images.md adr/0012-deployment.md adr/0018-native-sidecar.md
-  guide/agent-injector.md guide/annotations.md guide/clusters.md guide/configuration.md#authorization guide/helm.md
-  guide/high-availability.md guide/init-container.md guide/logins.md guide/metrics.md guide/raft.md guide/rollouts.md
-  guide/secrets.md guide/status.md guide/token-life.md guide/vault-access.md guide/vault-connection.md`;
+  explanation/elections.md explanation/logins.md explanation/logins.md#a-role-for-one-app
+  explanation/rollouts.md#the-guard explanation/tokens.md guide/agent-injector.md guide/annotations.md guide/clusters.md
+  guide/configuration.md#authorization guide/helm.md guide/high-availability.md guide/init-container.md guide/logins.md
+  guide/metrics.md guide/raft.md guide/rollouts.md guide/secrets.md guide/status.md guide/token-life.md
+  guide/vault-access.md guide/vault-connection.md how-to/charts.md how-to/from-agent-injector.md how-to/meshes.md
+  how-to/monitoring.md how-to/named-approles.md how-to/network-policies.md how-to/older-clusters.md
+  how-to/older-clusters.md#upgrade-the-cluster how-to/older-clusters.md#without-access-to-the-cluster
+  how-to/own-init-container.md how-to/raft.md how-to/rollouts.md how-to/setup-script.md how-to/shared-secrets.md
+  how-to/special-clusters.md how-to/status.md how-to/terraform.md how-to/upgrading.md
+  how-to/upgrading.md#find-and-remove-roles-of-the-wrong-shape how-to/upgrading.md#remove-a-role
+  how-to/upgrading.md#upgrade-from-a-single-policy how-to/vault-connection.md reference/admission-policy.md
+  reference/annotations.md reference/annotations.md#resources reference/chart.md reference/commands.md
+  reference/configuration.md reference/configuration.md#authorization reference/init-container.md
+  reference/lines-and-templates.md reference/metrics.md reference/setup.md reference/versions-and-limits.md`;
 
 test('the addresses that released versions print still lead somewhere', () => {
   const addresses = RELEASED.trim().split(/\s+/);
