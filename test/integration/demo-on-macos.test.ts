@@ -68,7 +68,7 @@ test('on macOS, the demo reports a Node.js that is too old in one line', () => {
   const old = callersNode('old', '[ "$1" = --version ] && echo v22.17.1 || echo false');
   const { status, stderr } = run(DEMO, `${old}:${process.env['PATH']}`);
   assert.equal(status, 1);
-  assert.match(stderr, /^too old: \S+ is v22\.17\.1: install Node\.js 22\.18 or later .*\n$/);
+  assert.match(stderr, /^too old: \S+ is v22\.17\.1: install Node\.js 22\.21 or later .*\n$/);
 });
 
 test('on macOS, the demo reports a missing Node.js in one line', () => {
@@ -79,5 +79,5 @@ test('on macOS, the demo reports a missing Node.js in one line', () => {
   }
   const { status, stderr } = run(DEMO, folder.file('none'));
   assert.equal(status, 1);
-  assert.match(stderr, /^missing: node: install Node\.js 22\.18 or later .*\n$/);
+  assert.match(stderr, /^missing: node: install Node\.js 22\.21 or later .*\n$/);
 });

@@ -7,6 +7,7 @@ import {
   readdirSync,
   readlinkSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -22,9 +23,10 @@ function aLaptop() {
   const scratch = new ScratchFolder('install').path;
   const [checkout, home] = [join(scratch, 'checkout'), join(scratch, 'my home')];
   const filter = (path: string) => path !== join(ROOT, 'dist/site');
-  for (const path of ['Makefile', 'tools/install', 'dist']) {
+  for (const path of ['Makefile', 'tools/install', 'tools/node', 'dist']) {
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true, filter });
   }
+  symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
   const make = (args: readonly string[], path = PATH) =>
     spawnSync('make', ['--old-file=build', ...args], {
       cwd: checkout,
@@ -44,6 +46,21 @@ test('the installed program works without the checkout', () => {
   const args = ['inject', '--policy', 'missing.yaml'];
   const { stderr } = spawnSync(program, args, { env: { PATH }, encoding: 'utf8' });
   assert.match(stderr, /^error: .*missing\.yaml/);
+});
+
+test("on Linux it doesn't need the machine's Node, and on macOS it refuses one that is too old", () => {
+  const { checkout, home, make, program } = aLaptop();
+  mkdirSync(home);
+  writeFileSync(join(home, 'node'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
+  const withOldNode = `${home}:/usr/bin:/bin`;
+  assert.match(make(['install', 'LIKE_MACOS=1'], withOldNode).stderr, /too old.*nodejs\.org/);
+  assert.equal(make(['install', 'LIKE_MACOS=1']).status, 0);
+  assert.equal(existsSync(join(home, '.local/lib/kubernetes-vault/node')), false);
+
+  assert.equal(make(['install'], withOldNode).status, 0);
+  rmSync(checkout, { recursive: true });
+  const { stdout } = spawnSync(program, ['version'], { env: { PATH: withOldNode } });
+  assert.equal(String(stdout), `${version()}\n`);
 });
 
 test('a second run replaces the first, and uninstall leaves nothing', () => {
