@@ -49,14 +49,14 @@ USER 65532:65532
 FROM runtime AS controller
 COPY --from=build /image/controller/ /
 LABEL org.opencontainers.image.title="kubernetes-vault" \
-  org.opencontainers.image.description="Gives every annotated pod of a Kubernetes cluster its own Vault credential, at once." \
+  org.opencontainers.image.description="Gives Kubernetes pods their secrets from HashiCorp Vault or OpenBao, as variables or files." \
   org.opencontainers.image.licenses="Apache-2.0"
 ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=1", "--v8-pool-size=1", "/app/kubernetes-vault.mjs"]
 
 FROM runtime AS init
 COPY --from=build /image/init/ /
 LABEL org.opencontainers.image.title="kubernetes-vault-init" \
-  org.opencontainers.image.description="Init container: receives a pod's Vault credential and writes it for the pod's app." \
+  org.opencontainers.image.description="Init container: logs in to Vault, and writes the pod's secrets for its app." \
   org.opencontainers.image.licenses="Apache-2.0"
 # The variable and the options only save CPU time (docs/adr/0006-init-container.md) and memory (0018-native-sidecar.md).
 ENV GLIBC_TUNABLES=glibc.malloc.arena_max=1:glibc.malloc.tcache_count=0:glibc.malloc.trim_threshold=65536

@@ -1,10 +1,14 @@
-/** The three pages of docs/start, typed in their order. Each test goes on where the one before it has ended. */
+/**
+ * The three pages of docs/start, typed in their order, in namespaces that deny all traffic. Each test goes on where
+ * the one before it has ended.
+ */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { definitionOf, OPERATOR_KINDS } from '../test/support/chart/chart-cluster.ts';
 import { blocksIn } from '../test/support/docs/markdown.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
+import { type Enforcer, enforceNetworkPolicies } from './cluster/network-policies.ts';
 import { reportIfFailed } from './support/diagnostics.ts';
 import { applyObjects, kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
@@ -21,6 +25,7 @@ import {
 const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
+let enforcer: Enforcer;
 
 /** The pages wait in loops without an end, as a person can. */
 const PATIENCE = { timeout: 420_000 };
@@ -30,7 +35,17 @@ async function type(page: string, heading: string, without?: RegExp): Promise<st
   const section = guide(`start/${page}`, heading);
   reader.saves(section);
   const blocks = blocksIn(passage(section), 'sh').filter((block) => !without?.test(block));
-  return await reader.typed(`exec 2>&1\n${blocks.join('')}`);
+  const commands = blocks.join('').replace('port: 8200', `port: ${new URL(vault.addr).port}`);
+  return await reader.typed(`exec 2>&1\n${commands}`);
+}
+
+async function denyAllTraffic(namespace: string): Promise<void> {
+  await applyObjects({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'deny-all', namespace },
+    spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
+  });
 }
 
 async function password(): Promise<string> {
@@ -39,11 +54,13 @@ async function password(): Promise<string> {
 
 describe('the three start pages', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(async () => {
+    enforcer = await enforceNetworkPolicies();
     vault = await existingVault(reader);
     await vault.request('DELETE', 'sys/mounts/secret');
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
   });
   after(async () => {
+    await enforcer[Symbol.asyncDispose]();
     await uninstall(reader);
     const definitions = OPERATOR_KINDS.map((kind) => `crd/${definitionOf(kind).metadata.name}`);
     await kubectl('delete', 'priorityclass/kubernetes-vault', ...definitions, '--ignore-not-found');
@@ -57,11 +74,18 @@ describe('the three start pages', { skip: !isOwnCluster() && 'runs Vault on the 
       await type('install', 'Connect to Vault and the cluster', /export/),
       /^secret\/ +kv/m,
     );
+    await kubectl('create', 'namespace', 'kubernetes-vault');
+    await denyAllTraffic('kubernetes-vault');
+    await type('install', 'New namespaces deny outgoing traffic');
     assert.match(await installBySetup(reader), /\D0 failed/);
   });
 
   test('an app gets a variable and a file, and a chart its Secret', PATIENCE, async () => {
-    assert.match(await type('first-app', 'The first app'), /DB_PASSWORD: +7 characters/);
+    await type('first-app', 'The first app', /web\.yaml/);
+    await denyAllTraffic('shop');
+    await type('first-app', 'If the namespace denies outgoing traffic');
+    const log = await type('first-app', 'The first app', /create namespace/);
+    assert.match(log, /DB_PASSWORD: +7 characters/);
     await type('first-app', 'If your registry needs a login');
     assert.match(await type('first-app', 'Add a file'), /^api-key$/m);
     assert.match(await type('first-app', 'Give a chart its Secret'), /^password\nusername$/m);

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: kubernetes-vault
-description: Gives every annotated pod of a Kubernetes cluster its own Vault credential, at once.
+description: Gives Kubernetes pods their secrets from HashiCorp Vault or OpenBao, as variables or files.
 type: application
 # The chart is released with the program: one number for both.
 version: 1.0.0-rc.1

@@ -67,10 +67,16 @@ test('every Helm command for an installation by setup ends in the same two files
 
 test('the README shows the app and the chart of the start pages, which the real node runs', () => {
   const guide = read('docs/start/first-app.md');
-  const [app, chart] = blocksIn(readme, 'yaml').map((block) => parse(block));
-  const { annotations } = parse(blocksIn(guide, 'yaml')[0] ?? '').spec.template.metadata;
-  assert.deepEqual(app.spec.template.metadata, { annotations });
-  assert.ok(guide.includes(`--set auth.existingSecret=${chart.auth.existingSecret}\n`));
+  const examples = found(readme, /\| `([^`]+)` \|$/gm);
+  assert.equal(examples.length, 2);
+  assertEach(examples, (example) => guide.includes(` ${example}\n`));
+});
+
+test('the package, the chart and the image describe the product as the README does', () => {
+  const { description } = JSON.parse(read('package.json'));
+  assert.ok(readme.includes(`**kubernetes-vault ${description.replace(/^G/, 'g')}**`));
+  assert.equal(parse(read('deploy/helm/kubernetes-vault/Chart.yaml')).description, description);
+  assert.ok(read('Dockerfile').includes(`description="${description}"`));
 });
 
 test('the make targets in the README and the guides exist', () => {
