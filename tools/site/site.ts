@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { slugOf } from '../docs/links.ts';
+import { hasMoved, slugOf } from '../docs/links.ts';
 import { LinkedFiles } from './linked-files.ts';
 import { type Markdown, readLikeGitHub, type Source } from './markdown.ts';
 import { sidebarOf } from './sidebar.ts';
@@ -51,7 +51,7 @@ export const site = {
         detailedView: true,
         miniSearch: { searchOptions: { combineWith: 'AND' } },
         _render: (text: string, source: Source, markdown: Markdown): string =>
-          SEARCHED.test(source.relativePath) ? markdown.render(text, source) : '',
+          SEARCHED.test(source.relativePath) && !hasMoved(text) ? markdown.render(text, source) : '',
       },
     },
   },

@@ -119,7 +119,7 @@ namespaceRoles:
   # Written as for `vault kv get`.
   folder: secret/apps
   # The grants that `setup` has made in Vault: [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts follow their
-  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/shared-secrets.md.
+  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/access.md.
   grants: []
   # How the output of `setup` is applied to Vault: script or terraform. Remedies name that way.
   managedBy: script

@@ -26,9 +26,11 @@ const planOf = (name: string, changes: Partial<SetupPlan> = {}) => ({
   ...planFor(vault, cluster, name),
   ...changes,
 });
-const page = readFileSync(new URL('../../../docs/how-to/setup-script.md', import.meta.url), 'utf8');
+const pages = ['setup-script', 'access']
+  .map((name) => readFileSync(new URL(`../../../docs/how-to/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
 const guide = (heading: string, name: string) =>
-  sectionOf(page, heading).replaceAll('prod-', `${name}-`);
+  sectionOf(pages, heading).replaceAll('prod-', `${name}-`);
 const mail = [{ namespaces: ['shop'], read: ['secret/shared/mail'], write: [] }];
 
 /** Counts the requests that could have changed Vault. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { deadLink, linksOf } from '../../../tools/docs/links.ts';
+import { deadLink, hasMoved, linksOf } from '../../../tools/docs/links.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
@@ -41,13 +41,15 @@ test('the programs, the chart and the manifests name current pages and headings'
   assert.ok(addresses.length > 50);
   assert.deepEqual(deadAmong(addresses), []);
   assert.deepEqual(
-    addresses.filter((address) => address.startsWith('docs/guide/')),
+    addresses.filter((address) => hasMoved(read(address.replace(/#.*/, '')))),
     [],
   );
 });
 
 test('the contents list every page once', () => {
-  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
+  const pages = filesIn('docs/{start,how-to,reference,explanation,guide}/*.md').filter(
+    (page) => !hasMoved(read(page)),
+  );
   const listed = linksOf(read('docs/README.md')).map((link) => `docs/${link}`);
   assert.deepEqual(listed.toSorted(), pages.toSorted());
 });

@@ -300,7 +300,7 @@ const MAX_LEAD_IN_LENGTH = 80;
 
 /** An older init container suggests a rule for the role's policy, which would give the secret to every namespace. */
 const GRANT_REMEDY =
-  'move the secret to the folder of the namespace, or see docs/how-to/shared-secrets.md for grants. Add no rule to the policy that all namespaces share';
+  'move the secret to the folder of the namespace, or see docs/how-to/access.md for grants. Add no rule to the policy that all namespaces share';
 
 /** Returns the remedy for a pod with vault-role or a namespace role, or undefined if the general remedy applies. */
 function remedyForLogin(reason: FailureReason | Result, pod: PodLogin): Remedy | undefined {

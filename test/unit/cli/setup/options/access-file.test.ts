@@ -176,9 +176,7 @@ for (const [text, says] of MISTAKES) {
   });
 }
 
-const page = ['how-to/layouts', 'how-to/shared-secrets', 'reference/setup']
-  .map((name) => read(`docs/${name}.md`))
-  .join('');
+const page = read('docs/how-to/access.md') + read('docs/reference/setup.md');
 
 test('setup and the JSON schema accept the files of the guide, and the schema refuses mistakes', () => {
   const schema = fromJSONSchema(JSON.parse(read('docs/access.schema.json')));
