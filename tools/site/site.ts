@@ -51,7 +51,9 @@ export const site = {
         detailedView: true,
         miniSearch: { searchOptions: { combineWith: 'AND' } },
         _render: (text: string, source: Source, markdown: Markdown): string =>
-          SEARCHED.test(source.relativePath) && !hasMoved(text) ? markdown.render(text, source) : '',
+          SEARCHED.test(source.relativePath) && !hasMoved(text)
+            ? markdown.render(text, source)
+            : '',
       },
     },
   },
