@@ -35,51 +35,15 @@ const SETTINGS = {
   definesEmptyDefaults: 'true',
 };
 
-/** The explanation of each added line, by a text that the line contains. The first match counts. */
+/** Comments for the added lines that the page's table leaves unexplained, by a text in the line. */
 const EXPLANATIONS: readonly (readonly [string, string])[] = [
-  ['vault-init-container:', 'Marks the pod as served, and names the container to the controllers.'],
-  ['backup-volumes-excludes', "Keeps the secrets and the token out of Velero's backups."],
   ['fileKeyRef', 'The kubelet reads the value from a file that the init container has written.'],
   ['{ name: DB_PASSWORD }', 'A default, because the kubelet would skip an empty value.'],
-  ['readOnly: true', "The app's secret files."],
-  ['- name: kubernetes-vault', "The init container. It runs before the pod's own ones."],
-  ['image:', "From the chart's values. A pod can't choose another."],
-  ['POD_UID', "Ties the sidecar's state to this pod."],
-  ['valueFrom: { fieldRef', 'Fields of the pod that the annotations can use, as in $(POD_NAME).'],
+  ['- name: kubernetes-vault', "It runs before the pod's own init containers."],
+  ['HOST_IP', 'Fields of the pod that the annotations can use, as in $(POD_NAME).'],
   ['VAULT_ADDR', 'The only Vault from which the init container accepts a credential.'],
-  ['ANNOTATIONS_PATH', 'Where the init container reads which secrets the pod asks for.'],
-  ['KEEPS_EMPTY_VALUES', 'Says that the variables have an empty default.'],
-  ['KEEP_RENEWING', 'Keeps the container running, to renew the token and update the files.'],
-  ['STATE_PATH', 'Where the sidecar keeps its token, to resume after a restart.'],
-  [
-    'SUBPATH_COPY',
-    'Copies the files to the folder that the app mounts, where they change in one step.',
-  ],
-  ['VAULT_APPROLE_MOUNT', 'The auth mount of the namespace roles.'],
-  ['VAULT_KV_FOLDER', "Where the namespaces' secrets are. It is used for advice in errors."],
-  [
-    'VAULT_LOGIN_MOUNT',
-    "The auth mount at which the init container presents the service account's token.",
-  ],
-  ['VAULT_LOGIN_TOKEN_FILE', 'That token.'],
-  ['VAULT_ROLE_ID_LOGIN', "The role for that login, which can read only the namespace's role_id."],
-  ['containerPort', "Receives the controller's push over TLS, and the kubelet's probes."],
-  ['resources:', "From the chart's values, fitted to the pod's QoS class."],
-  ['runAsNonRoot', 'This line and the next four meet the Pod Security Standard "restricted".'],
-  ['allowPrivilegeEscalation', 'No setuid programs.'],
-  ['readOnlyRootFilesystem', 'The init container writes only to its volumes.'],
-  ['capabilities', 'No capabilities.'],
-  ['seccompProfile', "The runtime's default filter for system calls."],
+  ['runAsNonRoot', 'These lines meet the Pod Security Standard "restricted".'],
   ['runAsUser', "The app's user, because only the owner can read a file with the mode 0400."],
-  ['mountPath: /var/run/secrets', 'The init container writes the secrets here.'],
-  ['mountPath: /var/run/kubernetes-vault', 'The policy mounts these volumes into no app.'],
-  ['restartPolicy', 'Makes the container a sidecar.'],
-  ['readinessProbe', "The answers to this probe carry the sidecar's warnings."],
-  ['startupProbe', 'Holds the app back until the secrets are written, for up to 330 seconds.'],
-  ['kubernetes-vault-annotations', 'The two annotations, as files.'],
-  ['kubernetes-vault-login', 'A token that is valid for ten minutes, and only for Vault.'],
-  ['kubernetes-vault-state', "The sidecar's state, in memory."],
-  ['emptyDir', 'The secrets, in memory.'],
 ];
 
 /** The page, with the example and the policy's list of changes. */
@@ -119,17 +83,13 @@ function linesOf(pod: Fields): string[] {
   return document.toString({ lineWidth: 0 }).trimEnd().split('\n');
 }
 
-/** The policy only adds lines to this example. A line that ends with a colon only opens a list or a map. */
+/** The policy only adds lines to this example. */
 function explainedDiff(before: readonly string[], after: readonly string[]): string[] {
   const remaining = [...before];
-  let previous: string | undefined;
   return after.flatMap((line) => {
     if (line === remaining[0]) return `  ${remaining.shift()}`;
-    if (line.endsWith(':')) return `+ ${line}`;
     const [, explanation] = EXPLANATIONS.find(([text]) => line.includes(text)) ?? [];
-    if (explanation === undefined) throw new Error(`add an explanation for the line: ${line}`);
-    if (explanation === previous) return `+ ${line}`;
-    previous = explanation;
+    if (explanation === undefined) return `+ ${line}`;
     return [`  ${' '.repeat(line.search(/\S/))}# ${explanation}`, `+ ${line}`];
   });
 }

@@ -22,14 +22,34 @@ export function wordsOf(command: Command): string[] {
 
 export function withCommands(page: string): string {
   const commands = allCommands();
-  const rows = commands.map((command) => {
-    const title = titleOf(command);
-    const anchor = title.toLowerCase().replaceAll(' ', '-');
-    return `| [${title}](#${anchor}) | ${summaryOf(command)} |`;
+  const sections = [...commands.map(section), exitCodes(commands)].join('\n');
+  return replacePart(replacePart(page, 'cluster', clusterFlags(commands)), 'commands', sections);
+}
+
+const choosesCluster = ({ long }: Option) => long === '--context' || long === '--kubeconfig';
+
+/** Most commands have these flags, so the page lists them once. */
+function clusterFlags(commands: readonly Command[]): string {
+  const users = commands.filter(({ parent, options }) => parent && options.some(choosesCluster));
+  const names = new Intl.ListFormat('en-GB').format(users.map((one) => `\`${titleOf(one)}\``));
+  const table = flagTable(users[0]?.options.filter(choosesCluster) ?? []);
+  return `${names} take these flags, before or after the command's name:\n\n${table}\n`;
+}
+
+const EXIT_CODES = 'Exit codes: ';
+
+function exitCodes(commands: readonly Command[]): string {
+  const rows = commands.flatMap((command) => {
+    const note = notesOf(command).find((text) => text.startsWith(EXIT_CODES));
+    if (note === undefined) return [];
+    const codes = note.slice(EXIT_CODES.length).split(/; (?=\d )/);
+    if (codes.map(([code]) => code).join() !== '0,1,2') {
+      throw new Error(`the table has columns for 0, 1 and 2, which do not fit: ${note}`);
+    }
+    const cells = codes.map((code) => sentence(code.slice(2)));
+    return `| \`${titleOf(command)}\` | ${cells.join(' | ')} |\n`;
   });
-  const overview = ['| Command | What it does |', '|---|---|', ...rows, ''].join('\n');
-  const sections = commands.map(section).join('\n');
-  return replacePart(replacePart(page, 'overview', overview), 'commands', sections);
+  return `## Exit codes\n\n| Command | 0 | 1 | 2 |\n|---|---|---|---|\n${rows.join('')}`;
 }
 
 function titleOf(command: Command): string {
@@ -41,15 +61,21 @@ function summaryOf(command: Command): string {
 }
 
 function section(command: Command): string {
-  const flags = ['| Flag | Meaning |', '|---|---|', ...command.options.map(flagRow)];
+  const flags = command.options.filter((option) => !choosesCluster(option));
+  const notes = notesOf(command).filter((text) => !text.startsWith(EXIT_CODES));
+  const usage = fenced('text', [command.createHelp().commandUsage(command)]);
   const parts = [
     `## ${titleOf(command)}`,
     `${summaryOf(command)}.`,
-    fenced('text', [command.createHelp().commandUsage(command)]),
-    ...(command.options.length > 0 ? [flags.join('\n')] : []),
-    ...notesOf(command).map(paragraph),
+    ...(command.registeredArguments.length > 0 ? [usage] : []),
+    ...(flags.length > 0 ? [flagTable(flags)] : []),
+    ...notes.map(paragraph),
   ];
   return `${parts.join('\n\n')}\n`;
+}
+
+function flagTable(options: readonly Option[]): string {
+  return ['| Flag | Meaning |', '|---|---|', ...options.map(flagRow)].join('\n');
 }
 
 function flagRow({ flags, description, argChoices, defaultValue }: Option): string {
@@ -73,16 +99,11 @@ function notesOf(command: Command): string[] {
 }
 
 function paragraph(text: string): string {
-  if (text.startsWith('Exit codes: ')) {
-    const rows = text.replace('Exit codes: ', '').split(/; (?=\d )/);
-    const cells = rows.map((row) => `| ${row[0]} | ${sentence(row.slice(2))} |`);
-    return ['| Exit code | Meaning |', '|---|---|', ...cells].join('\n');
-  }
   const [heading = '', ...lines] = text.split('\n');
   if (!heading.endsWith(':')) return withCode(text);
-  const language = /^Examples?:/.test(heading) ? 'sh' : 'text';
   const block = lines.map((line) => line.slice(2));
-  return `${withCode(heading)}\n\n${fenced(language, block)}`;
+  if (/^Examples?:/.test(heading)) return fenced('sh', block.slice(0, 1));
+  return `${withCode(heading)}\n\n${fenced('text', block)}`;
 }
 
 function fenced(language: string, lines: readonly string[]): string {

@@ -1,5 +1,4 @@
-import { loadSettings } from '../../src/shared/config/load-settings.ts';
-import { type ConfigPath, formatProblems, keyPath } from '../../src/shared/config/problem.ts';
+import { type ConfigPath, keyPath } from '../../src/shared/config/problem.ts';
 import { knownKeys, schemaAt } from '../../src/shared/config/schema/configuration.ts';
 import { replacePart } from './replace-part.ts';
 
@@ -36,10 +35,7 @@ export function documentedKeys(): DocumentedKey[] {
 
 /** The page with its generated parts from the current code. */
 export function withGeneratedParts(page: string): string {
-  return Object.entries({ reference: reference(), mistakes: mistakes() }).reduce(
-    (text, [name, part]) => replacePart(text, name, part),
-    page,
-  );
+  return replacePart(page, 'reference', reference());
 }
 
 /** A table for each section of the top level, and one for all other keys. */
@@ -70,20 +66,4 @@ function value({ type, default: otherwise }: KeyDoc): string {
 function row(path: ConfigPath, ...cells: string[]): string {
   const key = `\`${keyPath(path).replace('[0]', '[]')}\``;
   return `| ${[key, ...cells].map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`;
-}
-
-/** A configuration with some typical mistakes. */
-const WITH_MISTAKES = `vault:
-  addr: vault:8200
-  token: $VAULT_TOKN
-kubernetes:
-  watchNamespace: shop
-  service: kubernetes-vault
-  serviceNamespce: kubernetes-vault
-`;
-
-function mistakes(): string {
-  const loaded = loadSettings(WITH_MISTAKES, {}, () => '');
-  const said = loaded.ok ? '' : formatProblems('kubernetes-vault.yml', loaded.problems);
-  return `\`\`\`yml\n${WITH_MISTAKES}\`\`\`\n\n\`\`\`text\n${said}\`\`\`\n`;
 }
