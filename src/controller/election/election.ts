@@ -2,7 +2,7 @@ import type { ReadinessCheck } from '../../shared/telemetry/health.ts';
 
 /**
  * Elects one of several controllers as the leader, which alone serves pods. The records of the engines
- * say when two can lead for a moment (docs/adr/0010, docs/adr/0016).
+ * say when two can lead for a moment (docs/adr/0010, docs/adr/0015).
  */
 export interface Election {
   /** The current leader. Undefined if there is none, or none is known yet. */

@@ -66,7 +66,7 @@ const TIMES = { ...DEFAULT_SETTINGS, electionMinMs: 1_000, electionMaxMs: 1_800,
 const NO_MEMBERS = { cluster: undefined, epoch: undefined, term: 0, members: [] };
 
 /**
- * Elects a leader by Raft. The leader then takes the Lease and serves pods (docs/adr/0016).
+ * Elects a leader by Raft. The leader then takes the Lease and serves pods (docs/adr/0015).
  * @throws GossipListenError, StorageError, RaftDirInUseError
  */
 export async function electByRaft(parts: ElectByRaftParts): Promise<Election & Disposable> {

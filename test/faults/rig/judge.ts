@@ -1,7 +1,7 @@
 import { type Act, ALL_MACHINES, type Entry, inOrder, machineOf, OPERATOR } from './record.ts';
 import { type LeaseWrite, takeoversIn } from './takeovers.ts';
 
-/** The limits of docs/adr/0010 and 0016, in milliseconds. */
+/** The limits of docs/adr/0010 and 0015, in milliseconds. */
 const BOUNDS = {
   /** A leader can lead for this long after the start of its last successful write. */
   renewDeadlineMs: 4_000,

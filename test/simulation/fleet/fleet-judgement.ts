@@ -52,7 +52,7 @@ function isProbe({ by, before, after }: Commit): boolean {
   return after.isTakenByProbe && !before.isTakenByProbe;
 }
 
-/** Leaders of one Raft cluster may overlap until the older one misses its majority (docs/adr/0016). */
+/** Leaders of one Raft cluster may overlap until the older one misses its majority (docs/adr/0015). */
 function deposes(commit: Commit, act: Act): boolean {
   const [older, newer] = [parseClaim(act.claim), parseClaim(commit.after?.claim)];
   if (older === undefined || newer?.epoch !== older.epoch) return false;

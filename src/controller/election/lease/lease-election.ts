@@ -15,7 +15,7 @@ import type {
   Supersedes,
 } from './messages.ts';
 
-/** Lets another engine decide who may hold the Lease (docs/adr/0016). */
+/** Lets another engine decide who may hold the Lease (docs/adr/0015). */
 export interface LeaseHooks {
   readonly supersedes: Supersedes;
   /** Whether the other engine lets this controller lead at `now` (ms, monotonic). */
@@ -43,7 +43,7 @@ export interface LeaseElectionDeps
 
 /**
  * An election by a Kubernetes Lease. It follows the leader at once, and may lead after `campaign`.
- * Another engine can control it by claims (docs/adr/0016).
+ * Another engine can control it by claims (docs/adr/0015).
  */
 export class LeaseElection implements Election {
   /** Ready when the state of the Lease is known, and requests and the watch work. */

@@ -43,7 +43,7 @@ export interface LeaseSettings extends Readonly<Record<keyof typeof DEFAULT_TIME
 
 /**
  * Whether a controller with claim `claim` may take the Lease at once from a holder with claim `holders`.
- * Claims are tags of another engine. This one only writes, compares and clears them (docs/adr/0016).
+ * Claims are tags of another engine. This one only writes, compares and clears them (docs/adr/0015).
  */
 export type Supersedes = (claim: string, holders: string) => boolean;
 

@@ -21,7 +21,7 @@ import { opened, rememberData, serve, takeStatus } from './serving.ts';
 
 /**
  * Decides which Raft cluster this process joins and when a new cluster must start. While its server leads, it
- * also decides which servers belong to the cluster. Pure: no I/O, no clock (docs/adr/0017).
+ * also decides which servers belong to the cluster. Pure: no I/O, no clock (docs/adr/0015).
  */
 export interface ClusterCore {
   /** `now` in monotonic milliseconds, never less than before; `random` from 0 to 1. */

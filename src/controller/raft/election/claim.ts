@@ -1,4 +1,4 @@
-/** What a Raft leader writes into the Lease that it holds: the term it was elected in (docs/adr/0016). */
+/** What a Raft leader writes into the Lease that it holds: the term it was elected in (docs/adr/0015). */
 export interface Claim {
   readonly cluster: string;
   /** How often the cluster has started again with new servers. */

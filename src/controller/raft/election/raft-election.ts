@@ -30,7 +30,7 @@ export interface RaftElection extends Election {
 }
 
 /**
- * Joins the Raft cluster, whose leader takes the Lease and serves pods (docs/adr/0016).
+ * Joins the Raft cluster, whose leader takes the Lease and serves pods (docs/adr/0015).
  * @throws what `startGossip` throws
  */
 export async function startRaftElection(parts: RaftElectionParts): Promise<RaftElection> {
