@@ -9,9 +9,7 @@ export interface Costs {
   readonly cpuMs: number;
   /** What the processes beside the app hold of their own. */
   readonly staysMb: number;
-  /** Includes the requests that the controllers would have made in `countedMs` without any pod. */
   readonly vaultRequests: number;
-  readonly countedMs: number;
 }
 
 /** Our sidecar first collects its garbage after 5 s, which counts for both CPU time and memory. */
@@ -22,8 +20,8 @@ const PAUSE = 'pause';
 
 /** Begins to count; the function that it gives ends that, when the apps of `pods` run. */
 export function countCosts(auditFile: string): (pods: readonly PodSeen[]) => Promise<Costs> {
-  const requests = vaultRequests(auditFile);
-  const start = performance.now();
+  const vaultRequests = () => requestsForPods(readFileSync(auditFile, 'utf8'));
+  const requests = vaultRequests();
   const cpu = machineCpuMs();
   return async (pods) => {
     await sleep(SETTLE_MS);
@@ -31,8 +29,7 @@ export function countCosts(auditFile: string): (pods: readonly PodSeen[]) => Pro
     return {
       cpuMs: (machineCpuMs() - cpu) / pods.length,
       staysMb: memoryBesideApps(uids) / pods.length,
-      vaultRequests: (vaultRequests(auditFile) - requests) / pods.length,
-      countedMs: performance.now() - start,
+      vaultRequests: (vaultRequests() - requests) / pods.length,
     };
   };
 }
@@ -67,7 +64,17 @@ function read(pid: string, file: string): string {
   }
 }
 
-/** The audit log has one line for each request, and one for each answer. */
-function vaultRequests(auditFile: string): number {
-  return readFileSync(auditFile, 'utf8').match(/"type":"request"/g)?.length ?? 0;
+/** Counts the requests in an audit log, except the controllers' checks of their own token, which no pod causes. */
+export function requestsForPods(auditLog: string): number {
+  // Vault may still be writing the last line.
+  const entries = auditLog
+    .split('\n')
+    .slice(0, -1)
+    .map((line) => JSON.parse(line));
+  return entries.filter(({ type, request, auth }) => {
+    const isRoutine =
+      request?.path === 'auth/token/lookup-self' &&
+      auth?.display_name?.endsWith(':kubernetes-vault');
+    return type === 'request' && !isRoutine;
+  }).length;
 }

@@ -4,7 +4,7 @@ import { kubectlWith } from '../../e2e/support/kubectl.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 
 /** Which pods are started. The method of the scenario `peers` describes each kind. */
-export type PodKind = 'sidecar' | 'rollout' | 'injector' | 'floor' | 'closed' | 'direct';
+export type PodKind = 'sidecar' | 'rollout' | 'injector' | 'floor' | 'closed';
 
 export const NAMESPACE = 'shop';
 /** Each app gets the field `greeting` of this secret as a file. */
@@ -26,30 +26,17 @@ const AGENT_ANNOTATIONS = {
   'vault.hashicorp.com/agent-limits-cpu': '',
 };
 
-/**
- * The manifest of each kind, for the installation that is on the node.
- * @throws Error if that installation has no reverse connections
- */
+/** The manifest of each kind, for the installation that is on the node. */
 export async function podManifests(): Promise<Record<PodKind, KubeObject>> {
   const sidecar = podWith({ annotations: OUR_ANNOTATIONS });
   const dryRun = ['create', '--dry-run=server', '--output=json', '--filename=-'];
-  const { metadata, spec } = JSON.parse(await kubectlWith(JSON.stringify(sidecar), ...dryRun));
-  const init = spec.initContainers?.[0];
-  const env = init?.env.filter((one: KubeObject) => one.name !== 'CONTROLLERS_ADDRESS');
-  if (env?.length === init?.env.length) {
-    throw new Error('the admission policy has added no init container with CONTROLLERS_ADDRESS');
-  }
-  const { image, resources, securityContext } = init;
+  const { spec } = JSON.parse(await kubectlWith(JSON.stringify(sidecar), ...dryRun));
+  const [{ image, resources, securityContext }] = spec.initContainers;
   const command = ['/usr/bin/node', '--version'];
   const empty = { name: 'empty', image, resources, securityContext, command };
   return {
     sidecar,
     closed: sidecar,
-    // The admission policy leaves a pod alone whose annotations already name the init container.
-    direct: podWith(
-      { annotations: metadata.annotations },
-      { ...spec, initContainers: [{ ...init, env }] },
-    ),
     rollout: podWith({
       annotations: { ...OUR_ANNOTATIONS, 'pod.boostport.com/vault-on-change': 'rollout' },
     }),

@@ -16,8 +16,8 @@ import { type Sighting, see } from './sightings.ts';
 export interface WaveOrder {
   readonly kind: PodKind;
   readonly count: number;
-  /** Creates them when the wall clock is next that many milliseconds past a full second. */
-  readonly phaseMs?: number;
+  /** An extra wait after the previous wave's app was seen to run. */
+  readonly delayMs?: number;
   /** Whether to count what they cost. */
   readonly withCosts?: true;
 }
@@ -56,7 +56,7 @@ export async function runWaves(
 ): Promise<WaveResult[]> {
   const results: WaveResult[] = [];
   for (const order of orders) {
-    if (results.length > 0) await sleep(SETTLE_MS.started);
+    await sleep(SETTLE_MS.started + (order.delayMs ?? 0));
     await using _closed = order.kind === 'closed' ? await closeInitPort() : undefined;
     results.push(await runWave(ground, order));
   }
@@ -70,7 +70,7 @@ export async function runWaves(
 /** Creates pods, waits until their apps run, and says how long that took. */
 async function runWave(
   { access, manifests, auditFile }: Ground,
-  { kind, count, phaseMs, withCosts }: WaveOrder,
+  { kind, count, withCosts }: WaveOrder,
 ): Promise<WaveResult> {
   const wave = randomUUID();
   const pod = structuredClone(manifests[kind]);
@@ -80,7 +80,6 @@ async function runWave(
   using api = createApi(access, CONNECTIONS);
   using watch = watchPods(access, selector, sightings);
   const endCount = withCosts && countCosts(auditFile);
-  if (phaseMs !== undefined) await sleep((phaseMs + 1_000 - (Date.now() % 1_000)) % 1_000);
 
   const start = wallClock();
   await Promise.all(

@@ -200,7 +200,7 @@ A ratio is the median of the ratios in each run, so it can differ from the ratio
 ${markdown([['Cost', 'Default pod', 'Pod with rollouts', 'Injector'], ...rows])}
 
 Much of the time is what Kubernetes needs for any init container. With an init container that does nothing, one pod takes
-${floor(ONE_POD)}, and ${many} pods take ${floor(manyPods)}.${closed}
+${floor(ONE_POD)}, and ${many} pods take ${floor(manyPods)}. A sidecar also waits for [the kubelet's startup probe](../adr/0018-native-sidecar.md#when-the-app-starts).${closed}
 
 If the app can read a changed file while it runs, keep the default. If it reads its secrets only at its start,
 [use rollouts](../how-to/rollouts.md), which also save the sidecar’s memory. The Injector can run without its sidecar too. That

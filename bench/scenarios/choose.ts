@@ -39,7 +39,7 @@ export function chooseScenarios({ only, quick, subject, beside }: Choice): Scena
 /** The node comes first, because it has the most ways to fail, and a failure ends the run. */
 export function wholeScenarios(): Scenario[] {
   return [
-    peers({ singles: 3, many: 8 }),
+    peers({ singles: 5, many: 8 }),
     realSecrets,
     initStart,
     burst(1_000),

@@ -10,7 +10,6 @@ const COLUMNS: Readonly<Record<PodKind, string>> = {
   rollout: 'pod with rollouts',
   floor: 'empty init container',
   closed: 'closed pod',
-  direct: 'direct push only',
 };
 export const ALL_KINDS = Object.keys(COLUMNS) as readonly PodKind[];
 /** The kinds of which many pods are also started at once, to count what they cost. */
@@ -42,17 +41,12 @@ export function peerFigures(many: number): Figure[] {
       unit: 's',
       target: { kind: 'absolute', atMost: 0.5 },
     }),
-    ...row(['sidecar'], {
-      id: 'later',
-      label: 'one pod: later than with direct push only',
-      unit: 's',
-    }),
     ...cost('all', `${many} pods: time until all apps run`, 's', NO_MORE),
     ...cost('cpu', 'CPU per pod', 'ms'),
     ...cost('memory', 'memory that stays in each pod', 'MB'),
     ...cost('requests', 'Vault requests per pod', 'requests', NO_MORE),
     ...cost('image', 'image', 'MB'),
-    ...row([...OURS, 'closed', 'direct'], {
+    ...row([...OURS, 'closed'], {
       id: 'faulty',
       label: 'pods whose init container failed',
       unit: 'pods',
@@ -91,7 +85,6 @@ export function peerValues(results: readonly WaveResult[], images: ImageSizes): 
   return {
     ...values,
     'closed-later': read('closed-one') - read('sidecar-one'),
-    'sidecar-later': read('sidecar-one') - read('direct-one'),
   };
 }
 
@@ -107,17 +100,8 @@ function startsOf(kind: PodKind, results: readonly WaveResult[]): Values {
 }
 
 function costsOf(kind: PodKind, results: readonly WaveResult[]): Values {
-  const [wave, floor] = [kind, 'floor'].map((wanted) =>
-    results.find((one) => one.kind === wanted && one.costs),
-  );
-  if (!wave?.costs || !floor?.costs) return {};
-  const { cpuMs, staysMb, vaultRequests, countedMs } = wave.costs;
-  // The floor's pods ask Vault for nothing. Its requests are the controllers' routine, so a longer wave has more of them.
-  const routine = floor.costs.vaultRequests * (countedMs / floor.costs.countedMs);
-  return {
-    all: wave.allRun / 1_000,
-    cpu: cpuMs,
-    memory: staysMb,
-    requests: vaultRequests - routine,
-  };
+  const wave = results.find((one) => one.kind === kind && one.costs);
+  if (!wave?.costs) return {};
+  const { cpuMs, staysMb, vaultRequests } = wave.costs;
+  return { all: wave.allRun / 1_000, cpu: cpuMs, memory: staysMb, requests: vaultRequests };
 }

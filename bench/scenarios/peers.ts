@@ -70,13 +70,14 @@ export function peers(size: Size): Scenario {
 /**
  * The waves of one run, in rounds that each begin on an empty node. The kubelet lists containers once a second, so pods
  * that simply followed each other would all wait about equally long for the next listing, which can be anything from
- * 0 to 1 s. That is why the single pods start at moments that are spread evenly over a second.
+ * 0 to 1 s. That is why the pauses between single pods are spread evenly over a second. The previous pod is the
+ * reference, because it started at a listing. The wall clock won't do, because the listings drift against it.
  */
 export function roundsOf(run: number, { singles, many }: Size): WaveOrder[][] {
   const first = Math.random();
   const oneByOne = Array.from({ length: singles }, (_, round) => {
-    const phaseMs = ((first + round) / singles) * 1_000;
-    return rotated(ALL_KINDS, run * singles + round).map((kind) => ({ kind, count: 1, phaseMs }));
+    const delayMs = ((first + round) / singles) * 1_000;
+    return rotated(ALL_KINDS, run * singles + round).map((kind) => ({ kind, count: 1, delayMs }));
   });
   const atOnce = rotated(COSTED_KINDS, run).map((kind): WaveOrder[] => [
     { kind, count: many, withCosts: true },
@@ -104,16 +105,14 @@ function methodOf({ singles, many }: Size): string {
     '- **The empty init container** is the floor. It runs `node --version` and fetches no secret, which shows ' +
     'what any init container costs.\n' +
     '- **The closed pod** is a default pod that no other pod can reach: the node drops the packets to its port, as for ' +
-    'a NetworkPolicy. Its log must show that it got its push over a reverse connection.\n' +
-    '- **Direct push only** is a default pod without `CONTROLLERS_ADDRESS`, so it opens no reverse connection. Its ' +
-    'manifest already has the sidecar, which saves the admission policy some work.\n\n' +
+    'a NetworkPolicy. Its log must show that it got its push over a reverse connection.\n\n' +
     `The kinds take turns, in an order that rotates. For each kind, a run takes the mean of ${singles} pods started one by one, ` +
     'at moments spread evenly over the kubelet’s one-second cycle. That cycle makes single pods ' +
-    '[differ by up to a second](../docs/adr/0018-native-sidecar.md#when-the-app-starts), so a difference of 0.2 s between kinds can be chance. ' +
+    '[differ by up to a second](../docs/adr/0018-native-sidecar.md#when-the-app-starts). ' +
     `The run then starts ${many} pods at once. Ratios and differences are taken ` +
     'within a run. The clock runs from the request that creates the first pod until a watch shows the last app ' +
     'running. CPU time covers the whole machine, including Kubernetes, Vault and the controllers, until ' +
-    '6 s after that. Requests are those in the audit log until then, less those that the floor has in the same length of time. ' +
+    '6 s after that. Requests are those in the audit log until then, except the controllers’ routine checks of their own token. ' +
     'The memory is the private memory of whatever still runs beside the app. Image sizes are ' +
     'gzipped; the agent’s image holds only its binary and a shell.'
   );
