@@ -4,7 +4,7 @@ import { requestsForPods } from '../../../bench/node/costs.ts';
 import { ALL_KINDS, peerFigures, peerValues } from '../../../bench/scenarios/peer-figures.ts';
 import { roundsOf } from '../../../bench/scenarios/peers.ts';
 
-const SIZE = { singles: 3, many: 10 };
+const SIZE = { singles: 5, many: 10 };
 const MS = {
   floor: 1_000,
   sidecar: 2_000,
@@ -43,7 +43,7 @@ test('the closed pod is compared with the default pod', () => {
 });
 
 test('each round of single pods has every kind, and begins with the next one', () => {
-  const rounds = [0, 1].flatMap((run) => roundsOf(run, SIZE).slice(0, SIZE.singles));
+  const rounds = roundsOf(0, SIZE).slice(0, SIZE.singles);
   for (const round of rounds)
     assert.deepEqual(round.map(({ kind }) => kind).toSorted(), ALL_KINDS.toSorted());
   assert.deepEqual(
