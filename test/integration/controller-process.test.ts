@@ -76,7 +76,8 @@ test('the controller collects its garbage early, even with memory to spare', asy
   const NODE_OPTIONS = `--max-old-space-size=4096 --max-semi-space-size=1 --import=${preload}`;
   const controller = await home.controller({}, { environment: { NODE_OPTIONS } });
   controller.signal('SIGUSR2');
-  const { growth } = await controller.says({ msg: /^churned/ });
+  // The churn is a second of pure computing, which a busy machine stretches beyond the usual wait for a log line.
+  const { growth } = await controller.says({ msg: /^churned/ }, 300_000);
   assert.equal(await controller.stop(), 0);
   assert.ok(Number(growth) < 2.5, `the heap grew ${Number(growth)} times`);
 });
