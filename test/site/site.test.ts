@@ -3,13 +3,16 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { hasMoved } from '../../tools/docs/links.ts';
 import { execute } from '../support/execute.ts';
 import { startBrowser } from '../support/real/browser.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const SITE = join(ROOT, 'dist/site');
 const ORIGIN = 'http://127.0.0.1';
-const manual = globSync('docs/{start,how-to,reference,explanation}/*.md', { cwd: ROOT });
+const manual = globSync('docs/{start,how-to,reference,explanation}/*.md', { cwd: ROOT }).filter(
+  (page) => !hasMoved(readFileSync(join(ROOT, page), 'utf8')),
+);
 const fileOf = (path: string) => join(SITE, path.replace(/\/$/, '/index.html'));
 
 const browser = await startBrowser();
