@@ -59,10 +59,11 @@ export class Harm {
   }
 
   async repair(node: Node): Promise<void> {
+    const start = performance.now();
     await node.machine.heal();
     await node.machine.plugIn();
     this.note(`${node.name}: packets come and go again`);
-    this.#arrivesAgain(node.name);
+    this.#arrivesAgain(node.name, start);
   }
 
   /** Vault accepts connections, and does not answer. */
@@ -71,8 +72,9 @@ export class Harm {
     this.#delays(ALL_MACHINES, ['mint']);
     this.#cluster.vault.pause();
     return () => {
+      const start = performance.now();
       this.#cluster.vault.resume();
-      this.#arrivesAgain(ALL_MACHINES);
+      this.#arrivesAgain(ALL_MACHINES, start);
     };
   }
 
@@ -119,9 +121,14 @@ export class Harm {
     this.#delayed.set(machine, acts);
   }
 
-  #arrivesAgain(machine: string): void {
+  #arrivesAgain(machine: string, repairStart: number): void {
     for (const of of this.#delayed.get(machine) ?? []) {
-      this.#recorder.add({ kind: 'repaired', machine, of });
+      this.#recorder.add({
+        kind: 'repaired',
+        machine,
+        of,
+        tookMs: performance.now() - repairStart,
+      });
     }
     this.#delayed.delete(machine);
   }

@@ -177,11 +177,11 @@ function supersededAfter({ takeovers }: Facts, { at, by }: LeaseWrite): LeaseWri
 function mayBeLate({ all }: Facts, act: Of<Act>, slackMs: number): boolean {
   return all.some((cut) => {
     if (cut.kind !== 'cut' || cut.of !== act.kind || !isMeant(cut.machine, act.by)) return false;
-    const repaired = all.find((entry) => {
+    const repaired = all.find((entry): entry is Of<'repaired'> => {
       const isOther = entry.kind !== 'repaired' || entry.of !== cut.of;
       return !isOther && entry.machine === cut.machine && entry.at >= cut.at;
     });
-    if (repaired === undefined || act.at < repaired.at) return false;
+    if (repaired === undefined || act.at < repaired.at - (repaired.tookMs ?? 0)) return false;
     return act.at <= 2 * repaired.at - cut.at + slackMs;
   });
 }

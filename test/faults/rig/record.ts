@@ -30,7 +30,13 @@ export type Happening =
    * be late.
    */
   | { readonly kind: 'cut'; readonly machine: string; readonly of: Act }
-  | { readonly kind: 'repaired'; readonly machine: string; readonly of: Act }
+  /** Acts arrive again from some moment in the last `tookMs`. */
+  | {
+      readonly kind: 'repaired';
+      readonly machine: string;
+      readonly of: Act;
+      readonly tookMs?: number;
+    }
   /** For people who read the record. */
   | { readonly kind: 'fault'; readonly what: string };
 

@@ -180,6 +180,16 @@ test('a machine that is cut off from pods does not excuse its mints, nor those o
   );
 });
 
+test('delayed mints may arrive while a slow repair is still under way', () => {
+  const record: Entry[] = [
+    writes('a', 0),
+    { kind: 'cut', at: 100, machine: 'a', of: 'mint' },
+    ...mints('a', 9_800),
+    { kind: 'repaired', at: 10_100, machine: 'a', of: 'mint', tookMs: 500 },
+  ];
+  assert.deepEqual(judge(record), []);
+});
+
 test('an old delay excuses nothing', () => {
   const record: Entry[] = [
     writes('a', 0),
