@@ -147,7 +147,7 @@ function timeoutMessage(
     return `no credential after ${time} (TIMEOUT); pushes: ${pushCount}, the last answered with ${lastAnswer.result}: ${lastAnswer.reason}`;
   }
   return [
-    `no push after ${time} (TIMEOUT). Check that`,
+    `no push after ${time} (TIMEOUT). Look for the cause in the pod's earlier Events. If none names it, check that`,
     serviceAccountLogin === undefined
       ? "the pod's annotation pod.boostport.com/vault-approle names a role,"
       : "namespaceRoles is on in the controller's configuration, and includes this namespace,",

@@ -54,14 +54,24 @@ export async function findNeeds(
     const controllers = await podsWith(objects, home, fromLabels);
     const fromControllers = (all: readonly Destination[]) =>
       controllers.flatMap((from) => all.map((one) => ({ ...one, from, fromLabels })));
-    const reverseTo = async (port: number): Promise<Need> => ({
-      subject: 'push',
-      words: `the pod from reaching DNS or port ${port} of the controllers`,
-      connections: fromPod([
-        ...controllers.map((to) => ({ to, toLabels: fromLabels, port, protocol: 'TCP' as const })),
-        ...(await findDns(objects, json)),
-      ]),
-    });
+    const reverseTo = async (port: number): Promise<Need> => {
+      const dns = await findDns(objects, json);
+      // The DNS pods often listen on another port than 53, which a policy's author easily overlooks.
+      const dnsWords = dns[0] === undefined ? 'DNS' : `DNS (port ${dns[0].port})`;
+      return {
+        subject: 'push',
+        words: `the pod from reaching ${dnsWords} or port ${port} of the controllers`,
+        connections: fromPod([
+          ...controllers.map((to) => ({
+            to,
+            toLabels: fromLabels,
+            port,
+            protocol: 'TCP' as const,
+          })),
+          ...dns,
+        ]),
+      };
+    };
     needs.push(
       {
         subject: 'push',

@@ -150,6 +150,7 @@ test('a pod that connects by itself fails only if both directions are closed, an
   assertSays(await push(DENY), /^warning .* connects to the controllers instead/);
   const locked = await push(policy('shop/all', { policyTypes: ['Ingress', 'Egress'] }));
   assertSays(locked, /^failed .*both directions are closed.*\(ingress\).*\(egress\)/);
+  assertSays(locked, /DNS \(port \d+\) or port 28200/);
   assert.deepEqual(added(locked), ['all-from-home-50000']);
   const atHome = await push(DENY, policy('home/all', { policyTypes: ['Ingress', 'Egress'] }));
   assert.deepEqual(added(atHome), ['all-from-shop-28200']);
