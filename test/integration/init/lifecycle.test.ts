@@ -79,6 +79,7 @@ test('S28 without a push before TIMEOUT, it exits with 1, and lists what to chec
     'kubernetes.watchNamespace',
     'controller is running',
     'TCP port 50000',
+    'earlier Events',
   ]) {
     assert.ok(said.includes(part), part);
   }

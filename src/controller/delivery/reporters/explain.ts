@@ -441,7 +441,7 @@ function explainNoConnection({
   return isBothWays
     ? {
         message: `${message}, and ${HAS_NOT_CONNECTED}`,
-        remedy: `if NetworkPolicies close both directions, one rule is enough: allow ingress from the controllers to TCP port ${address.split(':').at(-1)}. Otherwise, check the init container's log`,
+        remedy: `if a NetworkPolicy denies the pod's egress, allow DNS, Vault and the controllers. Otherwise, allow ingress from the controllers to TCP port ${address.split(':').at(-1)}, or check the init container's log`,
       }
     : {
         message,

@@ -31,7 +31,10 @@ test('an arriving connection ends the wait for the next attempt, and causes no m
     await rig.ends('arrival', undefined);
   }
   assert.deepEqual([rig.underway(), rig.asked('mint').length], [['push'], 1]);
-  assert.match(rig.events().join(), /has not connected to the controllers either.* TCP port 50000/);
+  assert.match(
+    rig.events().join(),
+    /has not connected to the controllers either.*egress, allow DNS, Vault.* TCP port 50000/,
+  );
 });
 
 test('a pod that has answered with an error cannot shorten its wait', async () => {
