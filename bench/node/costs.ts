@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodSeen } from '../../e2e/support/pods.ts';
+import { linesOf, type VaultLine } from '../../test/faults/rig/read-audit.ts';
 import { memoryOf } from '../rig/memory-maps.ts';
 
 /** What each pod has cost. */
@@ -66,12 +67,7 @@ function read(pid: string, file: string): string {
 
 /** Counts the requests in an audit log, except the controllers' checks of their own token, which no pod causes. */
 export function requestsForPods(auditLog: string): number {
-  // Vault may still be writing the last line.
-  const entries = auditLog
-    .split('\n')
-    .slice(0, -1)
-    .map((line) => JSON.parse(line));
-  return entries.filter(({ type, request, auth }) => {
+  return linesOf<VaultLine>(auditLog).filter(({ type, request, auth }) => {
     const isRoutine =
       request?.path === 'auth/token/lookup-self' &&
       auth?.display_name?.endsWith(':kubernetes-vault');

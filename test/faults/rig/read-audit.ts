@@ -17,7 +17,8 @@ interface ApiServerLine {
   };
 }
 
-interface VaultLine {
+export interface VaultLine {
+  readonly auth?: { readonly display_name?: string };
   readonly time: string;
   readonly type: string;
   readonly request: { readonly path: string; readonly remote_address?: string };
@@ -68,7 +69,7 @@ export function loginsIn(text: string): number {
 }
 
 /** The last line may be incomplete. */
-function linesOf<T>(text: string): T[] {
+export function linesOf<T>(text: string): T[] {
   const whole = text.slice(0, text.lastIndexOf('\n') + 1).split('\n');
   return whole.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as T);
 }
