@@ -126,12 +126,6 @@ noticedBy('simulation/fleet-fitness', { SEEDS: '1' }, [
     to: 'const PATIENCE_MS = 0;',
   },
   {
-    title: 'wins by luck while Vault fails now and then',
-    file: `${FITNESS}/monitor.ts`,
-    from: ' || vault.hasFailedSince(ahead.since)',
-    to: '',
-  },
-  {
     title: 'asks for the lead without the API server',
     file: `${FITNESS}/monitor.ts`,
     from: "election.check.state() === 'ok'",
@@ -159,6 +153,15 @@ noticedBy('simulation/fleet-fitness', { SEEDS: '1' }, [
     title: 'believes the note of a former leader',
     file: 'src/shared/kube/leader-lease.ts',
     from: 'author === holder && ',
+    to: '',
+  },
+]);
+
+noticedBy('unit/controller/election/fitness', {}, [
+  {
+    title: 'wins by luck while Vault fails now and then',
+    file: `${FITNESS}/monitor.ts`,
+    from: ' || vault.hasFailedSince(ahead.since)',
     to: '',
   },
 ]);

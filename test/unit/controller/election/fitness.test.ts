@@ -1,6 +1,8 @@
 /** The parts of a controller's fitness. test/simulation/fleet-fitness.test.ts has whole fleets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Fitness } from '../../../../src/controller/election/election.ts';
+import { FitnessMonitor } from '../../../../src/controller/election/fitness/monitor.ts';
 import { PeerContact } from '../../../../src/controller/election/fitness/peer-contact.ts';
 import { reportFitness } from '../../../../src/controller/election/fitness/reporter.ts';
 import { VaultContact } from '../../../../src/controller/election/fitness/vault-contact.ts';
@@ -13,6 +15,7 @@ import {
 import { FinalKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../../src/shared/kube/events/events-api.ts';
 import type { Peer } from '../../../../src/shared/kube/peers.ts';
+import { RetryableVaultError } from '../../../../src/shared/vault/client/vault-error.ts';
 import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
@@ -106,6 +109,40 @@ test('S48 a controller without a valid token is unfit, and sends no lookups', ()
   contact.check(true);
   const detail = 'it has no valid token (expired at noon)';
   assert.deepEqual(contact.unfitness(), { reason: 'vault', detail });
+});
+
+test('S48 a standby replaces an unfit leader only after ten seconds without a failed lookup', async () => {
+  const { clock, contact: peers } = contactWith();
+  const data = { policies: [], ttl: 60, creation_ttl: 60 };
+  let lookups = 0;
+  const send = async () => {
+    lookups += 1;
+    if (lookups % 5 > 0 || lookups > 30) return JSON.stringify({ data });
+    throw new RetryableVaultError('unavailable', 'look up the token', 'overloaded');
+  };
+  const token = () => ({ kind: 'valid', reason: '' }) as const;
+  const said: Fitness[] = [];
+  using monitor = new FitnessMonitor({
+    clock,
+    election: {
+      leader: () => undefined,
+      unfitLeader: () => ({ identity: 'b_1', reason: 'vault' }),
+      setFitness: (fitness) => said.push(fitness),
+      check: { state: () => 'ok' } as never,
+    },
+    vault: new VaultContact({ clock, client: { send, close() {} }, token }),
+    watch: new WatchProgress(clock),
+    peers,
+    report() {},
+  });
+  monitor.start();
+  await clock.advanceAsync(39_000);
+  assert.deepEqual(
+    said.filter(({ unfit, replaces }) => unfit ?? replaces),
+    [],
+  );
+  await clock.advanceAsync(3_000);
+  assert.equal(said.at(-1)?.replaces, 'b_1');
 });
 
 test('S48 a leader that steps aside gets the Event VaultLeaderReplaced, which says for whom and why', () => {
