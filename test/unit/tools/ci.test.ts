@@ -42,7 +42,7 @@ test('the report with the times of the files names each file, and still fails wi
   });
 });
 
-test('two targets of one step run at the same time, and either can fail the step', async (t) => {
+test('the targets of one step run at the same time, and each can fail the step', async (t) => {
   const folder = new ScratchFolder('timed-make');
   t.after(() => folder.remove());
   await execute('mkfifo', [folder.file('pipe')]);
@@ -55,7 +55,7 @@ test('two targets of one step run at the same time, and either can fail the step
   folder.write('Makefile', `${rules.join('\n')}\n`);
   const run = (step: string) =>
     execute(join(ROOT, 'tools/timed-make'), [step], { cwd: folder.path, env });
-  assert.match((await run('says+hears')).stdout, /^hello$/m);
-  await assert.rejects(run('good+bad'), { stdout: /FAILED/ });
+  assert.match((await run('says+good+hears')).stdout, /^hello$/m);
+  await assert.rejects(run('good+good+bad'), { stdout: /FAILED/ });
   await assert.rejects(run('bad+good'), { stdout: /FAILED/ });
 });
