@@ -26,11 +26,12 @@ const HUGE = 200_000;
 
 const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
 const kube = inMemoryKube();
+const log = recordedLog();
 const context = {
   ...kube,
   settings: settingsOf(atTheEnd('rollouts:\n  enabled: true')),
   variables: {},
-  logger: recordedLog().logger,
+  logger: log.logger,
   metrics: createMetrics({ version: '1', runtime: 'v24' }, USAGE),
 };
 
@@ -129,6 +130,16 @@ test('the pods of this file reach every part of the decoder', async () => {
     },
     { running: { kind: 'sidecar', target: { port: 8_443 } } },
   ]);
+});
+
+test('a pod that breaks its type is named in the log, and the next one is served', async () => {
+  const broken = { ...aPod({ name: 'odd' }).annotated('web').build(), spec: { initContainers: 7 } };
+  const facts = await factsOf([broken, ASKING.build()].map((pod) => JSON.stringify(pod)));
+  assert.deepEqual(
+    facts.map(({ name }) => name),
+    ['shop-frontend-web-5d4f-abcde'],
+  );
+  assert.match(log.written.join('\n'), /"level":"error".*"pod":"default\/odd"/);
 });
 
 for (const [what, pod] of Object.entries(PODS)) {
