@@ -85,7 +85,8 @@ export function number(value: number): string {
 
 function spreadText(spread: Spread | undefined, { unit }: Figure): string {
   if (spread === undefined) return '–';
-  return `${number(spread.value)} ${unit}${rangeText(spread)}`;
+  const noun = spread.value === 1 ? unit.replace(/^(pod|request|restart)s$/, '$1') : unit;
+  return `${number(spread.value)} ${noun}${rangeText(spread)}`;
 }
 
 function rangeText({ least, most }: Spread): string {
