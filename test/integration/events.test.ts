@@ -89,6 +89,20 @@ test('the Event about an init container that cannot reach Vault has the address'
   assert.ok(message.includes(nowhere), message);
 });
 
+test('S15 a pod whose first login meets a sealed node gets no warning', async (t) => {
+  const { vaultProxy } = home.servers;
+  const refusals = [{ status: 503, body: '{"errors":["Vault is sealed"]}' }];
+  vaultProxy.insteadOf(({ url }) => (url.endsWith('/login') ? refusals.pop() : undefined));
+  t.after(() => vaultProxy.insteadOf(undefined));
+  const pod = await home.pod({ environment: { VAULT_ADDR: vaultProxy.url } });
+  await eventOf(pod, DELIVERED);
+  assert.equal(controller.said({ msg: /^minted/, uid: pod.uid }).length, 2);
+  assert.deepEqual(
+    (await eventsOf(pod)).map(({ type }) => type),
+    ['Normal'],
+  );
+});
+
 test('a repeated problem is counted in one Event, and the delivery after it has its own', async () => {
   const pod = await home.pod({ environment: { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' } });
   await eventOf(pod, messageFor('VaultSecretFailed', 'login-refused'));

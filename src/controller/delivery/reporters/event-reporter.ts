@@ -140,5 +140,6 @@ function deliveredEvent(
 /** These problems usually end by themselves, for example after a slow start or a leader election in Vault. */
 function isUsuallyBrief(reason: DelayReason): boolean {
   if (reason.kind === 'vault-unavailable') return reason.problem !== 'token-invalid';
+  if (reason.kind === 'answered') return reason.result === 'vault-unreachable';
   return reason.kind === 'not-listening' || reason.kind === 'address-shared';
 }

@@ -54,6 +54,7 @@ const FAILED: readonly [what: string, DeliveryReport, urgency?: PodNotice['urgen
   [
     'an init container that cannot reach Vault',
     answered('vault-unreachable', 'https://vault:8200: ECONNREFUSED'),
+    'patient',
   ],
   ['a role_id that does not fit', answered('login-refused', 'invalid role or secret ID')],
   [
