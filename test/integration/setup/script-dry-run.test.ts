@@ -85,7 +85,7 @@ async function stateOf(name: string, { folder }: Administrator): Promise<Map<str
 const changesIn = (printed: string) =>
   printed.match(/(?<=^(?:Would|Will) ).*(?:\n {2}[<>].*)*/gm) ?? [];
 const targetOf = (change: string) =>
-  /auth\/[\w/-]+|(?<=policy )\S+|values\S+/.exec(change)?.[0] ?? change;
+  /auth\/[\w/-]+|(?<=policy )\S+|values\S*\.yaml/.exec(change)?.[0] ?? change;
 const linesOf = (text: unknown) =>
   typeof text === 'string' ? text.split('\n').filter(Boolean) : [];
 
