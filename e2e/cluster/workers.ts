@@ -5,6 +5,7 @@ import { command } from '../../test/support/network/own-network.ts';
 import { until } from '../../test/support/until.ts';
 import { Failure } from '../../tools/servers/failure.ts';
 import { removeCgroups } from './cgroups.ts';
+import { snapshotter } from './configure.ts';
 import { importImages } from './import-images.ts';
 import { FIRST_NODE, inNode, inState, type Node, WORKERS } from './layout.ts';
 import { createNamespaces, endNamespaces, entering, isHeld, removeFolder } from './namespaces.ts';
@@ -80,7 +81,9 @@ async function takesPods({ name }: Node): Promise<void> {
 
 async function copyImages(workers: readonly Node[], without: readonly string[]): Promise<void> {
   const images = ['--namespace=k8s.io', 'images'];
-  const listed = (await command('ctr', ...images, 'list', '--quiet')).trim().split('\n');
+  // An image that was pulled from a registry lacks the layers that the node had unpacked before, so it can't be exported.
+  const complete = ['check', '--quiet', `--snapshotter=${snapshotter()}`];
+  const listed = (await command('ctr', ...images, ...complete)).trim().split('\n');
   const names = listed.filter((name) => !name.includes('sha256:') && !without.includes(name));
   const archive = inState('images-for-workers.tar');
   // Without --local, containerd streams the archive, and ctr can exit before it has written the end.
