@@ -1,6 +1,7 @@
 import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { SuiteContext, TestContext } from 'node:test';
+import { inspect } from 'node:util';
 import { inState } from '../cluster/layout.ts';
 import { kubectl, kubectlJson } from './kubectl.ts';
 import { isOwnCluster } from './own-cluster.ts';
@@ -20,26 +21,28 @@ const OVERVIEW = {
 
 /** For `afterEach`, which runs before the test's own `t.after`. */
 export async function reportIfFailed(t: TestContext | SuiteContext): Promise<void> {
-  if ('passed' in t && !t.passed) await writeReport(t);
+  if ('passed' in t && !t.passed) await writeReport(t, t.error);
 }
 
 /** A `before` hook that writes a report when it fails. */
 export function diagnosed(setUp: () => Promise<unknown>) {
   return (t: TestContext | SuiteContext) =>
     setUp().catch(async (error: unknown) => {
-      await writeReport(t);
+      await writeReport(t, error);
       throw error;
     });
 }
 
-/** Writes the state of the cluster to dist/e2e-report, without credentials, and with what could not be read. */
-async function writeReport(t: TestContext | SuiteContext): Promise<void> {
+/** Writes the error and the state of the cluster to dist/e2e-report, without credentials. */
+async function writeReport(t: TestContext | SuiteContext, error: unknown): Promise<void> {
   const title = `${basename(t.filePath ?? '', '.test.ts')} ${t.name}`;
   const folder = join(REPORTS, title.replaceAll(/\W+/g, '-').slice(0, 80));
   t.diagnostic(`what the cluster looked like: ${folder}`);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(join(folder, 'containers'), { recursive: true });
   const write = (name: string, text: string) => writeFileSync(join(folder, name), redact(text));
+  // Node prints the error only when all files have run, which can be an hour later.
+  write('error.txt', inspect(error));
   for (const [name, args] of Object.entries(OVERVIEW)) {
     write(name, await kubectl(...args).catch(String));
   }
