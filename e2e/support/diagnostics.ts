@@ -21,7 +21,7 @@ const OVERVIEW = {
 
 /** For `afterEach`, which runs before the test's own `t.after`. */
 export async function reportIfFailed(t: TestContext | SuiteContext): Promise<void> {
-  if ('passed' in t && !t.passed) await writeReport(t, t.error);
+  if ('passed' in t && 'error' in t && !t.passed) await writeReport(t, t.error);
 }
 
 /** A `before` hook that writes a report when it fails. */

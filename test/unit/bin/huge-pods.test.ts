@@ -136,7 +136,7 @@ test('a pod that breaks its type is named in the log, and the next one is served
   const broken = { ...aPod({ name: 'odd' }).annotated('web').build(), spec: { initContainers: 7 } };
   const facts = await factsOf([broken, ASKING.build()].map((pod) => JSON.stringify(pod)));
   assert.deepEqual(
-    facts.map(({ name }) => name),
+    facts.map((pod) => pod?.name),
     ['shop-frontend-web-5d4f-abcde'],
   );
   assert.match(log.written.join('\n'), /"level":"error".*"pod":"default\/odd"/);
