@@ -374,8 +374,8 @@ async function checkForInterception(
 /** The texts in the reply come from the pod. The pusher has already sanitised them and removed the token from them. */
 function toDelayReason(reply: Exclude<Reply, { kind: 'taken' }>): DelayReason {
   if (reply.kind === 'answered') {
-    const { result, reason: detail, diagnosis } = reply;
-    return { kind: 'answered', result, detail, ...(diagnosis && { diagnosis }) };
+    const { result, reason: detail, tokenUsed, diagnosis } = reply;
+    return { kind: 'answered', result, detail, tokenUsed, ...(diagnosis && { diagnosis }) };
   }
   // The response is not in the init container's format, so another program is probably listening on that port.
   return { kind: 'foreign-answer', status: reply.status, detail: reply.text };

@@ -167,6 +167,7 @@ export type DelayReason =
       readonly kind: 'answered';
       readonly result: Result;
       readonly detail: string;
+      readonly tokenUsed?: boolean;
       readonly diagnosis?: Diagnosis;
     }
   /** The answer did not come from kubernetes-vault-init, but from another program at that address. */

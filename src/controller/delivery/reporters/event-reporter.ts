@@ -140,6 +140,8 @@ function deliveredEvent(
 /** These problems usually end by themselves, for example after a slow start or a leader election in Vault. */
 function isUsuallyBrief(reason: DelayReason): boolean {
   if (reason.kind === 'vault-unavailable') return reason.problem !== 'token-invalid';
-  if (reason.kind === 'answered') return reason.result === 'vault-unreachable';
+  // A pod that has used up its token answers after one failed request. Any other has already retried for seconds.
+  if (reason.kind === 'answered')
+    return reason.result === 'vault-unreachable' && !!reason.tokenUsed;
   return reason.kind === 'not-listening' || reason.kind === 'address-shared';
 }

@@ -54,7 +54,6 @@ const FAILED: readonly [what: string, DeliveryReport, urgency?: PodNotice['urgen
   [
     'an init container that cannot reach Vault',
     answered('vault-unreachable', 'https://vault:8200: ECONNREFUSED'),
-    'patient',
   ],
   ['a role_id that does not fit', answered('login-refused', 'invalid role or secret ID')],
   [
@@ -78,6 +77,11 @@ for (const [what, report, urgency = 'usual'] of FAILED) {
     assert.equal(notice.pod, POD);
   });
 }
+
+test('the warning about a single failed login is held back', () => {
+  const reason = { kind: 'answered', result: 'vault-unreachable', detail: 'sealed' } as const;
+  assert.equal(eventForReport(waiting({ ...reason, tokenUsed: true }))?.urgency, 'patient');
+});
 
 test('different failures of a pod have different topics', () => {
   const topics = FAILED.map(([, report]) => eventForReport(report)?.topic);
