@@ -97,6 +97,7 @@ export function fetchedBy(
   objects: Objects,
 ): Fetched {
   const reads: Read[] = [];
+  let hasDottedProperty = false;
   const locate = (ref: RemoteRef | undefined, source: z.infer<typeof SOURCE_REF>) => {
     if (source?.generatorRef !== undefined)
       throw new LeftError(
@@ -112,6 +113,7 @@ export function fetchedBy(
     const store = objects.require(kind, kind === 'SecretStore' ? namespace : '', name);
     const secret = secretIn(specOf(store, STORE).provider, ref);
     reads.push({ secret, isPartial: Boolean(ref.property) });
+    hasDottedProperty ||= /[^\\]\./.test(ref.property ?? '');
     return [secret, ref] as const;
   };
   const extracted = dataFrom.map(({ extract, sourceRef, rewrite = [] }) =>
@@ -121,11 +123,6 @@ export function fetchedBy(
     if (!isSecretKey(secretKey)) throw new LeftError("has a secretKey that a Secret can't have");
     return [secretKey, fetchedKey(secretKey, ...locate(remoteRef, sourceRef))] as const;
   });
-  const refs = [
-    ...data.map(({ remoteRef }) => remoteRef),
-    ...dataFrom.map(({ extract }) => extract),
-  ];
-  const hasDottedProperty = refs.some((ref) => /[^\\]\./.test(ref?.property ?? ''));
   return { extracted, keys: new Map(keys), reads, hasDottedProperty };
 }
 
@@ -140,7 +137,7 @@ function secretIn(provider: z.infer<typeof STORE>['provider'], ref: RemoteRef): 
   }
   const { server, namespace, path, version = 'v2' } = provider.vault;
   const kvVersion = version === 'v2' ? 2 : 1;
-  const [mount, name] = splitKey(ref.key, path, kvVersion).map(withoutEmptyParts);
+  const [mount = '', name = ''] = splitKey(ref.key, path, kvVersion).map(withoutEmptyParts);
   // Some stores reach into KV version 2 by hand. Their path is no mount, so the entry and its grant would be wrong.
   const unwraps = kvVersion === 1 && /^data(?:\.|$)/.test(ref.property ?? '');
   if (`${mount}/${unwraps ? name : ''}`.includes('/data/')) {
@@ -150,13 +147,7 @@ function secretIn(provider: z.infer<typeof STORE>['provider'], ref: RemoteRef): 
     );
   }
   const vault = vaultAt(server, namespace);
-  return new KvSecret({
-    vault,
-    mount: mount ?? '',
-    name: name ?? '',
-    kvVersion,
-    version: ref.version,
-  });
+  return new KvSecret({ vault, mount, name, kvVersion, version: ref.version });
 }
 
 function splitKey(key: string, mount: string | undefined, kvVersion: 1 | 2): string[] {

@@ -1,6 +1,6 @@
 /** Finds what the access file lacks for the converted entries. */
 import type { SetupOptions } from '../setup/options/options.ts';
-import { grantedPaths, ownFolderPaths, splitKvPath } from '../setup/policies.ts';
+import { grantedPaths, ownFolderPaths, prefixCovers, splitKvPath } from '../setup/policies.ts';
 import type { Converted } from './entry.ts';
 
 /** In the access file's format. */
@@ -26,7 +26,7 @@ export function missingAccess(
     ];
     const missing = own
       .flatMap(({ entry }) => entry.reads)
-      .filter(({ secret }) => !readable.some((rule) => covers(rule, secret.path)));
+      .filter(({ secret }) => !readable.some((rule) => prefixCovers(rule, secret.path)));
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
       namespacesByPath.set(path, [...(namespacesByPath.get(path) ?? []), namespace]);
       if (reads.every(({ isPartial }) => isPartial)) widened.push(`${path} for ${namespace}`);
@@ -41,8 +41,4 @@ export function missingAccess(
     read: paths.map(([path]) => path).sort(),
   }));
   return { engines: Object.fromEntries(engines), grants, widened };
-}
-
-function covers(rule: string, path: string): boolean {
-  return rule.endsWith('*') ? path.startsWith(rule.slice(0, -1)) : rule === path;
 }

@@ -55,17 +55,12 @@ export function report(
     "  Every Secret follows Vault within a minute, whatever the object's own interval was. The chart's value refresh changes that.",
     ...changes,
   ];
-  const sections = [
-    converted.length === 0 ? [`Converted none of ${total}, and wrote no file.`] : written,
-    converted.length === 0 ? [] : different,
-    left.length === 0 ? [] : ['What is left', ...leftovers],
+  const whatIsLeft = left.length === 0 ? [] : ['What is left', ...leftovers, ''];
+  const caution = `Don't delete any object yet, because its Secret would go with it. The next steps are in ${GUIDE}`;
+  const lines =
     converted.length === 0
-      ? []
-      : [
-          `Don't delete any object yet, because its Secret would go with it. The next steps are in ${GUIDE}`,
-        ],
-  ];
-  const lines = sections.filter(({ length }) => length > 0).flatMap((section) => [...section, '']);
+      ? [`Converted none of ${total}, and wrote no file.`, '', ...whatIsLeft]
+      : [...written, '', ...different, '', ...whatIsLeft, caution, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
 }
 

@@ -44,21 +44,17 @@ export function about(check: string, subject?: string): FindingBuilder {
   const named: Named = subject === undefined ? { check } : { check, subject };
   const advising = (remedy: Remedy): Named =>
     typeof remedy === 'string' ? named : { ...named, commands: remedy.commands };
+  const bad = (result: Bad['result'], reason: string, remedy: Remedy): Finding => ({
+    ...advising(remedy),
+    result,
+    reason,
+    remedy: String(remedy),
+  });
   return {
     ok: (reason) => ({ ...named, result: 'ok', reason }),
     skipped: (reason) => ({ ...advising(reason), result: 'skipped', reason: String(reason) }),
-    warning: (reason, remedy) => ({
-      ...advising(remedy),
-      result: 'warning',
-      reason,
-      remedy: String(remedy),
-    }),
-    failed: (reason, remedy) => ({
-      ...advising(remedy),
-      result: 'failed',
-      reason,
-      remedy: String(remedy),
-    }),
+    warning: (reason, remedy) => bad('warning', reason, remedy),
+    failed: (reason, remedy) => bad('failed', reason, remedy),
   };
 }
 

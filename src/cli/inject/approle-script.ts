@@ -4,6 +4,7 @@
  * manifests, so text from a manifest reaches a command only if it is a valid name.
  */
 import { text } from '../../shared/base/json.ts';
+import { quoted } from '../../shared/base/shell-quote.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import type { App } from './policy.ts';
@@ -98,6 +99,5 @@ function moveCommand(app: EvaluatedApp, mount: string): string {
 
 /** Joins words into a shell command, with quotes where they are needed. */
 export function shellCommand(...words: readonly string[]): string {
-  const quoted = (word: string) => `'${word.replaceAll("'", String.raw`'\''`)}'`;
   return words.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))).join(' ');
 }

@@ -75,11 +75,14 @@ export function grantedPaths(grants: readonly Grant[], namespace: string) {
   return [...paths].toSorted().map((path) => {
     // Only the most specific rule counts in Vault. So a rule for writing repeats "read", and a rule inside a writable
     // folder repeats "update".
-    const isWritable = writable.some(
-      (one) => one === path || (one.endsWith('*') && path.startsWith(one.slice(0, -1))),
-    );
+    const isWritable = writable.some((one) => prefixCovers(one, path));
     return { path, capabilities: isWritable ? ['read', 'update'] : ['read'] };
   });
+}
+
+/** Whether a granted path or a listed namespace stands for this one. Only a final `*` is a wildcard. */
+export function prefixCovers(pattern: string, name: string): boolean {
+  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name;
 }
 
 function rule(path: string, ...capabilities: string[]): string {
@@ -128,8 +131,7 @@ function folderPatterns(layout: string, namespace: string): string[] {
   const isPattern = namespace.endsWith('*');
   if (isPattern && layout.endsWith(NAMESPACE_PLACEHOLDER))
     return [namespaceFolder(layout, namespace)];
-  const folder = namespaceFolder(layout, isPattern ? '+' : namespace);
-  return [`${folder}/*`, folder];
+  return ownFolderPaths(layout, isPattern ? '+' : namespace);
 }
 
 /** The comments by which the next run of the script notices a forgotten flag or variable. */

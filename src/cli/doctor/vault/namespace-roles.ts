@@ -16,7 +16,7 @@ import { NAMESPACE_CLAIM } from '../../setup/roles.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { examineRights } from './controllers-rights.ts';
 import { type Engines, readEngines } from './engines.ts';
-import { examineGrants } from './grants.ts';
+import { examineGrants, type GrantsDeps } from './grants.ts';
 import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
 import { examineMetadataRights } from './metadata-rights.ts';
 import { parsePolicy } from './policy-parser.ts';
@@ -24,11 +24,7 @@ import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
 import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
 
-interface Deps {
-  readonly vault: VaultClient;
-  readonly roles: NamespaceRoleSettings;
-  readonly engines: Engines;
-}
+type Deps = Omit<GrantsDeps, 'placeholder'>;
 
 /** Has no findings if namespace roles are off. */
 export async function examineNamespaceRoles(

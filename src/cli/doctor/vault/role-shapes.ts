@@ -12,8 +12,9 @@ import {
   readRoleSetting,
 } from '../../../shared/vault/role-settings.ts';
 import type { RoleName } from '../../../shared/wire/role-name.ts';
+import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { about, type Finding } from '../finding.ts';
-import { firstOf, type NamespaceRoleSettings, setUpAgain } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface RolesToExamine {
   readonly clock: Clock;

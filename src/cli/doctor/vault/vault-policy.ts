@@ -14,7 +14,7 @@ import { allows, readCapabilities } from '../../../shared/vault/token.ts';
 import { type RoleName, secretIdPath } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
-import { type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
+import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
 
 /** @param roles only for a role of a namespace */
 export async function examineAppRole(
@@ -112,13 +112,9 @@ async function accessTo(client: VaultClient, role: string, paths: string[]): Pro
   const [onRole = [], ...onPaths] = await readCapabilities(client, [role, ...paths]);
   const denied = paths.filter((_, at) => !allows(onPaths[at] ?? [], 'update'));
   if (!allows(onRole, 'read')) return { denied, exists: undefined };
-  try {
-    await client.send({ name: `read ${role}`, method: 'GET', path: role });
-    return { denied, exists: true };
-  } catch (error) {
-    if (vaultFailure(error).kind === 'missing') return { denied, exists: false };
-    throw error;
-  }
+  const found = await readInVault(client, role);
+  if (isVaultError(found) && found.kind !== 'missing') throw found;
+  return { denied, exists: !isVaultError(found) };
 }
 
 function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {

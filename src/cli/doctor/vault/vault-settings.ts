@@ -12,8 +12,6 @@ import { COMMAND_MARK } from '../../setup/marks.ts';
 import { namesInVault } from '../../setup/plan.ts';
 import { parsePolicy, type Rule } from './policy-parser.ts';
 
-export { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-
 export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']> &
   Pick<KnownSetup, 'command'>;
 

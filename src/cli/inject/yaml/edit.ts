@@ -83,7 +83,7 @@ class Editor {
   /** Returns undefined if the node cannot be edited in place, and has to be written from scratch. */
   edit(node: unknown, before: unknown, wanted: unknown): Edit | undefined {
     if (isDeepStrictEqual(before, wanted) && !this.#hasStaleAlias(node)) {
-      const [start = 0] = isNode(node) ? (node.range ?? []) : [];
+      const [start] = rangeOf(node);
       return isNode(node) ? { start, end: start, text: '' } : undefined;
     }
     this.#changed.add(node);

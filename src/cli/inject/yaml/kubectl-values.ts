@@ -35,7 +35,7 @@ const MAX_ALIASED_VALUES = 1_000_000;
 export class DocumentValues {
   readonly #targets = new Map<Alias, Node>();
   readonly #file: string;
-  #remainingAliasedValues: number;
+  #remainingAliasedValues = MAX_ALIASED_VALUES;
 
   /** @throws InputError */
   constructor(document: Document.Parsed, file: string) {
@@ -43,7 +43,6 @@ export class DocumentValues {
     if (error !== undefined)
       throw new InputError(`${file} is not valid YAML ${describeError(error)}`);
     this.#file = file;
-    this.#remainingAliasedValues = MAX_ALIASED_VALUES;
     const anchors = new Map<string, Node>();
     visit(document, {
       Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),

@@ -1,7 +1,7 @@
 /** The rules that concern several options at once. Each value but the registry is already valid by itself. */
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../shared/config/problem.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { splitKvPath } from '../policies.ts';
+import { prefixCovers, splitKvPath } from '../policies.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { SetupOptions } from './options.ts';
 import type { Grant } from './types.ts';
@@ -17,8 +17,8 @@ const MOST_ENTRIES = 2_000;
 const MOST_RULES = 10_000;
 
 export function contradictions(options: SetupOptions): Contradiction[] {
-  const tooMany = [...sizeProblems(options)];
-  if (tooMany.length > 0) return tooMany;
+  const tooMany = sizeProblem(options);
+  if (tooMany !== undefined) return [tooMany];
   return [
     ...registryProblems(options),
     ...folderProblems(options),
@@ -29,7 +29,7 @@ export function contradictions(options: SetupOptions): Contradiction[] {
   ];
 }
 
-function* sizeProblems(options: SetupOptions): Iterable<Contradiction> {
+function sizeProblem(options: SetupOptions): Contradiction | undefined {
   const { namespaces = [], engines = {}, grants = [] } = options;
   let entries = namespaces.length + Object.keys(engines).length;
   let rules = 0;
@@ -40,7 +40,7 @@ function* sizeProblems(options: SetupOptions): Iterable<Contradiction> {
   });
   const tooManyEntries = `brings the names and paths to more than ${MOST_ENTRIES}`;
   if (entries > MOST_ENTRIES) {
-    return yield tooLarge(
+    return tooLarge(
       [namespaces.length > MOST_ENTRIES / 2 ? 'namespaces' : 'engines'],
       tooManyEntries,
     );
@@ -49,14 +49,12 @@ function* sizeProblems(options: SetupOptions): Iterable<Contradiction> {
     const paths = grant.read.length + grant.write.length;
     entries += grant.namespaces.length + paths;
     rules += grant.namespaces.length * paths;
-    if (entries > MOST_ENTRIES) return yield tooLarge(['grants', index], tooManyEntries);
+    if (entries > MOST_ENTRIES) return tooLarge(['grants', index], tooManyEntries);
     if (rules > MOST_RULES) {
-      return yield tooLarge(
-        ['grants', index],
-        `brings the policies to more than ${MOST_RULES} rules`,
-      );
+      return tooLarge(['grants', index], `brings the policies to more than ${MOST_RULES} rules`);
     }
   }
+  return undefined;
 }
 
 function* registryProblems({ registry }: SetupOptions): Iterable<Contradiction> {
@@ -135,9 +133,7 @@ export function namespaceFlaw(
       write: 'run the app in another namespace',
     };
   }
-  const covers = (one: string) =>
-    one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : one === name;
-  if (namespaces.some(covers)) return undefined;
+  if (namespaces.some((one) => prefixCovers(one, name))) return undefined;
   return {
     wrong: `"${name}" is not among the namespaces that get a role`,
     write:
