@@ -38,12 +38,10 @@ function describeError(error: unknown, depth = 1): unknown {
   return {
     type: error.name,
     message: error.message,
-    ...(typeof code === 'string' ? { code } : {}),
+    code: typeof code === 'string' ? code : undefined,
     // Only for unexpected errors, which are bugs.
-    ...(isFault(error) && error.stack !== undefined ? { stack: error.stack } : {}),
-    ...(error.cause !== undefined && depth < LONGEST_CHAIN
-      ? { cause: describeError(error.cause, depth + 1) }
-      : {}),
+    stack: isFault(error) ? error.stack : undefined,
+    cause: depth < LONGEST_CHAIN ? describeError(error.cause, depth + 1) : undefined,
   };
 }
 

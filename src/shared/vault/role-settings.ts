@@ -36,14 +36,9 @@ export function readRoleSetting(
 }
 
 /** Vault answers 404 for a missing role, and also for an empty list. */
-async function readField(client: VaultClient, path: string, field: string, query?: string) {
+async function readField(client: VaultClient, path: string, field: string, query = '') {
   try {
-    const body = await client.send({
-      name: `read ${path}`,
-      method: 'GET',
-      path,
-      ...(query && { query }),
-    });
+    const body = await client.send({ name: `read ${path}`, method: 'GET', path, query });
     return fields(fieldsIn(body)['data'])[field];
   } catch (error) {
     if (vaultFailure(error).kind === 'missing') return undefined;

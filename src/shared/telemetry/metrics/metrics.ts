@@ -1,20 +1,7 @@
 import { exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
 
 /** All metrics. docs/reference/metrics.md lists them. */
-export interface Metrics {
-  readonly delivery: ReturnType<typeof deliveryCounts> & ReturnType<typeof waitMetrics>;
-  readonly credentials: ReturnType<typeof credentialMetrics>;
-  readonly tokens: ReturnType<typeof tokenMetrics>;
-  readonly secrets: ReturnType<typeof secretMetrics>;
-  readonly rollouts: ReturnType<typeof rolloutMetrics>;
-  readonly cluster: ReturnType<typeof clusterMetrics>;
-  readonly election: ReturnType<typeof electionMetrics>;
-  readonly all: readonly Metric[];
-  /** Calls `measure` before each scrape, to update gauges. */
-  onScrape(measure: () => void): void;
-  /** The response to a scrape. */
-  expose(): Promise<string>;
-}
+export type Metrics = Readonly<ReturnType<typeof createMetrics>>;
 
 interface BuildInfo {
   readonly version: string;
@@ -22,7 +9,7 @@ interface BuildInfo {
   readonly runtime: string;
 }
 
-export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
+export function createMetrics(build: BuildInfo, usage: ProcessUsage) {
   const all: Metric[] = [];
   const kit = metricKit(all);
   const measures: (() => void)[] = [];
@@ -41,8 +28,10 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage): Metrics {
   processMetrics(kit, usage);
   return {
     ...groups,
-    all,
-    onScrape: (measure) => void measures.push(measure),
+    all: all as readonly Metric[],
+    /** Calls `measure` before each scrape, to update gauges. */
+    onScrape: (measure: () => void): void => void measures.push(measure),
+    /** The response to a scrape. */
     async expose() {
       for (const measure of measures) measure();
       return all.map(exposition).join('\n');
