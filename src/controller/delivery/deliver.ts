@@ -3,6 +3,7 @@ import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
 import { type Reply, type Result, saysSecretIdRejected } from '../../shared/wire/push-answer.ts';
 import { isSafelyWithinTtl, toVaultFailure, type WrappingToken } from './credential-source.ts';
 import type { Delivery, LeadershipGuard, PositiveAnswer } from './delivery.ts';
+import type { EligibilityOptions } from './eligibility.ts';
 import type { Pusher } from './pusher.ts';
 import { mayLogInAt, type PodMintLimit, withRejectedLogin } from './queue/limits.ts';
 import type { QueueDeps } from './queue/mint-queue.ts';
@@ -38,7 +39,7 @@ const FAILURES_AFTER_UNWRAP: readonly Result[] = [
   'write-failed',
 ];
 
-export interface DeliveryDeps extends QueueDeps {
+export interface DeliveryDeps extends QueueDeps, EligibilityOptions {
   readonly pusher: Pusher;
   readonly kubeletVersionOf: KubeletVersionOf;
 }

@@ -3,13 +3,8 @@ import type { Term } from '../../shared/base/term.ts';
 import { exitCodeOf, sameStart, successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodEvent, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
-import { Delivery, type KnownPod, type LeadershipGuard } from './delivery.ts';
-import {
-  checkEligibility,
-  type EligibilityOptions,
-  type EligiblePod,
-  type Ineligible,
-} from './eligibility.ts';
+import { Delivery, type KnownPod } from './delivery.ts';
+import { checkEligibility, type EligiblePod, type Ineligible } from './eligibility.ts';
 import { followWait } from './follow-wait.ts';
 import { PodMintLimit } from './queue/limits.ts';
 import { WorkQueue } from './queue/work-queue.ts';
@@ -24,7 +19,6 @@ import { SecretIds } from './secret-ids.ts';
  * controller does the same, so that it can take over at once, but its deliveries wait in the queue until it leads.
  */
 export class DeliveryController {
-  readonly #options: EligibilityOptions;
   readonly #deps: SharedDeliveryDeps;
   readonly #pods = new Map<string, KnownPod>();
   readonly #running = new Set<Delivery>();
@@ -36,24 +30,23 @@ export class DeliveryController {
   #term: Pick<Term, 'isValid'> | undefined;
   #isStopping = false;
 
-  constructor(dependencies: DeliveryDeps & ReportDeps & EligibilityOptions) {
+  constructor(dependencies: DeliveryDeps & ReportDeps) {
     const { stop, ...clock } = stoppable(dependencies.clock);
-    const deps = { ...dependencies, clock };
-    const leadership: LeadershipGuard = {
+    const deps = {
+      ...dependencies,
+      clock,
       isLeading: () => this.#isLeading(),
       stepDownIfExpired: () => this.stepDownIfExpired(),
     };
-    const queue = new WorkQueue(deps, leadership);
-    this.#options = dependencies;
-    this.#warnings = new ManifestWarnings(deps.report, clock, leadership);
+    const queue = new WorkQueue(deps);
+    this.#warnings = new ManifestWarnings(deps);
     this.#stopTimers = stop;
     this.#deps = {
       ...deps,
-      ...leadership,
       queue,
       mintLimit: new PodMintLimit(),
       secretIds: new SecretIds({ ...deps, queue }),
-      reports: new PodReports(deps, leadership),
+      reports: new PodReports(deps),
       succeeded: (delivery) => this.#succeeded(delivery),
       recheck: ({ pod }) => this.#update(pod.facts),
     };
@@ -98,7 +91,7 @@ export class DeliveryController {
       else if (exitCode !== undefined) reports.notFinished(delivery, exitCode);
     }
     secretIds.update(facts, delivery?.usesKnownToken ?? false);
-    const eligibility = checkEligibility(facts, this.#options);
+    const eligibility = checkEligibility(facts, this.#deps);
     // A delivery gives up only after the init container has answered with the reason for its failure. That answer has
     // already been reported.
     const isFailureReported = delivery?.step.kind === 'given-up';
@@ -123,7 +116,7 @@ export class DeliveryController {
     reports.initFailed(pod, isFailureReported);
     if (facts.waitsForSecrets && facts.initState.kind === 'running' && !pod.isFollowed) {
       pod.isFollowed = true;
-      void followWait(pod, { ...this.#deps, options: this.#options, pods: this.#pods });
+      void followWait(pod, this.#pods, this.#deps);
     }
   }
 

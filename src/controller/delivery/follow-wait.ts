@@ -11,18 +11,17 @@ const MS_PER_POD = 100;
 /** This many questions take about half a minute. */
 const SILENCES_BEFORE_REPORT = 4;
 
-interface WaitDeps extends SharedDeliveryDeps {
-  readonly options: EligibilityOptions;
-  /** The pods that have not started, by UID. */
-  readonly pods: ReadonlyMap<string, KnownPod>;
-}
-
 /**
  * Keeps the warning of a pod with WAIT_FOR_SECRETS true until the pod has started or is gone. Its container doesn't exit,
  * so the pod's status says nothing, and the leader has to ask.
+ * @param pods the pods that have not started, by UID
  */
-export async function followWait(pod: KnownPod, deps: WaitDeps): Promise<void> {
-  const { clock, random, pusher, reports, pods, options } = deps;
+export async function followWait(
+  pod: KnownPod,
+  pods: ReadonlyMap<string, KnownPod>,
+  deps: SharedDeliveryDeps,
+): Promise<void> {
+  const { clock, random, pusher, reports } = deps;
   const { uid } = pod.facts;
   let silences = 0;
   for (let round = 1; ; round += 1) {
@@ -30,10 +29,10 @@ export async function followWait(pod: KnownPod, deps: WaitDeps): Promise<void> {
     await pause(clock, Math.max(backoffDelay(ASK_BACKOFF, round, random()), spreadMs));
     if (pods.get(uid) !== pod) return;
     reports.repeatIfDue(pod);
-    const target = deps.isLeading() && addressToAsk(pod, options);
+    const target = deps.isLeading() && addressToAsk(pod, deps);
     if (!target) continue;
     const failure = await pusher.askWhyWaiting(target, uid);
-    if (pods.get(uid) !== pod || !addressToAsk(pod, options)) continue;
+    if (pods.get(uid) !== pod || !addressToAsk(pod, deps)) continue;
     silences = failure ? 0 : silences + 1;
     // Any earlier reason says more than that the pod is silent.
     const isUnexplained = silences >= SILENCES_BEFORE_REPORT && !pod.warning && !pod.facts.failure;

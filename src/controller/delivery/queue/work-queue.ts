@@ -68,8 +68,8 @@ export class WorkQueue {
   #isDispatchScheduled = false;
   #onIdle: (() => void) | undefined;
 
-  constructor(deps: QueueDeps, leadership: LeadershipGuard) {
-    this.#leadership = leadership;
+  constructor(deps: QueueDeps & LeadershipGuard) {
+    this.#leadership = deps;
     this.mints = new MintQueue(deps, () => this.scheduleDispatch());
   }
 

@@ -1,10 +1,9 @@
-import type { Clock } from '../../../shared/base/clock.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { fitText } from '../../../shared/wire/diagnosis.ts';
 import { type LeadershipGuard, podRef } from '../delivery.ts';
-import type { DeliveryReport } from './delivery-report.ts';
+import type { ReportDeps } from './pod-reports.ts';
 
 /** Only pods younger than this are reported. Otherwise each new leader would repeat the warnings of all pods. */
 const MAX_POD_AGE_MS = 15 * 60_000;
@@ -27,16 +26,12 @@ export function warningLines(text: string): string[] {
  * once, whether or not the pod gets a credential.
  */
 export class ManifestWarnings {
-  readonly #report: (report: DeliveryReport) => void;
-  readonly #clock: Clock;
-  readonly #leadership: LeadershipGuard;
+  readonly #deps: ReportDeps & LeadershipGuard;
   /** The pods with warnings, by UID. A pod's facts are kept only until its warnings are reported. */
   readonly #pods = new Map<string, PodFacts | 'reported'>();
 
-  constructor(report: (report: DeliveryReport) => void, clock: Clock, leadership: LeadershipGuard) {
-    this.#report = report;
-    this.#clock = clock;
-    this.#leadership = leadership;
+  constructor(deps: ReportDeps & LeadershipGuard) {
+    this.#deps = deps;
   }
 
   get uids(): Iterable<string> {
@@ -44,12 +39,13 @@ export class ManifestWarnings {
   }
 
   update(facts: PodFacts): void {
+    const { clock, isLeading, report } = this.#deps;
     const { uid, warnings } = facts;
-    if (warnings === undefined || this.#clock.wallClock() - warnings.createdAt > MAX_POD_AGE_MS) {
+    if (warnings === undefined || clock.wallClock() - warnings.createdAt > MAX_POD_AGE_MS) {
       return this.forget(uid);
     }
     if (this.#pods.get(uid) === 'reported') return;
-    if (!this.#leadership.isLeading()) {
+    if (!isLeading()) {
       this.#pods.set(uid, facts);
       return;
     }
@@ -59,7 +55,7 @@ export class ManifestWarnings {
       MAX_LENGTH,
       `the annotation ${ANNOTATION.warnings}`,
     );
-    this.#report({ kind: 'manifest-warning', pod: podRef(facts), detail });
+    report({ kind: 'manifest-warning', pod: podRef(facts), detail });
   }
 
   /**
@@ -67,7 +63,8 @@ export class ManifestWarnings {
    * leader first starts to deliver credentials to the waiting pods.
    */
   takeOver(): void {
-    this.#clock.callAt(this.#clock.now(), () => {
+    const { clock } = this.#deps;
+    clock.callAt(clock.now(), () => {
       for (const facts of this.#pods.values()) if (facts !== 'reported') this.update(facts);
     });
   }

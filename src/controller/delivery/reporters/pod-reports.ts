@@ -11,10 +11,11 @@ import {
   type ConnectionFailure,
   type DelayReason,
   type DeliveryReport,
-  type PodAndRole,
   timeoutOf,
   waitReasonOf,
 } from './delivery-report.ts';
+
+type ServedReport = Extract<DeliveryReport, { kind: 'delivered-by-another' }>;
 
 export interface ReportDeps {
   readonly report: (report: DeliveryReport) => void;
@@ -57,16 +58,13 @@ export class PodReports {
    * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
    * written its Event. If this controller takes over around that time or earlier, it reports them itself.
    */
-  readonly #servedByLeader: {
-    readonly report: DeliveryReport & PodAndRole;
-    readonly dueAt: number;
-  }[] = [];
+  readonly #servedByLeader: { readonly report: ServedReport; readonly dueAt: number }[] = [];
 
-  constructor({ report, clock, policy }: ReportDeps, leadership: LeadershipGuard) {
-    this.#report = report;
-    this.#clock = clock;
-    this.#policy = policy;
-    this.#leadership = leadership;
+  constructor(deps: ReportDeps & LeadershipGuard) {
+    this.#report = deps.report;
+    this.#clock = deps.clock;
+    this.#policy = deps.policy;
+    this.#leadership = deps;
   }
 
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
@@ -198,29 +196,24 @@ export class PodReports {
   succeeded(delivery: Delivery): void {
     const { podAndRole, accessor, target, times, seenAt } = delivery;
     const now = this.#clock.now();
-    if (times.pushed === undefined) return this.#servedByAnother(delivery, now);
-    // The time that a pod has waited for a secret says nothing about the speed of deliveries.
-    if (delivery.step.kind === 'given-up')
-      return this.#report({
-        kind: 'delivered-by-another',
-        ...podAndRole,
-        containerStartedAt: target.startedAt,
-      });
-    this.#report({
-      kind: 'delivered',
+    const served: ServedReport = {
+      kind: 'delivered-by-another',
       ...podAndRole,
-      accessor,
       containerStartedAt: target.startedAt,
-      times: { ...times, delivered: now - seenAt },
-    });
+    };
+    if (times.pushed === undefined) return this.#servedByAnother(delivery, served, now);
+    // The time that a pod has waited for a secret says nothing about the speed of deliveries.
+    if (delivery.step.kind === 'given-up') return this.#report(served);
+    const delivered = now - seenAt;
+    this.#report({ ...served, kind: 'delivered', accessor, times: { ...times, delivered } });
   }
 
   /**
    * Handles a pod that succeeded without a push from this controller. The controller that pushed may exit before it
    * writes the Event, and a warning would then remain the pod's last Event.
    */
-  #servedByAnother(delivery: Delivery, now: number): void {
-    const { podAndRole, target, seenAt, reportedReason, hadNoCredential } = delivery;
+  #servedByAnother(delivery: Delivery, report: ServedReport, now: number): void {
+    const { seenAt, reportedReason, hadNoCredential } = delivery;
     const hasWarned = reportedReason !== undefined;
     if (!hadNoCredential && !hasWarned) return;
     this.#leadership.stepDownIfExpired();
@@ -232,11 +225,6 @@ export class PodReports {
       seenAt > this.#leadingSince + MAX_TAKEOVER_MS
     )
       return;
-    const report: DeliveryReport = {
-      kind: 'delivered-by-another',
-      ...podAndRole,
-      containerStartedAt: target.startedAt,
-    };
     if (this.#leadership.isLeading() || hasWarned) return this.#report(report);
     // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
