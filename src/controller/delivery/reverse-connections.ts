@@ -2,8 +2,9 @@
  * A pod that admits no connections opens one to each controller, and the leader sends its request through that: a
  * *reverse connection* (docs/adr/0003-delivery.md). Any pod can open one, so it is only held, and never asks for anything.
  */
+import { EventEmitter } from 'node:events';
 import { isIPv6, type Socket, SocketAddress } from 'node:net';
-import type { Cancel, Clock } from '../../shared/base/clock.ts';
+import type { Clock } from '../../shared/base/clock.ts';
 import { REVERSE_IDLE_MS } from '../../shared/wire/push.ts';
 
 /**
@@ -17,7 +18,8 @@ export class ReverseConnections implements Disposable {
   readonly #clock: Clock;
   /** By address, the oldest first. Each function removes its entry, and returns the socket. */
   readonly #held = new Map<string, () => Socket>();
-  readonly #listeners = new Map<string, Set<() => void>>();
+  /** Emits the address of each new connection. */
+  readonly #arrivals = new EventEmitter().setMaxListeners(0);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -40,7 +42,7 @@ export class ReverseConnections implements Disposable {
     this.#held.set(address, release);
     const [releaseOldest] = this.#held.values();
     if (this.#held.size > MAX_REVERSE_CONNECTIONS) releaseOldest?.().destroy();
-    for (const listener of this.#listeners.get(address) ?? []) listener();
+    this.#arrivals.emit(address);
   }
 
   /** Hands over a connection from one of a pod's addresses. The caller must close it. */
@@ -54,20 +56,11 @@ export class ReverseConnections implements Disposable {
     if (signal.aborted || keys.some((key) => this.#held.has(key))) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const listener = () => resolve();
-    const cancels = keys.map((key) => this.#listen(key, listener));
+    for (const key of keys) this.#arrivals.on(key, listener);
     signal.addEventListener('abort', listener);
     await promise;
     signal.removeEventListener('abort', listener);
-    for (const cancel of cancels) cancel();
-  }
-
-  #listen(address: string, listener: () => void): Cancel {
-    const listeners = this.#listeners.get(address) ?? new Set();
-    this.#listeners.set(address, listeners.add(listener));
-    return () => {
-      listeners.delete(listener);
-      if (listeners.size === 0) this.#listeners.delete(address);
-    };
+    for (const key of keys) this.#arrivals.off(key, listener);
   }
 
   [Symbol.dispose](): void {

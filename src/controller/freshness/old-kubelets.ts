@@ -1,4 +1,4 @@
-import type { Term } from '../../shared/base/term.ts';
+import { inBackground } from '../../shared/base/background.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { KubeletVersionOf, VariablesOnNode } from '../../shared/kube/kubelet-versions.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
@@ -38,15 +38,11 @@ export class OldKubeletMonitor extends PodKeeper<StartedPod, Disposable> {
     this.pods.delete(uid);
   }
 
-  protected startWork(term: Term): Disposable {
-    const stop = new AbortController();
-    void this.#checkAll(AbortSignal.any([term.signal, stop.signal]));
-    return { [Symbol.dispose]: () => stop.abort() };
-  }
-
   /** The pods take turns, so that a new leader does not ask about all nodes at once. */
-  async #checkAll(signal: AbortSignal): Promise<void> {
-    for (const pod of this.pods.values()) if (!signal.aborted) await this.#check(pod);
+  protected startWork(): Disposable {
+    return inBackground(async (signal) => {
+      for (const pod of this.pods.values()) if (!signal.aborted) await this.#check(pod);
+    });
   }
 
   async #check(pod: StartedPod): Promise<void> {
