@@ -34,7 +34,7 @@ import type { Role } from './role.ts';
 export interface WrappingToken {
   readonly secret: Secret;
   readonly role: Role;
-  /** The role's name as it was sent to Vault, if that differs from `role.name`, which is in lower case. */
+  /** The role's name as it was sent to Vault. It can differ from `role.name`, which is in lower case. */
   readonly roleAsWritten?: string;
   /**
    * The accessor identifies the secret_id in Vault's audit log, and is needed to destroy it. Old versions of Vault do
@@ -117,20 +117,11 @@ export function vaultCredentialSource(
   return {
     async mint(role, pod) {
       const requestedAt = clock.now();
-      const { name } = role;
-      const appRoleMount = mountOf(role);
-      const context = { ...options, appRoleMount, client };
-      const { roleAsWritten, ...minted } = await mintAsWritten(context, name, pod);
-      const { token: secret, accessor, creationTime, ttlSeconds } = minted;
-      const token = {
-        secret,
-        role,
-        accessor,
-        creationTime,
-        ttlMs: ttlSeconds * 1_000,
-        requestedAt,
-      };
-      return roleAsWritten === name ? token : { ...token, roleAsWritten };
+      const context = { ...options, appRoleMount: mountOf(role), client };
+      const minted = await mintAsWritten(context, role.name, pod);
+      const { token: secret, roleAsWritten, accessor, creationTime, ttlSeconds } = minted;
+      const ttlMs = ttlSeconds * 1_000;
+      return { secret, role, roleAsWritten, accessor, creationTime, ttlMs, requestedAt };
     },
     async destroy({ role, roleAsWritten, accessor }) {
       if (accessor === undefined) return;

@@ -1,10 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { inBackground } from '../../shared/base/background.ts';
-import { type Clock, every } from '../../shared/base/clock.ts';
+import { every } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
-import { type EventReporter, type EventReporterDeps, eventReporter } from './event-reporter.ts';
+import { type EventReporter, eventReporter } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {
   canExpire,
@@ -18,8 +18,7 @@ import {
 import type { PodIdentity, PodWithSidecar, RunningPod } from './running-pod.ts';
 import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers/writer-checker.ts';
 
-export interface CheckerDeps extends EventReporterDeps, WriterCheckerDeps {
-  readonly clock: Clock;
+export interface CheckerDeps extends WriterCheckerDeps {
   readonly tokens: TokenKeepAlive;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
   readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;

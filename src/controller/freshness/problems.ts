@@ -20,9 +20,7 @@ import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
  * - `at-risk`: the secret may still work, but is not kept current.
  * - `notice`: the pod works as configured, but its owner should know about a consequence of that configuration.
  */
-export const IMPACTS = ['broken', 'at-risk', 'notice'] as const;
-
-export type Impact = (typeof IMPACTS)[number];
+export type Impact = 'broken' | 'at-risk' | 'notice';
 
 /** The problems that the leader finds by itself. */
 export type LeadersReason =

@@ -274,12 +274,7 @@ export class Reconciler implements Disposable {
     rateLimiter.take(now);
     const throttledMs = rateLimiter.allowsAt(now) - now;
     if (throttledMs > 0) {
-      this.#backOff(
-        workload,
-        { state: 'outdated', reason: 'too-often' },
-        throttledMs,
-        'all-changes',
-      );
+      this.#backOff(workload, { state: 'outdated', reason: 'too-often' }, throttledMs);
     } else if (facts?.controlledBy !== undefined) {
       this.#backOff(
         workload,
@@ -293,16 +288,11 @@ export class Reconciler implements Disposable {
 
   /**
    * Starts no rollout of the workload for `delayMs`, and shows `progress` if one is due in that time.
-   * @param scope with `current-changes`, a newer change does not have to wait
+   * A newer change does not have to wait, unless the workload has had too many rollouts.
    */
-  #backOff(
-    workload: TrackedWorkload,
-    progress: Progress,
-    delayMs: number,
-    scope: 'current-changes' | 'all-changes' = 'current-changes',
-  ): void {
-    const { changes } = workload.status;
-    const changeIds = scope === 'all-changes' ? undefined : changes.map(({ id }) => id);
+  #backOff(workload: TrackedWorkload, progress: Progress, delayMs: number): void {
+    const isThrottled = progress.state === 'outdated' && progress.reason === 'too-often';
+    const changeIds = isThrottled ? undefined : workload.status.changes.map(({ id }) => id);
     workload.backoff = { changeIds, progress, retryAt: this.#deps.clock.wallClock() + delayMs };
     this.#setStatus(workload, this.#evaluate(workload));
   }

@@ -85,13 +85,9 @@ export class PodMintLimit {
   /** Returns the earliest time (ms, monotonic) at which the pod's next mint may start, which is `now` or later. */
   mayMintAt(uid: string, now: number): number {
     const mints = this.#mints.get(uid) ?? [];
-    const minuteStart = mints.at(-MAX_MINTS_PER_MINUTE);
-    const hourStart = mints.at(-MAX_MINTS_PER_HOUR);
-    return Math.max(
-      now,
-      minuteStart === undefined ? now : minuteStart + MINUTE_MS,
-      hourStart === undefined ? now : hourStart + HOUR_MS,
-    );
+    const minuteStart = mints.at(-MAX_MINTS_PER_MINUTE) ?? -Infinity;
+    const hourStart = mints.at(-MAX_MINTS_PER_HOUR) ?? -Infinity;
+    return Math.max(now, minuteStart + MINUTE_MS, hourStart + HOUR_MS);
   }
 
   record(uid: string, now: number): void {

@@ -6,7 +6,7 @@ import type { Change } from '../versions-annotation.ts';
 import type { BlockingSetting } from '../workloads-api.ts';
 
 /** The reasons appear in logs and on the status page. */
-interface Cause<Reason extends string> {
+export interface Cause<Reason extends string> {
   readonly reason: Reason;
   /** The path, pod name or error that the message mentions. */
   readonly detail?: string;

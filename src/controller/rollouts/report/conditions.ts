@@ -10,6 +10,7 @@ import {
   MAX_ROLLOUTS_PER_NAMESPACE,
 } from '../decide/pacing.ts';
 import type {
+  Cause,
   Comparison,
   Progress,
   RecordProblem,
@@ -200,7 +201,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
 };
 
 /** Returns a phrase such as `secret/shop/api has version 3`. */
-export function describeChanges(changes: readonly Pick<Change, 'description'>[]): string {
+export function describeChanges(changes: readonly Change[]): string {
   return listed(changes.map(({ description }) => description));
 }
 
@@ -214,7 +215,8 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   if (progress.state === 'current' && !blocker && !recordProblem && status.warnings.length === 0)
     return [];
   const commands = commandsFor(workload);
-  const toCondition = (state: Condition['state'], { reason, detail = '' }: Cause, prefix = '') => {
+  const toCondition = (state: Condition['state'], cause: Cause<Reason>, prefix = '') => {
+    const { reason, detail = '' } = cause;
     const [message, remedy] = MESSAGES[reason](detail, commands);
     // An Event must not go on advising a command that no longer works.
     return { state, reason, message: prefix + message, remedy, subject: String(remedy) };
@@ -251,11 +253,6 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   ];
 }
 
-interface Cause {
-  readonly reason: Reason;
-  readonly detail?: string;
-}
-
 /** Adds whether the secrets or the release are new in the failing revision, and the way back. */
 function withSuspect(
   stuck: Condition,
@@ -263,10 +260,8 @@ function withSuspect(
   { goBack, fixSecret }: Commands,
 ): Condition {
   if (comparison === undefined || comparison.secrets.length === 0) return stuck;
-  const versions = describeChanges(
-    comparison.secrets.map(({ path, version }) => ({
-      description: `${path} has version ${version}`,
-    })),
+  const versions = listed(
+    comparison.secrets.map(({ path, version }) => `${path} has version ${version}`),
   );
   const suspect = comparison.isSameRelease
     ? `the only change is that ${versions}`

@@ -72,6 +72,7 @@ test('S11 a mint returns the token, the accessor of its secret_id, and the time 
   assert.equal(secret.reveal(), 'hvs.minted');
   assert.deepEqual(token, {
     role: WEB,
+    roleAsWritten: 'web',
     accessor: 'of-the-secret-id',
     creationTime: MINTED.wrap_info.creation_time,
     ttlMs: 45_000,
