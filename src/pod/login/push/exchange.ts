@@ -25,6 +25,14 @@ interface ExchangeSettings extends Pick<Settings, 'mode'> {
   readonly roleId: string | ((target: Target, options: CallOptions) => Promise<Secret>);
 }
 
+/** How far an exchange has come, which decides the answer to the push if a step fails. */
+interface Progress {
+  /** Whether Vault may have used up the wrapping token. */
+  tokenUsed: boolean;
+  /** The secrets that are known so far, which Vault may echo in its errors. */
+  readonly secrets: Secret[];
+}
+
 /**
  * An unwrap that does not find the wrapping token is repeated after this delay. The token was looked up successfully
  * when the push was accepted, but the unwrap may have reached a Vault standby that does not know it yet.
@@ -41,8 +49,10 @@ export async function exchange(
   settings: ExchangeSettings,
   pending: PendingPush,
 ): Promise<Credential | Answer> {
+  const progress = { tokenUsed: false, secrets: [pending.push.token] };
   try {
-    return await unwrapAndLogIn(deps, settings, pending);
+    const outcome = unwrapAndLogIn(deps, settings, pending, progress);
+    return await outcome.catch((error: unknown) => errorAnswer(error, progress));
   } catch (error) {
     // An unexpected error must not crash the container, because the next push may succeed.
     const reason = 'the exchange failed unexpectedly';
@@ -53,20 +63,25 @@ export async function exchange(
 
 async function unwrapAndLogIn(
   deps: RetryDeps,
-  settings: ExchangeSettings,
+  { mode, roleId: source }: ExchangeSettings,
   pending: PendingPush,
+  progress: Progress,
 ): Promise<Credential | Answer> {
-  const { mode } = settings;
   const { token, ttl } = pending.push;
+  const retry = { deadlineAt: pending.deadlineAt, secrets: progress.secrets };
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
   // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
   // cannot be fetched before the push, because the controller may create the role only just before it pushes.
-  const resolved = await resolveRoleId(deps, settings, pending);
-  if ('result' in resolved) return resolved;
-  const unwrapped = await unwrap(deps, pending);
+  const roleId =
+    typeof source === 'string'
+      ? source
+      : await retryUntilDeadline(deps, retry, (options) => source(pending.target, options));
+  const unwrapped = await unwrap(deps, pending, progress);
   if ('result' in unwrapped) return unwrapped;
   const { secretId, accessor, uses } = unwrapped;
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
+  progress.tokenUsed = true;
+  progress.secrets.push(secretId);
 
   // A login whose response was lost may have used up the secret_id. Another login would then fail, and after five
   // failures Vault locks the role for all pods (user lockout). So `onResponseLost` allows a retry only while uses are
@@ -77,63 +92,40 @@ async function unwrapAndLogIn(
     return usesLeft > 0;
   };
   const { vault, mount } = pending.target;
-  const secrets = [token, secretId];
-  try {
-    const login = await retryUntilDeadline(
-      deps,
-      { ...pending, secrets, onResponseLost },
-      (options) => loginAppRole(vault, { mount, roleId: resolved.roleId, secretId }, options),
-    );
-    return { kind: mode, token: login };
-  } catch (error) {
-    return errorAnswer(error, true, secrets);
-  }
+  const login = await retryUntilDeadline(deps, { ...retry, onResponseLost }, (options) =>
+    loginAppRole(vault, { mount, roleId, secretId }, options),
+  );
+  return { kind: mode, token: login };
 }
 
-async function resolveRoleId(
+async function unwrap(
   deps: RetryDeps,
-  { roleId }: ExchangeSettings,
   { push, target, deadlineAt }: PendingPush,
-): Promise<{ readonly roleId: string | Secret } | Answer> {
-  if (typeof roleId === 'string') return { roleId };
-  const secrets = [push.token];
-  const attempt = (options: CallOptions) => roleId(target, options);
-  try {
-    return { roleId: await retryUntilDeadline(deps, { deadlineAt, secrets }, attempt) };
-  } catch (error) {
-    if (error instanceof InitError) return refusal('login-refused', error.message);
-    return errorAnswer(error, false, secrets);
-  }
-}
-
-async function unwrap(deps: RetryDeps, pending: PendingPush): Promise<Unwrapped | Answer> {
-  const secrets = [pending.push.token];
-  let mayHaveUsedToken = false;
+  progress: Progress,
+): Promise<Unwrapped | Answer> {
+  const { secrets } = progress;
   const onResponseLost = () => {
-    mayHaveUsedToken = true;
+    progress.tokenUsed = true;
     return true;
   };
   const attempt = () =>
-    retryUntilDeadline(deps, { ...pending, secrets, onResponseLost }, (options) =>
-      unwrapSecretId(pending.target.vault, pending.push.token, options),
+    retryUntilDeadline(deps, { deadlineAt, secrets, onResponseLost }, (options) =>
+      unwrapSecretId(target.vault, push.token, options),
     );
-  try {
-    let unwrapped = await attempt();
-    if (unwrapped === undefined && !mayHaveUsedToken) {
-      await pause(deps.clock, STANDBY_LAG_MS);
-      unwrapped = await attempt();
-    }
-    if (unwrapped !== undefined) return unwrapped;
-  } catch (error) {
-    return errorAnswer(error, mayHaveUsedToken, secrets);
+  let unwrapped = await attempt();
+  if (unwrapped === undefined && !progress.tokenUsed) {
+    await pause(deps.clock, STANDBY_LAG_MS);
+    unwrapped = await attempt();
   }
-  if (!mayHaveUsedToken) return TOKEN_GONE;
-  const lost = `the answer to an unwrap was lost, and with it the secret_id (${pending.target.address})`;
+  if (unwrapped !== undefined) return unwrapped;
+  if (!progress.tokenUsed) return TOKEN_GONE;
+  const lost = `the answer to an unwrap was lost, and with it the secret_id (${target.address})`;
   return { result: 'vault-unreachable', reason: sanitize(lost, secrets), tokenUsed: true };
 }
 
-/** Turns a Vault error into the answer to the push. Any other error is rethrown. */
-function errorAnswer(error: unknown, tokenUsed: boolean, secrets: readonly Secret[]): Answer {
+/** Turns a Vault error, or the refusal of the role_id, into the answer to the push. Any other error is rethrown. */
+function errorAnswer(error: unknown, { tokenUsed, secrets }: Progress): Answer {
+  if (error instanceof InitError) return refusal('login-refused', error.message);
   if (!isVaultError(error)) throw error;
   const result = error.retryable ? 'vault-unreachable' : 'login-refused';
   return { result, ...failedRequest(error, secrets), tokenUsed };
