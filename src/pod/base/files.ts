@@ -11,7 +11,6 @@ import {
   readdirSync,
   renameSync,
   rmSync,
-  type Stats,
   statSync,
   writeFileSync,
 } from 'node:fs';
@@ -69,21 +68,15 @@ export const nodeFiles = {
       throw Object.assign(new Error('a mount point'), { code: 'EBUSY' });
     }
   },
-  isDirectory: (path: string): boolean => tryStat(path)?.isDirectory() ?? false,
+  isDirectory: (path: string): boolean => tryOr(false, () => statSync(path).isDirectory()),
   /** Returns whether two paths lead to the same directory, as `/run` and `/var/run` often do. */
   isSameDirectory(one: string, other: string): boolean {
-    const a = tryStat(one);
-    const b = tryStat(other);
+    const a = tryOr(undefined, () => statSync(one));
+    const b = tryOr(undefined, () => statSync(other));
     return a !== undefined && a.dev === b?.dev && a.ino === b.ino;
   },
   /** Returns no names if the folder can't be listed, as one that may only be written to. */
-  list(folder: string): string[] {
-    try {
-      return readdirSync(folder);
-    } catch {
-      return [];
-    }
-  },
+  list: (folder: string): string[] => tryOr([], () => readdirSync(folder)),
   randomName,
   makeFolder,
   create: createFile,
@@ -91,12 +84,12 @@ export const nodeFiles = {
   remove: (path: string): void => rmSync(path, { force: true }),
 };
 
-/** Returns undefined if the path does not exist, or if this process may not access it. */
-function tryStat(path: string): Stats | undefined {
+/** Returns the fallback if `read` throws, as it does for a path that does not exist or that this process may not access. */
+export function tryOr<T>(fallback: T, read: () => T): T {
   try {
-    return statSync(path);
+    return read();
   } catch {
-    return undefined;
+    return fallback;
   }
 }
 

@@ -71,17 +71,13 @@ const ADVICE_BY_ERROR_CODE: Readonly<Record<string, string>> = {
 export function requireDirectories(files: Files, settings: FileSettings): void {
   const { credentialsPath, tokenFile, mode } = settings;
   const paths = [CA_FILE, CREDENTIAL_FILE[mode]].map((name) => join(credentialsPath, name));
-  explainWriteError('CREDENTIALS_PATH', credentialsPath, () =>
-    files.requireWritable(credentialsPath),
-  );
+  explainWriteError('CREDENTIALS_PATH', credentialsPath, files.requireWritable);
   for (const path of paths) {
-    explainWriteError('CREDENTIALS_PATH', path, () => files.requireReplaceable(path));
+    explainWriteError('CREDENTIALS_PATH', path, files.requireReplaceable);
   }
   if (tokenFile === undefined) return;
-  explainWriteError('TOKEN_FILE', tokenFile, () => files.requireReplaceable(tokenFile));
-  explainWriteError('TOKEN_FILE', dirname(tokenFile), () =>
-    files.requireWritable(dirname(tokenFile)),
-  );
+  explainWriteError('TOKEN_FILE', tokenFile, files.requireReplaceable);
+  explainWriteError('TOKEN_FILE', dirname(tokenFile), files.requireWritable);
 }
 
 /**
@@ -119,8 +115,7 @@ function replaceAll(
 ): void {
   const { credentialsPath, credentialsMode: mode, subPathCopy } = settings;
   const copyFolder = join(credentialsPath, COPY_FOLDER);
-  if (subPathCopy)
-    explainWriteError('CREDENTIALS_PATH', copyFolder, () => files.makeFolder(copyFolder));
+  if (subPathCopy) explainWriteError('CREDENTIALS_PATH', copyFolder, files.makeFolder);
   const withCopy = (path: string) =>
     subPathCopy && files.isSameDirectory(dirname(path), credentialsPath)
       ? [join(copyFolder, basename(path)), path]
@@ -141,7 +136,7 @@ function replaceAll(
       );
     }
     for (const path of obsolete === undefined ? [] : withCopy(obsolete)) {
-      explainWriteError('CREDENTIALS_PATH', path, () => files.remove(path));
+      explainWriteError('CREDENTIALS_PATH', path, files.remove);
     }
     for (const { variable, path, temporary } of written) {
       explainWriteError(variable, path, () => files.rename(temporary, path));
@@ -180,14 +175,14 @@ function fileInCredentialsPath(
   return { variable: 'CREDENTIALS_PATH', path, content: new Secret(text) };
 }
 
-/** Runs a file operation, and turns its error into an InitError that names the path and says what to do. */
+/** Runs an operation on a path, and turns its error into an InitError that names the path and says what to do. */
 export function explainWriteError(
   variable: FileToWrite['variable'],
   path: string,
-  operation: () => void,
+  operation: (path: string) => void,
 ): void {
   try {
-    operation();
+    operation(path);
   } catch (cause) {
     const code = codeOf(cause) || 'no code';
     const advice = ADVICE_BY_ERROR_CODE[code] ?? messageOf(cause);

@@ -5,6 +5,7 @@
 import { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { ReadFile } from '../../shared/base/user-text.ts';
+import { tryOr } from '../base/files.ts';
 
 const DNS_TIMEOUT_MS = 2_000;
 
@@ -23,9 +24,6 @@ export function fullName(host: string, readFile: ReadFile): string {
 
 /** The kubelet begins the search list with `NAMESPACE.svc.DOMAIN svc.DOMAIN`. */
 function clusterDomain(readFile: ReadFile): string | undefined {
-  try {
-    return /^search.*?[ \t]svc\.(?!svc\.)(\S+)/m.exec(readFile('/etc/resolv.conf'))?.[1];
-  } catch {
-    return undefined;
-  }
+  const config = tryOr('', () => readFile('/etc/resolv.conf'));
+  return /^search.*?[ \t]svc\.(?!svc\.)(\S+)/m.exec(config)?.[1];
 }

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../shared/base/errors.ts';
 import { text } from '../../shared/base/json.ts';
 import { InitError } from '../../shared/wire/termination.ts';
+import { tryOr } from '../base/files.ts';
 import type { OwnPod } from '../context/pod.ts';
 import { STATE_FILES, stateFile } from '../credential/state-file.ts';
 
@@ -38,21 +39,14 @@ export function findPodUid({
   environment,
   readFile,
 }: Pick<OwnPod, 'environment' | 'readFile'>): string | undefined {
-  try {
-    return environment['POD_UID'] || UID_IN_MOUNTS.exec(readFile('/proc/self/mountinfo'))?.[1];
-  } catch {
-    return undefined;
-  }
+  const readMounts = () => tryOr('', () => readFile('/proc/self/mountinfo'));
+  return environment['POD_UID'] || UID_IN_MOUNTS.exec(readMounts())?.[1];
 }
 
 /** A restored file keeps its modification time, which is then earlier than its creation. */
 function isCopy(path: string): boolean {
-  try {
-    const { mtimeMs, birthtimeMs } = statSync(path);
-    return mtimeMs + ROUNDING_MS < birthtimeMs;
-  } catch {
-    return false;
-  }
+  const stats = tryOr(undefined, () => statSync(path));
+  return stats !== undefined && stats.mtimeMs + ROUNDING_MS < stats.birthtimeMs;
 }
 
 /** The state goes last, so that the next run starts over if this one is killed. */

@@ -15,7 +15,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeFolder } from '../../base/files.ts';
+import { makeFolder, tryOr } from '../../base/files.ts';
 import { filesIn, hasContent, modifyFile, randomHiddenName } from './file-operations.ts';
 
 /** The current set of files: a symlink to its folder, as in the kubelet's volumes, or with hard links the folder itself. */
@@ -115,9 +115,5 @@ export function replaceLink(
 }
 
 export function linkTarget(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return undefined;
-  }
+  return tryOr(undefined, () => readlinkSync(path));
 }

@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { InitError } from '../../../shared/wire/termination.ts';
-import { randomName } from '../../base/files.ts';
+import { randomName, tryOr } from '../../base/files.ts';
 import { explainWriteError } from '../../credential/credential-files.ts';
 
 /**
@@ -12,7 +12,7 @@ import { explainWriteError } from '../../credential/credential-files.ts';
  */
 export function modifyFile(path: string, operation: (path: string) => void): void {
   try {
-    explainWriteError('CREDENTIALS_PATH', path, () => operation(path));
+    explainWriteError('CREDENTIALS_PATH', path, operation);
   } catch (cause) {
     const owner = lstatSync(path, { throwIfNoEntry: false })?.uid;
     if (owner === undefined || owner === process.geteuid?.()) throw cause;
@@ -33,9 +33,5 @@ export function filesIn(folder: string): string[] {
 }
 
 export function hasContent(path: string, content: string | Buffer): boolean {
-  try {
-    return readFileSync(path).equals(Buffer.from(content));
-  } catch {
-    return false;
-  }
+  return tryOr(false, () => readFileSync(path).equals(Buffer.from(content)));
 }

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Logger } from '../../../shared/base/logger.ts';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
-import { createFile } from '../../base/files.ts';
+import { createFile, tryOr } from '../../base/files.ts';
 import { explainWriteError } from '../../credential/credential-files.ts';
 import {
   blocksSymlinks,
@@ -133,11 +133,6 @@ function currentSet(root: string): string | undefined {
 }
 
 function isSameSet(folder: string, files: readonly RenderedFile[]): boolean {
-  try {
-    const isUnchanged = ({ path, content }: RenderedFile) =>
-      hasContent(join(folder, path), content);
-    return filesIn(folder).length === files.length && files.every(isUnchanged);
-  } catch {
-    return false;
-  }
+  const isUnchanged = ({ path, content }: RenderedFile) => hasContent(join(folder, path), content);
+  return tryOr(false, () => filesIn(folder).length === files.length && files.every(isUnchanged));
 }
