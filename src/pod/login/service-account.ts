@@ -94,20 +94,6 @@ export async function logInByServiceAccount(
   }
 }
 
-/**
- * Gets a new token for a running sidecar. It retries even after a refusal, because exiting would only make the running
- * app unready.
- * @throws the abort reason if the signal is aborted
- */
-export function logInAgain(
-  pod: OwnPod,
-  vault: VaultClient,
-  serviceAccountLogin: ServiceAccountLogin,
-  signal: AbortSignal,
-): Promise<ClientToken> {
-  return requestTokenWithRetries(pod, vault, serviceAccountLogin, { timeoutAt: Infinity, signal });
-}
-
 interface RetryOptions extends Pick<CallOptions, 'signal'> {
   readonly timeoutAt: number;
   readonly onOutage?: (error: RetryableVaultError) => void;
@@ -115,9 +101,11 @@ interface RetryOptions extends Pick<CallOptions, 'signal'> {
 
 /**
  * Retries the login until `timeoutAt`, and logs each new reason for a failure. A starting pod gives up when Vault
- * refuses the login, unless the refusal may be temporary. A running sidecar passes Infinity, and never gives up.
+ * refuses the login, unless the refusal may be temporary. A running sidecar passes Infinity, and never gives up,
+ * because exiting would only make the running app unready.
+ * @throws the abort reason if the signal is aborted
  */
-async function requestTokenWithRetries(
+export async function requestTokenWithRetries(
   pod: OwnPod,
   vault: VaultClient,
   serviceAccountLogin: ServiceAccountLogin,

@@ -107,7 +107,7 @@ export class ReverseConnector implements Disposable {
   }
 
   #logFailure(address: string, error: unknown): void {
-    const kind = codeOf(error) ?? '';
+    const kind = codeOf(error);
     if (this.#loggedFailures.has(kind)) return;
     this.#loggedFailures.add(kind);
     this.#deps.log.info(

@@ -7,7 +7,7 @@ import type { SecretRotation, WrittenSecrets } from '../context/pod-secrets.ts';
 import { rewriteOrWarn, writeCredential } from '../credential/credential-files.ts';
 import { Renewal, tokenRestriction } from '../credential/renewal.ts';
 import { type Login, loginWithToken } from '../login/login.ts';
-import { logInAgain } from '../login/service-account.ts';
+import { requestTokenWithRetries } from '../login/service-account.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
 import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
 import { FormerTokens } from './former-tokens.ts';
@@ -134,7 +134,8 @@ function loginsWithBackoff(
     if (ageMs >= Math.min(halfTtlMs, 2 * MAX_LOGIN_DELAY_MS)) delayMs = 1_000;
     await pause(clock, Math.min(delayMs, halfTtlMs) - ageMs, signal);
     delayMs = Math.min(2 * delayMs, MAX_LOGIN_DELAY_MS);
-    return await logInAgain(pod, vault, serviceAccountLogin, signal);
+    const untilStopped = { timeoutAt: Infinity, signal };
+    return await requestTokenWithRetries(pod, vault, serviceAccountLogin, untilStopped);
   };
 }
 

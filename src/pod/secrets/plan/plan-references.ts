@@ -12,6 +12,7 @@ import type { PlannedFile } from './planned-file.ts';
 import { type FileOwner, modeFor, mountPointsIn, readersOf } from './reference-volumes.ts';
 import {
   ENV_VOLUME,
+  type EnvReference,
   envFileKey,
   isSecretKey,
   isSecretName,
@@ -31,12 +32,9 @@ export interface PlannedReferences {
 export const NO_REFERENCES: PlannedReferences = { files: [], volumes: [] };
 
 /** What one container needs of a Secret. */
-interface Need {
-  readonly container: string;
-  readonly secret: string;
+interface Need extends Omit<EnvReference, 'key'> {
   /** Undefined if the container gets all keys. */
   readonly key: string | undefined;
-  readonly optional: boolean;
 }
 
 const ANNOTATION = 'the annotation vault-as-secret';

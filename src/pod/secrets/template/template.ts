@@ -33,9 +33,6 @@ export interface Template {
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
 export class TemplateError extends Error {
   override readonly name = 'TemplateError';
-  /** Lines and columns are numbered from 1. */
-  readonly line: number;
-  readonly column: number;
   /** Set if the template is in order, but a secret lacks one of its own fields. */
   readonly missingField: { readonly request: SecretRequest; readonly name: string } | undefined;
 
@@ -47,8 +44,6 @@ export class TemplateError extends Error {
     const before = source.slice(0, offset).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
     super(`line ${before.length}, column ${column}: ${message}`);
-    this.line = before.length;
-    this.column = column;
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');
     // A name that the template doesn't spell out may come from a secret.

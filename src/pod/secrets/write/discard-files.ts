@@ -1,8 +1,6 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
-import type { SecretPlan } from '../plan/plan.ts';
-import { holdAppsBack, writeFiles } from './write-files.ts';
+import { holdAppsBack, type VolumeDeps, writeFiles } from './write-files.ts';
 
 /** The sets of files and their copy, and the markers of pending restarts. */
 const HIDDEN_NAME = /^(\.\.|\.restart-)/;
@@ -11,7 +9,7 @@ const HIDDEN_NAME = /^(\.\.|\.restart-)/;
  * Removes the secrets from the volumes, so that the next write doesn't count as a change and restart the app. Other
  * files stay, because a container that an author has declared may share its volume with the app's data.
  */
-export function discardFiles(deps: PodSecretsDeps & { readonly plan: SecretPlan }): void {
+export function discardFiles(deps: VolumeDeps): void {
   const { credentialsPath } = deps.settings;
   const { agentRoot, files, volumes } = deps.plan;
   if (agentRoot !== undefined) {

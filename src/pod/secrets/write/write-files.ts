@@ -11,7 +11,7 @@ import { replaceFiles } from './file-set.ts';
 import { writePlainFiles } from './plain-files.ts';
 import type { RenderedFile } from './render.ts';
 
-type VolumeDeps = PodSecretsDeps & { readonly plan: SecretPlan };
+export type VolumeDeps = PodSecretsDeps & { readonly plan: SecretPlan };
 
 /**
  * Brings the pod's files up to date, and returns whether existing files were replaced.

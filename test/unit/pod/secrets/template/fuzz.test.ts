@@ -98,8 +98,10 @@ test(`${TEMPLATES} damaged templates are rendered or refused, and no error shows
       await renderTemplate(parseTemplate(source), async () => answer);
     } catch (error) {
       assert.ok(error instanceof TemplateError, source);
-      const line = source.split('\n')[error.line - 1] ?? assert.fail(`no such line: ${source}`);
-      assert.ok(error.column >= 1 && error.column <= line.length + 1, source);
+      const [row = 0, column = 0] =
+        /^line (\d+), column (\d+):/.exec(error.message)?.slice(1).map(Number) ?? [];
+      const line = source.split('\n')[row - 1] ?? assert.fail(`no such line: ${source}`);
+      assert.ok(column >= 1 && column <= line.length + 1, source);
       assert.ok(!error.message.includes(SECRET), error.message);
       refused += 1;
     }

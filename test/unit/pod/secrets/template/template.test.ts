@@ -133,8 +133,7 @@ test('the dot at the top level is never a value, as it is for External Secrets',
 test('an error names the line and the column', () => {
   assert.throws(() => parseTemplate('a\n\n é{{end}}'), {
     name: 'TemplateError',
-    line: 3,
-    column: 3,
+    message: /^line 3, column 3: /,
   });
 });
 
