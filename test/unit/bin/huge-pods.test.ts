@@ -178,15 +178,19 @@ function costliest(pod: PodJson): string {
 }
 
 for (const from of ['list', 'watch'] as const) {
-  test(`a pod in a ${from} costs little even if all of its texts are huge at once`, async () => {
-    const ports = longList([{ containerPort: 1 }], HUGE / 2);
-    const withPorts = ASKING.build();
-    withPorts.spec['initContainers'] = [{ name: 'vault-init', ports }];
-    for (const pod of [costliest(ASKING.build()), JSON.stringify(withPorts)]) {
-      const each = (await bytesHeldBy(() => factsOf(Array(20).fill(pod), from))) / 20;
-      assert.ok(each > 1_000 && each < MOST_BYTES, `${each} bytes`);
-    }
-  });
+  test(
+    `a pod in a ${from} costs little even if all of its texts are huge at once`,
+    AT_SCALE,
+    async () => {
+      const ports = longList([{ containerPort: 1 }], HUGE / 2);
+      const withPorts = ASKING.build();
+      withPorts.spec['initContainers'] = [{ name: 'vault-init', ports }];
+      for (const pod of [costliest(ASKING.build()), JSON.stringify(withPorts)]) {
+        const each = (await bytesHeldBy(() => factsOf(Array(20).fill(pod), from))) / 20;
+        assert.ok(each > 1_000 && each < MOST_BYTES, `${each} bytes`);
+      }
+    },
+  );
 }
 
 test('a text that is cut does not become another valid value', async () => {
