@@ -1,6 +1,7 @@
 /** The limits on a pod in docs/reference/versions-and-limits.md. `check` has no admission policy that could apply them. */
 import { text } from '../../shared/base/json.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
+import { countEntries } from '../../shared/kube/unserved-reference.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { PodTemplate } from '../../shared/wire/kubernetes.ts';
 import { annotationsOf } from '../inject/workloads.ts';
@@ -12,10 +13,9 @@ export function exceededLimit(
 ): string | undefined {
   const containers = allContainers(pod.spec);
   const volumes = pod.spec?.volumes ?? [];
-  const env = containers.flatMap((one) => one.env ?? []);
-  const envFrom = containers.flatMap((one) => one.envFrom ?? []);
   const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
-  const variables = env
+  const variables = containers
+    .flatMap(({ env }) => env ?? [])
     .map(({ valueFrom }) => valueFrom?.secretKeyRef)
     .filter((reference) => isFromVault(reference?.name));
   const files = [
@@ -37,11 +37,7 @@ export function exceededLimit(
       'KiB of references to Secrets from Vault',
     ],
     [Math.max(containers.length, volumes.length), 1_000, 'containers or volumes'],
-    [
-      env.length + envFrom.length + sources.length,
-      20_000,
-      'entries in env, envFrom and projected volumes',
-    ],
+    [countEntries(pod.spec), 20_000, 'entries in env, envFrom and projected volumes'],
   ];
   const [, limit, what] = counts.find(([count, most]) => count > most) ?? [];
   return what && `the pod has more than ${limit?.toLocaleString('en')} ${what}`;

@@ -15,7 +15,6 @@ import type {
   PodTemplate,
   Probe,
   StringMap,
-  Volume,
   VolumeMount,
 } from '../../shared/wire/kubernetes.ts';
 import type { PossibleAdditions } from './policy.ts';
@@ -306,26 +305,18 @@ export function dropEmptyProbes(pod: PodTemplate): void {
   }
 }
 
-interface Lists {
-  initContainers: Container;
-  imagePullSecrets: Named;
-  volumes: Volume;
-  env: EnvVar;
-  volumeMounts: VolumeMount;
-}
-
 type Named = { name?: string };
 
 /**
  * Removes the matching items from the list `owner[key]`, and returns them. If the list becomes empty, it is removed
  * too.
  */
-function remove<Key extends keyof Lists>(
-  owner: { [List in keyof Lists]?: Lists[List][] },
+function remove<Key extends string, Owner extends Partial<Record<Key, Named[]>>>(
+  owner: Owner,
   key: Key,
-  matches: (item: Lists[Key]) => boolean,
-): Lists[Key][] {
-  const items: Lists[Key][] = owner[key] ?? [];
+  matches: (item: NonNullable<Owner[Key]>[number]) => boolean,
+): NonNullable<Owner[Key]>[number][] {
+  const items = owner[key] ?? [];
   const [removed, kept] = [items.filter(matches), items.filter((item) => !matches(item))];
   if (removed.length > 0 && kept.length === 0) delete owner[key];
   else if (removed.length > 0) Reflect.set(owner, key, kept);

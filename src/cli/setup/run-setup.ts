@@ -96,17 +96,9 @@ async function clusterToRemove(
   }
 }
 
-function get<T>(client: KubeClient, name: string, path: string): Promise<T> {
-  return client.json<T>({ name, path, deadlineMs: 10_000 });
-}
-
 async function readClusterId(client: KubeClient): Promise<string> {
-  const system = await get<Namespace>(
-    client,
-    'get the namespace kube-system',
-    '/api/v1/namespaces/kube-system',
-  );
-  const id = system.metadata?.uid;
+  const request = { name: 'get the namespace kube-system', path: '/api/v1/namespaces/kube-system' };
+  const id = (await client.json<Namespace>(request)).metadata?.uid;
   if (!id) throw new Error('the API server names no UID of kube-system');
   return id;
 }
@@ -118,13 +110,10 @@ async function readCluster(client: KubeClient): Promise<ClusterFacts> {
       `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
     );
   }
+  const request = { name: "read the cluster's issuer", path: '/.well-known/openid-configuration' };
   const [id, { issuer }, keys] = await Promise.all([
     readClusterId(client),
-    get<{ issuer?: string }>(
-      client,
-      "read the cluster's issuer",
-      '/.well-known/openid-configuration',
-    ).catch(explainNoKeys),
+    client.json<{ issuer?: string }>(request).catch(explainNoKeys),
     readSigningKeys(client).catch(explainNoKeys),
   ]);
   if (!issuer || keys.length === 0) {

@@ -5,7 +5,6 @@
 import { randomUUID } from 'node:crypto';
 import type { WatchedNamespaces } from '../../shared/base/pattern.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import { listEach } from '../../shared/kube/collections.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ConfigMap, ObjectMeta, Sent } from '../../shared/wire/kubernetes.ts';
@@ -15,7 +14,7 @@ import {
   RECORD_KEY,
   type RevisionRecord,
 } from '../../shared/wire/revision-record.ts';
-import { DRY_RUN, FIELD_MANAGER, GUARD_DENIAL_PREFIX } from './workloads-api.ts';
+import { DRY_RUN, FIELD_MANAGER, isDeniedByGuard } from './workloads-api.ts';
 
 export interface RecordsDeps {
   readonly kube: Pick<KubeClient, 'json' | 'stream'>;
@@ -24,8 +23,6 @@ export interface RecordsDeps {
 }
 
 export const RECORDS_RBAC_RULE = `{apiGroups: [""], resources: [configmaps], resourceNames: [${RECORD_CONFIG_MAP}], verbs: [list, create, patch]}`;
-
-const DEADLINE_MS = 10_000;
 
 /**
  * Returns the valid records of the watched namespaces, by namespace.
@@ -54,7 +51,7 @@ export async function listRecords(
     // A record is one long text, and `parseRecord` has its own limits.
     isUnbounded: true,
     rbacRule: RECORDS_RBAC_RULE,
-    listDeadlineMs: 3 * DEADLINE_MS,
+    listDeadlineMs: 30_000,
   } as const;
   await listEach(collection, {}, store, signal);
   return records;
@@ -90,11 +87,7 @@ async function hideFromOtherTools(
   const annotations = { 'reloader.stakater.com/ignore': 'true' };
   const labels = { 'velero.io/exclude-from-backup': 'true' };
   const query = { fieldManager: `${FIELD_MANAGER}-marks` };
-  try {
-    await apply(kube, { namespace, annotations, labels }, undefined, query, signal);
-  } catch (error) {
-    if (!asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) throw error;
-  }
+  await isDeniedByGuard(apply(kube, { namespace, annotations, labels }, undefined, query, signal));
 }
 
 /**
@@ -122,13 +115,7 @@ export async function isRecordGuarded(
 ): Promise<boolean> {
   // The guard accepts a label that the ConfigMap already has, so the value is new each time.
   const labels = { 'pod.boostport.com/guard-check': randomUUID() };
-  try {
-    await apply(kube, { namespace, labels }, 'dry run', DRY_RUN, signal);
-    return false;
-  } catch (error) {
-    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
-    throw error;
-  }
+  return await isDeniedByGuard(apply(kube, { namespace, labels }, 'dry run', DRY_RUN, signal));
 }
 
 async function apply(
@@ -147,7 +134,6 @@ async function apply(
     path: `${collectionPath(place.namespace)}/${RECORD_CONFIG_MAP}`,
     query: { fieldManager: FIELD_MANAGER, force: 'true', ...query },
     body: { contentType: 'application/apply-patch+yaml', value },
-    deadlineMs: DEADLINE_MS,
     signal,
   });
 }

@@ -82,7 +82,6 @@ const SYNC_TOOLS = new Map<unknown, WorkloadFacts['syncedBy']>([
   ['argocd-controller', 'Argo CD'],
 ]);
 export const DRY_RUN = { dryRun: 'All' };
-const DEADLINE_MS = 10_000;
 
 export const WORKLOADS_RBAC_RULE =
   '{apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch]}';
@@ -100,7 +99,7 @@ export async function getWorkload(
   owner: Owner,
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
-  const request = { name: `get a ${owner.kind}`, path: apiPath(owner), deadlineMs: DEADLINE_MS };
+  const request = { name: `get a ${owner.kind}`, path: apiPath(owner) };
   return decodeWorkload(owner, await kube.json({ ...request, parse: parseTenantJson, signal }));
 }
 
@@ -111,8 +110,13 @@ export async function getWorkload(
  */
 export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): Promise<boolean> {
   const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
+  return await isDeniedByGuard(patch(kube, owner, change, DRY_RUN, signal));
+}
+
+/** @throws any other error of the request */
+export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolean> {
   try {
-    await patch(kube, owner, change, DRY_RUN, signal);
+    await request;
     return false;
   } catch (error) {
     if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
@@ -193,7 +197,6 @@ function patch(
     query: { fieldManager: FIELD_MANAGER, ...query },
     body: { contentType, value },
     parse: parseTenantJson,
-    deadlineMs: DEADLINE_MS,
     signal,
   });
 }

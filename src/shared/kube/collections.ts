@@ -6,7 +6,6 @@ import { asKubeError, withRbacHint } from './api/kube-error.ts';
 import {
   brokenWatch,
   type Collection,
-  keptOf,
   listPage,
   type Query,
   type WatchEvent,
@@ -89,20 +88,16 @@ export async function followObjects<T>(deps: FollowDeps<T>, signal: AbortSignal)
   }
 }
 
+type Named<T> = readonly [name: string, kept: T | undefined];
+
 /** Returns whether the watch has lasted long enough for the next list to follow at once. */
 async function listAndWatch<T>(deps: FollowDeps<T>, signal: AbortSignal): Promise<boolean> {
   const { collection, retries, onChange, clock, random } = deps;
   const objects = new Map<string, T>();
-  const store = (object: KubeObject) => {
-    const decoded = keptOf({ ...collection, isUnbounded: true }, object);
-    if (decoded !== undefined) objects.set(nameOf(object), decoded);
-  };
-  const undecoded: Collection<KubeObject> = {
-    ...collection,
-    decode: (object) => object,
-    isUnbounded: true,
-  };
-  const { version } = await listPage(undecoded, {}, store, signal);
+  const store = ([name, kept]: Named<T>) => kept !== undefined && objects.set(name, kept);
+  const decode = (object: never): Named<T> => [nameOf(object), collection.decode(object)];
+  const named = { ...collection, decode, isUnbounded: true } as const;
+  const { version } = await listPage(named, {}, store, signal);
   signal.throwIfAborted();
   onChange([...objects.values()], decimalVersion(version));
 
@@ -118,16 +113,16 @@ async function listAndWatch<T>(deps: FollowDeps<T>, signal: AbortSignal): Promis
       hasLasted = true;
       retries.succeeded();
     },
-    onEvent(event: WatchEvent<KubeObject>) {
-      if (event.type === 'DELETED') objects.delete(nameOf(event.object));
-      else if (event.object !== undefined) store(event.object);
+    onEvent(event: WatchEvent<Named<T>>) {
+      if (event.object && event.type === 'DELETED') objects.delete(event.object[0]);
+      else if (event.object) store(event.object);
       const reached = decimalVersion(event.version);
       hasEvents = true;
       retries.succeeded();
       if (event.type !== 'BOOKMARK') onChange([...objects.values()], reached);
     },
   };
-  const { error } = await watchOnce(undecoded, watch, signal);
+  const { error } = await watchOnce(named, watch, signal);
   // A broken connection may have worked before. A watch that got only an error never did.
   const wasRefused = !hasEvents && error !== undefined && error.kind !== 'unreachable';
   if (hasLasted && !wasRefused) return true;

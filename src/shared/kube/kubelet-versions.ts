@@ -4,7 +4,7 @@ import { sanitize } from '../base/sanitize.ts';
 import type { KubeNode, List, PodSpec } from '../wire/kubernetes.ts';
 import type { VariableOrigin } from '../wire/old-kubelet.ts';
 import type { KubeClient } from './api/kube-client.ts';
-import { isKubeError } from './api/kube-error.ts';
+import { asKubeError, isKubeError } from './api/kube-error.ts';
 
 /** A pod's app gets variables from Vault, which the kubelet of this node has to read from a file. */
 export interface VariablesOnNode {
@@ -70,16 +70,9 @@ async function readKubeletVersion(
   node: string,
 ): Promise<string | undefined> {
   const query = { fieldSelector: `metadata.name=${node}`, resourceVersion: '0' };
-  const list = await client
-    .json<List<KubeNode>>({
-      name: 'list nodes',
-      path: '/api/v1/nodes',
-      query,
-      deadlineMs: DEADLINE_MS,
-    })
-    .catch((error: unknown) => {
-      if (!isKubeError(error)) throw error;
-    });
-  const version = list?.items?.[0]?.status?.nodeInfo?.kubeletVersion;
+  const request = { name: 'list nodes', path: '/api/v1/nodes', query, deadlineMs: DEADLINE_MS };
+  const list = await client.json<List<KubeNode>>(request).catch(asKubeError);
+  if (isKubeError(list)) return undefined;
+  const version = list.items?.[0]?.status?.nodeInfo?.kubeletVersion;
   return version ? sanitize(version) : undefined;
 }

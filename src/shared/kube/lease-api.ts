@@ -81,7 +81,7 @@ export function createLeaseApi<Lease extends LeaseId, Change>(
   const one = `${path}/${encodeURIComponent(place.name)}`;
   const rbacRule = `a Role in namespace ${place.namespace} with {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, watch, create, patch]}`;
 
-  const ask = async (request: Omit<KubeRequest, 'deadlineMs'>): Promise<Lease> => {
+  const ask = async (request: KubeRequest): Promise<Lease> => {
     try {
       return decode(await client.json(request));
     } catch (error) {

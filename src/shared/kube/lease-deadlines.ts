@@ -9,8 +9,6 @@ const SLOW_MS = LEASE_DEADLINE_MS / 2;
 /** One slow request may be a dead connection. This many in a row mean that the server is slow. */
 const SLOW_REQUESTS_OF_OVERLOAD = 2;
 
-type Request = Omit<KubeRequest, 'deadlineMs'>;
-
 /**
  * A client that sets the deadline of each request for a Lease, except watches. A fixed short deadline would leave
  * the controllers without a leader for as long as the server needs a little more.
@@ -18,7 +16,7 @@ type Request = Omit<KubeRequest, 'deadlineMs'>;
 export function withLeaseDeadlines(client: KubeClient, clock: Clock) {
   /** By the name of the request, because a slow disk of etcd delays writes but not reads. */
   const slowInARow = new Map<string, number>();
-  const start = ({ name }: Request) => {
+  const start = ({ name }: KubeRequest) => {
     const sentAt = clock.now();
     const slowBefore = slowInARow.get(name) ?? 0;
     const isOverloaded = slowBefore >= SLOW_REQUESTS_OF_OVERLOAD;
@@ -31,7 +29,7 @@ export function withLeaseDeadlines(client: KubeClient, clock: Clock) {
     };
   };
   return {
-    async json(request: Request): Promise<unknown> {
+    async json(request: KubeRequest): Promise<unknown> {
       using attempt = start(request);
       const answer = await client.json({ ...request, deadlineMs: attempt.deadlineMs });
       attempt.succeeded();

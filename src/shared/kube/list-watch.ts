@@ -148,7 +148,7 @@ export async function watchOnce<T>(
   };
   const name = `watch ${collection.name}`;
   const signal = AbortSignal.any([stop, silence.signal]);
-  const request = { name, path: collection.path, query, deadlineMs: undefined, signal, onAccepted };
+  const request = { name, path: collection.path, query, signal, onAccepted };
   const lines = lineSplitter(MAX_OBJECT_BYTES);
   try {
     expectData();
@@ -190,7 +190,7 @@ function parse({ isUnbounded }: Collection<unknown>, bytes: Buffer): unknown {
   return isUnbounded ? parseJson(bytes) : parseTenantJson(bytes);
 }
 
-export function keptOf<T>(collection: Collection<T>, object: unknown): T | undefined {
+function keptOf<T>(collection: Collection<T>, object: unknown): T | undefined {
   const { decode, isUnbounded, onUnreadable } = collection;
   try {
     // The API server has validated the object, so it has the type that the decoder names.

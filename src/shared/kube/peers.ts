@@ -136,7 +136,7 @@ async function getEndpoints(
   const name = 'get endpoints';
   const path = `${all.path}/${encodeURIComponent(place.service)}`;
   try {
-    return peersOfEndpoints(await client.json({ name, path, deadlineMs: DEADLINE_MS, signal }));
+    return peersOfEndpoints(await client.json({ name, path, signal }));
   } catch (error) {
     if (isKubeError(error) && error.kind === 'notFound') return [];
     throw withRbacHint(error, name, all.rbacRule);

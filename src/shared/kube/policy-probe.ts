@@ -34,7 +34,6 @@ interface ProbeDeps {
 }
 
 const PROBE_NAME = 'kubernetes-vault-probe';
-const DEADLINE_MS = 10_000;
 /** An API server loads a new policy within seconds, and the chart starts our programs at the same time. */
 const LOADING_MS = 15_000;
 const RETRY_MS = 1_000;
@@ -120,7 +119,6 @@ async function dryRun(
     path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`,
     query: { dryRun: 'All' },
     body: { contentType: 'application/json', value },
-    deadlineMs: DEADLINE_MS,
   });
   return event.message;
 }

@@ -11,7 +11,6 @@ export async function readSigningKeys(client: KubeClient): Promise<string[]> {
     name: "read the cluster's keys",
     path: '/openid/v1/jwks',
     accept: 'application/jwk-set+json',
-    deadlineMs: 10_000,
   };
   return pemsOf(await client.json(request));
 }

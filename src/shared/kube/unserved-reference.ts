@@ -42,16 +42,18 @@ export function unservedReference(
 /** The limits in deploy/policies/pieces/names-from-vault.cel. They apply only to a pod without our annotations. */
 export const SEARCH_LIMITS = { containers: 1_000, volumes: 1_000, entries: 20_000 } as const;
 
-export function isTooLargeToSearch(spec: PodSpec): boolean {
-  const containers = allContainers(spec);
-  const volumes = spec.volumes ?? [];
-  const entries = [
-    ...containers.flatMap(({ env, envFrom }) => [env?.length, envFrom?.length]),
-    ...volumes.map(({ projected }) => projected?.sources?.length),
+/** Counts the entries in `env`, `envFrom` and projected volumes. */
+export function countEntries(spec: PodSpec = {}): number {
+  return [
+    ...allContainers(spec).flatMap(({ env, envFrom }) => [env?.length, envFrom?.length]),
+    ...(spec.volumes ?? []).map(({ projected }) => projected?.sources?.length),
   ].reduce((sum: number, length) => sum + (length ?? 0), 0);
+}
+
+export function isTooLargeToSearch(spec: PodSpec): boolean {
   return (
-    containers.length > SEARCH_LIMITS.containers ||
-    volumes.length > SEARCH_LIMITS.volumes ||
-    entries > SEARCH_LIMITS.entries
+    allContainers(spec).length > SEARCH_LIMITS.containers ||
+    (spec.volumes?.length ?? 0) > SEARCH_LIMITS.volumes ||
+    countEntries(spec) > SEARCH_LIMITS.entries
   );
 }

@@ -29,10 +29,8 @@ export function isTooOldFor(feature: Feature, version: string | undefined): bool
   return Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) < FIRST_MINOR[feature];
 }
 
-const DEADLINE_MS = 10_000;
-
 /** Returns the API server's version, fit for a message. A server that emulates an older version counts as that one. */
-export async function readVersion(client: KubeClient, deadlineMs = DEADLINE_MS): Promise<string> {
+export async function readVersion(client: KubeClient, deadlineMs?: number): Promise<string> {
   const request = { name: 'get the version', path: '/version', deadlineMs };
   const answer = await client.json<ServerVersion>(request);
   const version = answer.gitVersion ?? '';
@@ -58,7 +56,7 @@ export async function findPolicyApi(client: KubeClient): Promise<PolicyApi | und
 async function servesPolicies(client: KubeClient, api: PolicyApi): Promise<boolean> {
   const path = `${POLICY_GROUP}/${api}`;
   const group = await client
-    .json<ApiResources>({ name: 'list the kinds of policies', path, deadlineMs: DEADLINE_MS })
+    .json<ApiResources>({ name: 'list the kinds of policies', path })
     .catch((error: unknown) => {
       if (!isKubeError(error) || error.kind !== 'notFound') throw error;
     });

@@ -7,14 +7,15 @@ import { fieldsIn, text } from '../../../shared/base/json.ts';
 import { PROXY_DEADLINE_MS, throughProxy } from '../../../shared/base/proxy.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeCredentials } from '../../../shared/kube/api/credentials.ts';
-import type { KubeClient, KubeRequest } from '../../../shared/kube/api/kube-client.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { KubeAccess } from '../../../shared/kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
+import type { Query } from '../../../shared/kube/list-watch.ts';
 import { isTooOldFor } from '../../../shared/kube/versions.ts';
 import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
-import type { KubeNode, ServerVersion } from '../../../shared/wire/kubernetes.ts';
+import type { KubeNode, List, ServerVersion } from '../../../shared/wire/kubernetes.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   checkCertificate,
@@ -24,14 +25,15 @@ import {
   type SeenCertificate,
 } from '../probe.ts';
 
-const DEADLINE_MS = 10_000;
-
-/** Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
-export async function askApiServer<T>(
+/** Lists a few objects in one request. Returns the error instead of throwing it: for the doctor, it is one more thing to report. */
+export async function listFew<T>(
   client: KubeClient,
-  request: Omit<KubeRequest, 'deadlineMs'>,
-): Promise<T | KubeError> {
-  return await client.json<T>({ ...request, deadlineMs: DEADLINE_MS }).catch(asKubeError);
+  path: string,
+  query: Query = {},
+): Promise<T[] | KubeError> {
+  const name = `list ${path.split('/').at(-1)}`;
+  const list = await client.json<List<T>>({ name, path, query }).catch(asKubeError);
+  return isKubeError(list) ? list : (list.items ?? []);
 }
 
 const it = about('kubernetes.api');
@@ -102,10 +104,8 @@ function checkVersion(origin: string, status: number, body: string): Finding {
  */
 export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
   if (client === undefined) return [];
-  const server = await askApiServer<ServerVersion>(client, {
-    name: 'get the version',
-    path: '/version',
-  });
+  const request = { name: 'get the version', path: '/version' };
+  const server = await client.json<ServerVersion>(request).catch(asKubeError);
   if (isKubeError(server) || isTooOldFor('variables', server.gitVersion)) return [];
   const all = collectionAt(client, '/api/v1/nodes', (node: KubeNode) => ({
     name: node.metadata?.name,

@@ -7,12 +7,11 @@ import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { podOfHolder, unfitReasonOf } from '../../../shared/kube/leader-lease.ts';
 import type { Lease } from '../../../shared/wire/kubernetes.ts';
 import { UNFIT_REASONS, type UnfitReason } from '../../../shared/wire/unfit.ts';
 import { about, type Finding } from '../finding.ts';
-import { askApiServer } from './api-server.ts';
 
 /** The Lease has the name of the controllers' Service. */
 export type OwnService = Pick<ControllerSettings['kubernetes'], 'serviceNamespace' | 'service'>;
@@ -63,7 +62,7 @@ function isFresh({ renewedAt }: HeldLease, now: number): boolean {
 async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Finding> {
   const [namespace, name] = [own.serviceNamespace, own.service].map(encodeURIComponent);
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
-  const lease = await askApiServer<Lease>(client, { name: 'get the Lease', path });
+  const lease = await client.json<Lease>({ name: 'get the Lease', path }).catch(asKubeError);
   if (isKubeError(lease)) {
     if (lease.kind === 'notFound') return noLeader(`there is no Lease ${namespace}/${name}`);
     return it.skipped(`the leader is unknown: ${lease.message}`);

@@ -11,12 +11,12 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../../shared/kube/api/kube-client.ts';
-import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { AccessReview, SelfSubjectReview, Sent } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { isUsable } from '../probe.ts';
-import { askApiServer, examineApiServer } from './api-server.ts';
+import { examineApiServer } from './api-server.ts';
 
 /** Has clients for further checks, unless no further requests are possible. */
 interface Kubernetes {
@@ -70,12 +70,9 @@ function review<T extends SelfSubjectReview | AccessReview>(
   name: string,
   value: Sent<T> & { readonly kind: string },
 ): Promise<T | KubeError> {
-  return askApiServer<T>(client, {
-    name,
-    method: 'POST',
-    path: `/apis/${value.apiVersion}/${value.kind.toLowerCase()}s`,
-    body: { contentType: 'application/json', value },
-  });
+  const path = `/apis/${value.apiVersion}/${value.kind.toLowerCase()}s`;
+  const body = { contentType: 'application/json', value };
+  return client.json<T>({ name, method: 'POST', path, body }).catch(asKubeError);
 }
 
 /**

@@ -14,6 +14,7 @@ import type {
 } from '../../../shared/wire/kubernetes.ts';
 import { about, type Finding } from '../finding.ts';
 import { selects } from '../pod/network/policy-rules.ts';
+import { listFew } from './api-server.ts';
 import type { OwnService } from './election.ts';
 
 interface NodeFacts {
@@ -88,9 +89,8 @@ async function specOf(
 ): Promise<PodSpec | undefined> {
   if (pod === undefined) return undefined;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`;
-  const specs = collectionAt(client, path, ({ spec }: Pod) => spec);
-  const found = await listAll(specs, { fieldSelector: `metadata.name=${pod}` }).catch(asKubeError);
-  return isKubeError(found) ? undefined : found[0];
+  const found = await listFew<Pod>(client, path, { fieldSelector: `metadata.name=${pod}` });
+  return isKubeError(found) ? undefined : found[0]?.spec;
 }
 
 /** Applies the pod's nodeSelector and required node affinity. A term that names nodes counts as not met. */

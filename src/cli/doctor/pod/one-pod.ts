@@ -17,10 +17,10 @@ import { isStartedSidecar } from '../../../shared/kube/init-facts.ts';
 import { kubeletVersions } from '../../../shared/kube/kubelet-versions.ts';
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../../shared/kube/policy-probe.ts';
-import type { KubeEvent, List, Pod } from '../../../shared/wire/kubernetes.ts';
+import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { oldKubeletProblem } from '../../../shared/wire/old-kubelet.ts';
 import { parseRoleName } from '../../../shared/wire/role-name.ts';
-import { askApiServer } from '../cluster/api-server.ts';
+import { listFew } from '../cluster/api-server.ts';
 import { checkElectionForPod, examineElection } from '../cluster/election.ts';
 import { examineKubernetes } from '../cluster/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
@@ -106,22 +106,19 @@ export async function findPod(
   const it = about('pod.exists');
   const remedy = 'check the findings about the API server and permissions';
   const unread = ({ message }: Error) => it.failed(`it cannot be read: ${message}`, remedy);
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`;
   const list = (query: Record<string, string>) =>
-    askApiServer<List<Pod>>(client, {
-      name: 'list pods',
-      path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`,
-      query: { fieldSelector: `metadata.name=${name}`, ...query },
-    });
+    listFew<Pod>(client, path, { fieldSelector: `metadata.name=${name}`, ...query });
   const byName = await list({});
   if (isKubeError(byName)) return [unread(byName)];
-  const json = byName.items?.[0] ?? {};
+  const json = byName[0] ?? {};
   const pod = decodePodWithTokenClaim(json);
   if (pod === undefined) {
     return [it.failed(`there is no pod ${name} in namespace ${namespace}`, 'correct its name')];
   }
   const selected = labelSelector === undefined ? byName : await list({ labelSelector });
   if (isKubeError(selected)) return [unread(selected)];
-  const found = { pod, json, selected: Boolean(selected.items?.length) };
+  const found = { pod, json, selected: selected.length > 0 };
   return [it.ok(`${namespace}/${name} exists, in phase ${sanitize(pod.phase)}`), found];
 }
 
@@ -291,16 +288,15 @@ export async function examineLastEvent(
   isWell = false,
 ): Promise<Finding> {
   const it = about('pod.last-event');
-  const list = await askApiServer<List<KubeEvent>>(client, {
-    name: 'list Events',
-    path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`,
-    query: { fieldSelector: `involvedObject.uid=${uid}` },
+  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
+  const list = await listFew<KubeEvent>(client, path, {
+    fieldSelector: `involvedObject.uid=${uid}`,
   });
   if (isKubeError(list)) {
     const describe = runnable(`kubectl describe pod -n ${namespace} ${name}`);
     return it.skipped(advise`${list.message}; check with: ${describe}`);
   }
-  const event = (list.items ?? [])
+  const event = list
     .filter(({ reason }) => describeReason(reason ?? '')?.isAboutDelivery)
     .toSorted((a, b) => (time(a.lastTimestamp) ?? 0) - (time(b.lastTimestamp) ?? 0))
     .at(-1);

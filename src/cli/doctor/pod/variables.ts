@@ -8,8 +8,8 @@ import { podScope } from '../../../shared/kube/follow-pods.ts';
 import { variableOrigins } from '../../../shared/kube/kubelet-versions.ts';
 import { sandboxProblem } from '../../../shared/kube/sandbox.ts';
 import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
-import type { KubeEvent, List, Pod } from '../../../shared/wire/kubernetes.ts';
-import { askApiServer } from '../cluster/api-server.ts';
+import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
+import { listFew } from '../cluster/api-server.ts';
 import { about, type Finding } from '../finding.ts';
 
 const REMEDY = `use files or ${A_REAL_SECRET}`;
@@ -25,13 +25,10 @@ export async function examineRefusedPods(
   client: KubeClient,
   watch: WatchedNamespaces,
 ): Promise<Finding[]> {
-  const events = await askApiServer<List<KubeEvent>>(client, {
-    name: 'list Events',
-    path: `/api/v1${watch.kind === 'one' ? `/namespaces/${watch.name}` : ''}/events`,
-    query: { fieldSelector: 'reason=FailedCreate' },
-  });
+  const path = `/api/v1${watch.kind === 'one' ? `/namespaces/${watch.name}` : ''}/events`;
+  const events = await listFew<KubeEvent>(client, path, { fieldSelector: 'reason=FailedCreate' });
   if (isKubeError(events)) return [];
-  const owners = (events.items ?? [])
+  const owners = events
     .filter(({ message }) => REFUSAL.test(message ?? ''))
     .map(({ involvedObject }) => involvedObject)
     .filter(({ namespace }) => podScope(watch).includes(namespace ?? ''))

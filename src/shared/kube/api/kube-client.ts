@@ -35,8 +35,8 @@ export interface KubeRequest {
   readonly accept?: string;
   /** What `json` parses the answer with, if not `parseJson`. */
   readonly parse?: typeof parseJson;
-  /** Time limit for the whole response, in milliseconds. Undefined for a watch. */
-  readonly deadlineMs: number | undefined;
+  /** Time limit for the whole response, in milliseconds. By default, `json` has 10 s, and `stream` is a watch, which has none. */
+  readonly deadlineMs?: number | undefined;
   /** Time limit for the TCP and TLS handshakes, if not the usual 10 s. */
   readonly connectMs?: number | undefined;
   readonly signal?: AbortSignal;
@@ -63,6 +63,7 @@ export interface KubeClient {
 /** etcd limits an object to 1.5 MB. In JSON, escaping can make it several times larger. */
 export const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
 const MAX_REFUSAL_BYTES = 64 * 1024;
+const JSON_DEADLINE_MS = 10_000;
 /** Time limit for the TCP and TLS handshakes. */
 const CONNECT_DEADLINE_MS = 10_000;
 /**
@@ -91,10 +92,10 @@ export function createKubeClient(credentials: KubeCredentials, clock: Clock): Ku
   const connections = new Connections(credentials, clock);
   return {
     stream: (request) => connections.stream(request),
-    async json<T>(request: KubeRequest) {
+    async json<T>({ deadlineMs = JSON_DEADLINE_MS, ...request }: KubeRequest) {
       try {
         const bytes = byteCollector('the answer', MAX_OBJECT_BYTES);
-        for await (const part of connections.stream(request)) bytes.add(part);
+        for await (const part of connections.stream({ ...request, deadlineMs })) bytes.add(part);
         const answer = (request.parse ?? parseJson)(bytes.take());
         if (!isObject(answer)) throw new MalformedJsonError('not a JSON object');
         return answer as T;

@@ -66,7 +66,6 @@ export const EVENTS_RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [
 
 const MAX_NAME_LENGTH = 253;
 export const MAX_MESSAGE_LENGTH = 1_024;
-const DEADLINE_MS = 10_000;
 
 declare const isCompact: unique symbol;
 
@@ -118,7 +117,6 @@ export async function writeEvent(
 ): Promise<void> {
   const { namespace, name, uid, kind } = notice.pod;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`;
-  const limits = { deadlineMs: DEADLINE_MS, signal };
   const change: Sent<KubeEvent> = {
     message: notice.message,
     count: event.count,
@@ -127,7 +125,7 @@ export async function writeEvent(
   const patch = async () => {
     const body = { contentType: 'application/merge-patch+json', value: change };
     const one = `${path}/${encodeURIComponent(event.name)}`;
-    await client.json({ name: 'patch an Event', method: 'PATCH', path: one, body, ...limits });
+    await client.json({ name: 'patch an Event', method: 'PATCH', path: one, body, signal });
   };
   try {
     if (event.exists) return await patch();
@@ -154,7 +152,7 @@ export async function writeEvent(
   };
   try {
     const body = { contentType: 'application/json', value };
-    await client.json({ name: 'create an Event', method: 'POST', path, body, ...limits });
+    await client.json({ name: 'create an Event', method: 'POST', path, body, signal });
   } catch (error) {
     // Another controller created it, or an earlier attempt whose response was lost.
     if (asKubeError(error).kind !== 'conflict') throw error;

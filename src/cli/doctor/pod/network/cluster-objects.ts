@@ -2,10 +2,8 @@
 import { createReadStream } from 'node:fs';
 import { fieldsIn, listOf } from '../../../../shared/base/json.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
-import { isKubeError } from '../../../../shared/kube/api/kube-error.ts';
 import type {
   KubeObject,
-  List,
   Namespace,
   NetworkPolicy,
   Pod,
@@ -13,7 +11,7 @@ import type {
   StringMap,
 } from '../../../../shared/wire/kubernetes.ts';
 import { objectsOfKind } from '../../../inject/shapes.ts';
-import { askApiServer } from '../../cluster/api-server.ts';
+import { listFew } from '../../cluster/api-server.ts';
 import { selects } from './policy-rules.ts';
 
 /** A method returns undefined if the object doesn't exist or cannot be read. */
@@ -25,11 +23,9 @@ export interface ClusterObjects {
 }
 
 export function objectsFromApiServer(client: KubeClient): ClusterObjects {
-  const list = async <T>(group: string, namespace: string, resource: string, query = {}) => {
+  const list = <T>(group: string, namespace: string, resource: string, query = {}) => {
     const within = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-    const path = `${group}${within}/${resource}`;
-    const answer = await askApiServer<List<T>>(client, { name: `list ${resource}`, path, query });
-    return isKubeError(answer) ? answer : (answer.items ?? []);
+    return listFew<T>(client, `${group}${within}/${resource}`, query);
   };
   const core = async <T>(namespace: string, resource: string, query: object) => {
     const found = await list<T>('/api/v1', namespace, resource, query);
