@@ -14,7 +14,7 @@ import { revoke } from '../base/retry.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { RequiredCapability, TokenState } from '../context/pod-secrets.ts';
 import type { Renewal } from '../credential/renewal.ts';
-import { stateFile } from '../credential/state-file.ts';
+import { type StateFile, stateFile } from '../credential/state-file.ts';
 import { requestToken } from '../login/service-account.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
 
@@ -101,17 +101,21 @@ export class DenialHandler implements TokenState {
 
 /** Saves the token's usage for the next run, and returns whether that succeeded. */
 function saveTokenUsage(pod: OwnPod, tokenUsage: TokenUsage): boolean {
-  const file = stateFile(pod, 'trial.json');
+  const file = usageFile(pod);
   file.write(() => ({ ...tokenUsage }));
   return file.read() !== undefined;
 }
 
 /** Reads and deletes what the previous run saved. It is only there if that run exited to try a new token. */
 export function takeSavedTokenUsage(pod: OwnPod): TokenUsage | undefined {
-  const file = stateFile(pod, 'trial.json');
+  const file = usageFile(pod);
   const usage = file.read() as TokenUsage | undefined;
   if (usage !== undefined) file.remove();
   return usage;
+}
+
+function usageFile(pod: OwnPod): StateFile {
+  return stateFile(pod, 'trial.json');
 }
 
 /**

@@ -10,7 +10,7 @@ import type { Answer } from '../../shared/wire/push-answer.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import type { OwnPod } from '../context/pod.ts';
 import { errorIfTokenInvalid } from '../credential/renewal.ts';
-import { fromUnixTime, stateFile, toUnixTime } from '../credential/state-file.ts';
+import { fromUnixTime, type StateFile, stateFile, toUnixTime } from '../credential/state-file.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from '../login/login.ts';
 import { declinePushes } from '../login/push/push-endpoint.ts';
 import { DONE, refusal } from '../login/push/push-selector.ts';
@@ -103,7 +103,7 @@ async function tryNewToken(
 }
 
 export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewedAt: number): void {
-  stateFile(pod, 'token.json').write(() => ({
+  tokenStateFile(pod).write(() => ({
     ...token,
     token: token.token.reveal(),
     role,
@@ -114,13 +114,17 @@ export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewed
 
 /** Deletes the saved token, so that the sidecar's next run logs in again. */
 export function forgetToken(pod: OwnPod): void {
-  stateFile(pod, 'token.json').remove();
+  tokenStateFile(pod).remove();
+}
+
+function tokenStateFile(pod: OwnPod): StateFile {
+  return stateFile(pod, 'token.json');
 }
 
 /** Returns a login with the saved token, or undefined if there is no such token or Vault no longer accepts it. */
 async function resume(pod: OwnPod): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
-  const saved = stateFile(pod, 'token.json').read() as SavedToken | undefined;
+  const saved = tokenStateFile(pod).read() as SavedToken | undefined;
   // `pinnedVault` is the Vault that VAULT_ADDR names. Without it, only a push could tell the sidecar Vault's address.
   if (saved === undefined || settings.pinnedVault === undefined) return undefined;
   const { role, renewedAt, isHandedOver, ...rest } = saved;
