@@ -54,7 +54,7 @@ export async function startElection(deps: ElectionDeps): Promise<StartedElection
   const { peerPort: port, election: engine } = settings;
   const self = selfOf(variables);
   const roster: Roster = { self, peers: [], leaders: [] };
-  const endpoint = { port, address: undefined, portKey: 'peerPort', addressKey: 'peerPort' };
+  const endpoint = { port, portKey: 'peerPort' };
   using starting = new DisposableStack();
   starting.use(await startPeerServer({ ...deps, endpoint, identity: self.identity }));
 

@@ -8,8 +8,6 @@ import { listenOn } from '../../shared/telemetry/http-server.ts';
 import { DEFAULT_REVERSE_PORT } from '../../shared/wire/push.ts';
 import type { ControllerContext } from './context.ts';
 
-const KEY = 'namespaceRoles.reversePort';
-
 /**
  * Accepts the pods' reverse connections. A standby holds them too, so that it can push as soon as it leads.
  * @throws ListenError, unless the port is the default
@@ -22,7 +20,7 @@ export async function serveReversePort(
   if (!port) return undefined;
   const server = createServer({ noDelay: true }, (socket) => connections.add(socket));
   try {
-    const endpoint = { port, address: undefined, portKey: KEY, addressKey: KEY };
+    const endpoint = { port, portKey: 'namespaceRoles.reversePort' };
     await listenOn(server, endpoint, MAX_REVERSE_CONNECTIONS);
   } catch (error) {
     // An installation that is older than this port may use it for something else.

@@ -65,7 +65,8 @@ export async function startController(
   const pods = podReadiness();
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
-  starting.use(await serveHealth(context, checks));
+  const healthEndpoint = { port: settings.health.port, portKey: 'health.port' };
+  starting.use(await startHealthServer(healthEndpoint, checks, logger));
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness };
   starting.use(await serveStatus({ ...context, ...parts, checks, history }));
   starting.use(await serveReversePort(context, reverse));
@@ -93,16 +94,6 @@ export async function startController(
       started.dispose();
     },
   };
-}
-
-/** @throws ListenError */
-function serveHealth(
-  { settings, logger }: ControllerContext,
-  checks: readonly ReadinessCheck[],
-): Promise<Disposable> {
-  const keys = { portKey: 'health.port', addressKey: 'health.port' };
-  const endpoint = { port: settings.health.port, address: undefined, ...keys };
-  return startHealthServer(endpoint, checks, logger);
 }
 
 /** Always ok: an invalid configuration ends the start before there is a health server. */

@@ -58,8 +58,7 @@ export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
     logger.error({ error }, 'could not serve the status page'),
   );
   try {
-    const keys = { portKey: 'status.port', addressKey: 'status.port' };
-    running.use(await serve(server, { port, address: '127.0.0.1', ...keys }));
+    running.use(await serve(server, { port, address: '127.0.0.1', portKey: 'status.port' }));
   } catch (error) {
     // An installation that is older than the page may use this port for something else.
     if (port !== DEFAULT_STATUS_PORT) throw error;

@@ -79,9 +79,10 @@ function send(request: IncomingMessage, response: ServerResponse, answer: TextAn
 export interface ListenAddress {
   readonly port: number;
   /** An IP address. Undefined: all. */
-  readonly address: string | undefined;
+  readonly address?: string | undefined;
   readonly portKey: string;
-  readonly addressKey: string;
+  /** Only if the address has a setting of its own. */
+  readonly addressKey?: string;
 }
 
 /** The message names the setting to change. */
@@ -116,18 +117,18 @@ export async function listenOn(
 }
 
 function explain(
-  { port, address, ...keys }: ListenAddress,
+  { port, address, portKey, addressKey = portKey }: ListenAddress,
   { code, message }: NodeJS.ErrnoException,
 ) {
   const place = `port ${port}${address === undefined ? '' : ` of ${address}`}`;
   switch (code) {
     case 'EADDRINUSE':
-      return `${place} is in use: set ${keys.portKey} to a free port`;
+      return `${place} is in use: set ${portKey} to a free port`;
     case 'EACCES':
-      return `this process may not listen on ${place}: set ${keys.portKey} to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0`;
+      return `this process may not listen on ${place}: set ${portKey} to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0`;
     case 'EADDRNOTAVAIL':
-      return `${address} is not an address of this machine: correct ${keys.addressKey}`;
+      return `${address} is not an address of this machine: correct ${addressKey}`;
     default:
-      return `cannot listen on ${place} (${keys.portKey}): ${message}`;
+      return `cannot listen on ${place} (${portKey}): ${message}`;
   }
 }
