@@ -29,7 +29,6 @@ export function explain(report: ProblemReport, setup?: KnownSetup): Explanation 
     case 'not-finished':
       return explainNotFinished(report.exitCode);
     case 'init-failed':
-      return explainInitFailure({ ...report, message: report.detail }, report.pod, setup);
     case 'init-waiting':
       return report.failure
         ? explainInitFailure(report.failure, report.pod, setup)

@@ -7,7 +7,7 @@ import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import type { VaultErrorKind } from '../../../shared/vault/client/vault-error.ts';
 import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
-import type { Failure, FailureReason } from '../../../shared/wire/termination.ts';
+import type { Failure } from '../../../shared/wire/termination.ts';
 import type { Ineligible } from '../eligibility.ts';
 import type { Role } from '../role.ts';
 
@@ -72,10 +72,7 @@ export type DeliveryReport =
   | {
       readonly kind: 'init-failed';
       readonly pod: PodRef;
-      readonly reason: FailureReason;
-      /** The init container's own message. */
-      readonly detail: string;
-      readonly diagnosis?: Diagnosis;
+      readonly failure: Failure;
       readonly isReported: boolean;
     }
   | (PodAndRole & {

@@ -60,8 +60,10 @@ export function eventForReport(
       return report.exitCode === undefined ? undefined : warning(report, 'ended');
     case 'init-waiting':
       return warning(report, SECRETS_TOPIC);
-    case 'init-failed':
-      return warning(report, report.reason.startsWith('secret-') ? SECRETS_TOPIC : report.reason);
+    case 'init-failed': {
+      const { reason } = report.failure;
+      return warning(report, reason.startsWith('secret-') ? SECRETS_TOPIC : reason);
+    }
     case 'interception':
       return warning(report, report.certainty, 'urgent');
     case 'manifest-warning':
@@ -101,7 +103,7 @@ function warningText(
 /** Whether a NetworkPolicy can be the cause: the push doesn't reach the pod, or the pod doesn't reach Vault. */
 function mayBeBlocked(report: ProblemReport): boolean {
   if (report.kind === 'init-failed' || report.kind === 'init-waiting') {
-    const failure = report.kind === 'init-failed' ? report : report.failure;
+    const { failure } = report;
     const { cause, mistakes } = failure?.diagnosis ?? {};
     const hasNoAnswer = mistakes?.some(({ kind }) => kind === 'no-answer') ?? !hasConnected(cause);
     return failure?.reason === 'vault-unavailable' && hasNoAnswer;

@@ -63,7 +63,7 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
     case 'ineligible':
       return report.lacksContainer ? metrics.missingContainers.inc() : undefined;
     case 'init-failed':
-      return metrics.initFailures.inc({ reason: report.reason });
+      return metrics.initFailures.inc({ reason: report.failure.reason });
     case 'interception':
       return metrics.interceptions.inc({ certainty: report.certainty });
     default:

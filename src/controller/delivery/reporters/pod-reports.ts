@@ -169,8 +169,7 @@ export class PodReports {
     const isReported =
       hasAnswered || (failure.reason === 'no-credential' && pod.warning !== undefined);
     if (!isReported) pod.warning = undefined;
-    const { containerId: _, message: detail, ...why } = failure;
-    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), ...why, detail, isReported });
+    this.#report({ kind: 'init-failed', pod: podRef(pod.facts), failure, isReported });
   }
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */

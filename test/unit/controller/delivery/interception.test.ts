@@ -90,7 +90,7 @@ test('S23 a sidecar that answered exchanged and then refuses its old kubelet is 
   const problem = oldKubeletProblem('kube-probe/1.34', 'vault-env') ?? assert.fail();
   await rig.sees(WEB.ended(1).saying('bad-settings', problem));
   assert.deepEqual(alarms(rig), []);
-  assert.equal(rig.reports('init-failed')[0]?.detail, problem);
+  assert.equal(rig.reports('init-failed')[0]?.failure.message, problem);
   const other = await answered('exchanged');
   await other.sees(WEB.ended(1).saying('bad-settings', 'TIMEOUT is no duration'));
   assert.deepEqual(alarms(other), ['delivered-but-not-seen-to-finish']);

@@ -18,7 +18,7 @@ const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
 
 /** The Event of a pod whose init container has ended with this message. */
 function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
-  const { message: detail, ...why } =
+  const failure =
     parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
   const pod = {
     uid: 'u',
@@ -29,7 +29,7 @@ function eventOf(namespace: string, message: string, setup?: KnownSetup): string
     approle: namespace,
     usesNamespaceRole: true,
   };
-  const report = { kind: 'init-failed', pod, ...why, detail, isReported: false } as const;
+  const report = { kind: 'init-failed', pod, failure, isReported: false } as const;
   return compacted(eventForReport(report, setup) ?? assert.fail()).message;
 }
 

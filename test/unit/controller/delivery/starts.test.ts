@@ -229,7 +229,7 @@ test('a failure that the init container explains is reported once for each start
   const [report, ...others] = rig.reports('init-failed');
   assert.equal(others.length, 0);
   assert.deepEqual(
-    [report?.reason, report?.detail, report?.isReported],
+    [report?.failure.reason, report?.failure.message, report?.isReported],
     ['secret-denied', 'the policy needs …', false],
   );
   assert.deepEqual(rig.reports('not-finished'), []);

@@ -94,7 +94,7 @@ for (const { step, stallAt, says, advice } of STEPS) {
     );
     const ended = [error.detail, unread.message].map((text) => {
       const failure = parseFailure(`vault-unavailable: ${text}`) ?? assert.fail();
-      return eventFor({ ...failure, kind: 'init-failed', pod, detail: text, isReported: false });
+      return eventFor({ kind: 'init-failed', pod, failure, isReported: false });
     });
     for (const event of [answered, ...ended]) {
       assertNamesStep(event);
