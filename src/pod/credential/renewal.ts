@@ -220,17 +220,20 @@ export async function errorIfTokenInvalid(
   token: Secret,
   options: CallOptions,
 ): Promise<FinalVaultError | undefined> {
-  const denialOf = (request: Promise<unknown>) =>
-    request.then(
-      () => undefined,
-      (error: unknown) => {
-        if (!(error instanceof FinalVaultError)) throw error;
-        return error.kind === 'denied' ? error : undefined;
-      },
-    );
   // Without the default policy, a valid token may be allowed only one of lookup-self and renew-self, so both are tried.
   const lookupDenial = await denialOf(lookupSelf(vault, token, options));
   return lookupDenial && denialOf(renewSelf(vault, token, options));
+}
+
+/** @throws RetryableVaultError, which says nothing about the token */
+export function denialOf(request: Promise<unknown>): Promise<FinalVaultError | undefined> {
+  return request.then(
+    () => undefined,
+    (error: unknown) => {
+      if (!(error instanceof FinalVaultError)) throw error;
+      return error.kind === 'denied' ? error : undefined;
+    },
+  );
 }
 
 /** Returns 80 to 100 % of SECRETS_REFRESH. The jitter keeps pods that started together from querying Vault together. */

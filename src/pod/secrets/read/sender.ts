@@ -63,9 +63,7 @@ export class SecretSender {
     this.requestCount += 1;
     const text = await vault
       .send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
-        deadlineMs: isKv
-          ? MIN_TIMEOUT_MS
-          : Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, timeoutMs)),
+        deadlineMs: isKv ? MIN_TIMEOUT_MS : boundedTimeout(timeoutMs),
         onDate(header) {
           date = Date.parse(header);
         },
@@ -100,6 +98,10 @@ export class SecretSender {
     // Without a Date header, `skewMs` is NaN and the node's time is used.
     return skewMs > 2_000 ? date : now;
   }
+}
+
+export function boundedTimeout(ms: number): number {
+  return Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, ms));
 }
 
 function bodyOf(args: Readonly<Record<string, string>>): Fields {

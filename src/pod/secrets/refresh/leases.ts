@@ -3,19 +3,14 @@
 import { type Fields, isObject, text } from '../../../shared/base/json.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import { ask, type VaultClient } from '../../../shared/vault/client/vault-client.ts';
-import {
-  FinalVaultError,
-  RetryableVaultError,
-  vaultFailure,
-} from '../../../shared/vault/client/vault-error.ts';
+import { FinalVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../../../shared/vault/token.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
+import { denialOf } from '../../credential/renewal.ts';
 import type { SecretAnswer } from '../read/answer.ts';
 import { policyLine } from '../read/request.ts';
+import { boundedTimeout } from '../read/sender.ts';
 
-const MIN_TIMEOUT_MS = 10_000;
-/** Vault's own default limit for the duration of a request. */
-const MAX_TIMEOUT_MS = 90_000;
 /** A renewal for this long exceeds any realistic max TTL. */
 const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
 
@@ -49,9 +44,8 @@ export async function renewLease(
     token: login.token,
     body,
   } as const;
-  const deadlineMs = Math.max(MIN_TIMEOUT_MS, Math.min(MAX_TIMEOUT_MS, lifetime.ms / 4));
   try {
-    const answer = await ask(vault, request, { deadlineMs });
+    const answer = await ask(vault, request, { deadlineMs: boundedTimeout(lifetime.ms / 4) });
     return { kind: 'renewed', ttlMs: answer.number('lease_duration') * 1_000 };
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
@@ -100,9 +94,7 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
 async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean> {
   const token = text(auth['client_token']);
   if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
-  const lookup = await lookupSelf(vault, new Secret(token)).catch(vaultFailure);
-  if (lookup instanceof RetryableVaultError) throw lookup;
-  return lookup instanceof FinalVaultError && lookup.kind === 'denied';
+  return (await denialOf(lookupSelf(vault, new Secret(token)))) !== undefined;
 }
 
 /** The pattern excludes "lease not found or lease is not renewable", which does not prove that the lease is gone. */

@@ -52,8 +52,9 @@ export function replaceFiles(
     (useHardLinks ? updateHardLinks : updateSymlinks)(root, previous, isTaken);
     return false;
   }
-  const folder = writeSet(root, files, defaultMode);
+  const folder = randomHiddenName();
   try {
+    writeSet(root, folder, files, defaultMode);
     if (previous !== undefined) unlink(previous);
     // The hard links come before `..data`, so that the next run still sees a change if this one is killed in between.
     if (useHardLinks) updateHardLinks(root, folder, isTaken);
@@ -79,11 +80,15 @@ function renameIfPresent(root: string, from: string, to: string): void {
 }
 
 /**
- * Writes the files to a new folder, and returns the folder's name. After a failure, the folder is removed.
+ * Creates the folder, and writes the files to it.
  * @throws InitError
  */
-function writeSet(root: string, files: readonly RenderedFile[], defaultMode: number): string {
-  const folder = randomHiddenName();
+function writeSet(
+  root: string,
+  folder: string,
+  files: readonly RenderedFile[],
+  defaultMode: number,
+): void {
   // The app may run as another user, and must be able to enter the folders whatever umask this process inherited.
   const umask = process.umask(0o022);
   try {
@@ -95,10 +100,6 @@ function writeSet(root: string, files: readonly RenderedFile[], defaultMode: num
         createFile(file, content, mode ?? defaultMode);
       });
     }
-    return folder;
-  } catch (error) {
-    rmSync(join(root, folder), { recursive: true, force: true });
-    throw error;
   } finally {
     process.umask(umask);
   }
