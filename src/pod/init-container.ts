@@ -66,7 +66,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const sidecar = startSidecar(pod, login, token, secrets);
   probes.setSidecar(sidecar);
   pod.keepMemorySmall();
-  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.kubeletTooOld]);
+  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.waitForOldKubelet()]);
   if (cause === 'spent') {
     sidecar.stop('spent');
     pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');

@@ -117,7 +117,9 @@ async function writeSecrets(
         name,
         reportFrom,
       })),
-      versions: settings.reportVersions ? reportVersions(outputs, reader, settings) : undefined,
+      versions: settings.reportVersions
+        ? reportVersions(outputs, reader.mounts, settings)
+        : undefined,
     },
     keepFresh: (tokenState, signal) =>
       new Rotation(

@@ -44,7 +44,7 @@ export interface Probes {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
   /** Resolves if the kubelet is too old to give the app the environment variables that hold its secrets. */
-  readonly kubeletTooOld: Promise<InitError>;
+  waitForOldKubelet(): Promise<InitError>;
 }
 
 /**
@@ -57,7 +57,6 @@ export function serveProbes(
   connector: Pick<ReverseConnector, 'stayConnectedFor'>,
 ): Probes {
   const { clock, secrets, settings } = pod;
-  const started = Promise.withResolvers<void>();
   const kubelet = watchKubelet(pod);
   let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
   let lastPoll: Poll | undefined;
@@ -121,11 +120,10 @@ export function serveProbes(
   return {
     setSidecar(health) {
       sidecar = { health, since: clock.now() };
-      started.resolve();
       for (const release of heldProbes) release();
       updateConnector();
     },
-    kubeletTooOld: started.promise.then(() => kubelet.waitForUnsupportedVersion()),
+    waitForOldKubelet: kubelet.waitForUnsupportedVersion,
   };
 }
 

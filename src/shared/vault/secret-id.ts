@@ -38,7 +38,6 @@ export interface MintedSecretId {
 export async function mintSecretId(
   client: VaultClient,
   mint: MintRequest,
-  options?: CallOptions,
 ): Promise<MintedSecretId> {
   const name = `mint a secret_id for role ${mint.role}`;
   const { mount, role, wrappingTtlSeconds, metadata, cidrList, tokenBoundCidrs } = mint;
@@ -50,7 +49,7 @@ export async function mintSecretId(
   };
   const path = secretIdPath(mount, role);
   const request = { name, method: 'POST', path, wrappingTtlSeconds, body } as const;
-  const answer = await ask(client, request, options);
+  const answer = await ask(client, request);
   if (answer.values['data'] && !answer.values['wrap_info']) {
     const cause = 'a proxy may be stripping the X-Vault-Wrap-TTL header';
     throw new FinalVaultError('rejected', name, `Vault did not wrap the secret_id: ${cause}`);
@@ -146,13 +145,12 @@ export interface MintedAccessor {
 export async function destroySecretId(
   client: VaultClient,
   { mount, role, accessor }: MintedAccessor,
-  options?: CallOptions,
 ): Promise<void> {
   const name = `destroy a secret_id of role ${role}`;
   const path = `${secretIdPath(mount, role)}-accessor/destroy`;
   const body = { secret_id_accessor: accessor };
   try {
-    await client.send({ name, method: 'POST', path, body }, options);
+    await client.send({ name, method: 'POST', path, body });
   } catch (error) {
     // If it is gone, OpenBao says so with 500, and Vault with 404.
     if (!vaultFailure(error).detail.includes('failed to find accessor entry')) throw error;

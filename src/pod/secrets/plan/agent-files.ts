@@ -1,8 +1,8 @@
 /** Supports pods that are annotated for HashiCorp's Vault Agent Injector, by writing the files that it would write. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
-import { decodeUnicode, type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
+import { type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
 import { isFileName, type SecretFile } from './grammar.ts';
 
 /**
@@ -26,11 +26,6 @@ export function usesPlainFiles(
   const hasAgentAnnotations = existsSync(join(annotationsPath, 'vault.hashicorp.com'));
   const usesKubernetesAuth = Boolean(environment['VAULT_ROLE']) && !environment['VAULT_ROLE_ID'];
   return hasAgentAnnotations && (usesKubernetesAuth || !keepRenewing);
-}
-
-/** Returns a function that reads a template file under `root`, and throws if the file cannot be read. */
-export function templateReader(root: string): (path: string) => string {
-  return (path) => decodeUnicode(readFileSync(join(root, path)));
 }
 
 /**

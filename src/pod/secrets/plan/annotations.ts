@@ -6,10 +6,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import type { Environment } from '../../../shared/base/user-text.ts';
+import { decodeUnicode, type Environment } from '../../../shared/base/user-text.ts';
 import type { AnnotationName } from '../../../shared/wire/annotations.ts';
 import type { Mistake } from '../../../shared/wire/mistakes.ts';
-import { agentFiles, agentRootOf, templateReader } from './agent-files.ts';
+import { agentFiles, agentRootOf } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
 
@@ -51,7 +51,9 @@ export function readAnnotations(
     return files;
   };
   const variables = parseOwnAnnotation('vault-env');
-  const injectorFiles = agentFiles(agentAnnotations, templateReader(agentRootOf(folder)), report);
+  const readTemplate = (path: string) =>
+    decodeUnicode(readFileSync(join(agentRootOf(folder), path)));
+  const injectorFiles = agentFiles(agentAnnotations, readTemplate, report);
   const files = [...parseOwnAnnotation('vault-secrets'), ...injectorFiles];
   return { files, variables, definitions: parseOwnAnnotation('vault-as-secret') };
 }

@@ -80,6 +80,6 @@ function expandVariables(environment: Environment): Environment {
 function pathHints({ request }: RequestedSecret): string[] {
   const hint = needsArguments(request)
     ? 'this path usually takes only writes: add an argument, such as ttl=1h.'
-    : didYouMean(request.path).trim();
+    : didYouMean(request.path);
   return hint === '' ? [] : [`${request.path}: ${hint}`];
 }

@@ -51,10 +51,10 @@ function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
   return kind === 'throttled' && detail.includes('lease count quota');
 }
 
-/** Returns "did you mean …? " as the start of a message if the path looks copied from the Vault UI, and otherwise ''. */
+/** Returns "did you mean …?" if the path looks copied from the Vault UI, and otherwise ''. */
 export function didYouMean(path: string, engine?: Engine): string {
   const suggestion = suggestPath(path, engine);
-  return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}? `;
+  return suggestion === undefined ? '' : `did you mean ${sanitize(suggestion)}?`;
 }
 
 /**

@@ -36,9 +36,9 @@ export class SecretReader {
   /** The latest answers, keyed by `requestKey`. The value is undefined for an optional secret that does not exist. */
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
+  readonly mounts: Mounts;
   readonly #deps: RetryDeps;
   readonly #kept: KeptVersions;
-  readonly #mounts: Mounts;
   readonly #sender: SecretSender;
   readonly #warnings = new Set<string>();
   /** The last error that was logged for each path. */
@@ -50,7 +50,7 @@ export class SecretReader {
     this.#kept = kept;
     this.#mountsCheckedAt = deps.clock.now();
     this.access = access;
-    this.#mounts = new Mounts(access);
+    this.mounts = new Mounts(access);
     this.#sender = new SecretSender(deps, access);
   }
 
@@ -111,7 +111,7 @@ export class SecretReader {
       const path = sanitize(request.path);
       return new InitError('secret-denied', `cannot get ${path} as ${role}: ${restriction}`);
     }
-    return explainReadError(error, request, this.#mounts.cached(request.path), this.access);
+    return explainReadError(error, request, this.mounts.cached(request.path), this.access);
   }
 
   /**
@@ -128,7 +128,7 @@ export class SecretReader {
         : this.#write(request, timeoutMs);
     const result = await attempt.catch(vaultFailure);
     if (!isVaultError(result)) return this.#markIfRotationPending(result, previous);
-    const engine = this.#mounts.cached(request.path);
+    const engine = this.mounts.cached(request.path);
     const mismatch = engineMismatch(result);
     const hasSeenEngine = (previous ?? engine) !== undefined;
     if (mismatch !== undefined && hasSeenEngine) {
@@ -137,19 +137,9 @@ export class SecretReader {
     if (!optional || result.kind !== 'missing') throw result;
     const hint = mismatch
       ? this.explain(result, request).message
-      : didYouMean(request.path, engine).trim();
+      : didYouMean(request.path, engine);
     if (hint !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${hint}`);
     return undefined;
-  }
-
-  /** Returns the engine that served the path when it was last read. */
-  engineOf(path: string): Engine | undefined {
-    return this.#mounts.cached(path);
-  }
-
-  /** Whether the token has no access at all to the mount of this path. */
-  isMountDenied(path: string): Promise<boolean> {
-    return this.#mounts.isDenied(path);
   }
 
   /** Logs a warning about a path only once, because every later read would repeat it. */
@@ -170,7 +160,7 @@ export class SecretReader {
       if (previous !== undefined) checkEngineCompatible(requested, previous, engine);
       return this.#readWithFallback(requested, engine, timeoutMs).catch(vaultFailure);
     };
-    const assumed = (await this.#mounts.find(path)) ?? previous?.engine;
+    const assumed = (await this.mounts.find(path)) ?? previous?.engine;
     let result = await readFrom(assumed);
     if (isVaultError(result) && !isDeniedOrMissing(result)) throw result;
     if (isVaultError(result) && result.kind === 'missing' && !previous && !engineMismatch(result)) {
@@ -185,8 +175,8 @@ export class SecretReader {
       previous !== undefined && assumed?.kvVersion === 1 && isReservedInKvV2(path, assumed);
     const lookup =
       isVaultError(result) || mayHideUpgrade
-        ? this.#mounts.lookUp(path)
-        : this.#mounts.find(path, true);
+        ? this.mounts.lookUp(path)
+        : this.mounts.find(path, true);
     const engine = (await lookup) ?? assumed;
     if (engine?.kvVersion !== assumed?.kvVersion) result = await readFrom(engine);
     if (isVaultError(result)) throw result;
@@ -225,7 +215,7 @@ export class SecretReader {
    * first. The check is repeated before every write, because a mount can be replaced.
    */
   async #write(request: SecretRequest, timeoutMs: number | undefined): Promise<SecretAnswer> {
-    const engine = await this.#mounts.require(request.path);
+    const engine = await this.mounts.require(request.path);
     const rejection = (reason: string) =>
       new InitError('secret-rejected', `${sanitize(request.path)}: ${reason}`);
     if (engine === undefined) {

@@ -207,9 +207,9 @@ export class SecretRefresher {
   async #hasLostMountAccess(): Promise<boolean> {
     const { clock, reader } = this.#deps;
     const { path } = this.requested.request;
-    if (!this.#hasSucceeded || !(await reader.isMountDenied(path))) return false;
+    if (!this.#hasSucceeded || !(await reader.mounts.isDenied(path))) return false;
     await pause(clock, REJECTION_GRACE_MS);
-    return await reader.isMountDenied(path);
+    return await reader.mounts.isDenied(path);
   }
 
   #recordFailure(reason: ProblemReason, time: number): void {

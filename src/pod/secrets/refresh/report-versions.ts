@@ -15,11 +15,11 @@ import type { Settings } from '../../settings/settings.ts';
 import { secretVersionOf } from '../read/answer.ts';
 import { kvPathOf, pathsToRead } from '../read/engine.ts';
 import { isGenerated } from '../read/lifetime.ts';
-import type { SecretReader } from '../read/reader.ts';
+import type { Mounts } from '../read/mounts.ts';
 import { namesVersion } from '../read/request.ts';
 import type { Output, OutputSource } from '../write/outputs.ts';
 
-type Engines = Pick<SecretReader, 'engineOf'>;
+type Engines = Pick<Mounts, 'cached'>;
 
 /** How the leader can tell that a secret is outdated, and that the workload needs a rollout. */
 type Tracking =
@@ -79,7 +79,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   if (namesVersion(request)) return { kind: 'constant' };
   if (answer === undefined) {
     // Vault has no such secret. It is reported without a version, so that its creation starts a rollout.
-    const engine = engines.engineOf(request.path);
+    const engine = engines.cached(request.path);
     const path = engine?.kvVersion === 2 && kvPathOf(pathsToRead(request.path, engine)[0], engine);
     if (!path) return unfollowed('unversioned');
     return { kind: 'by-version', version: { ...path, ...NO_VERSION, isOptional: true } };

@@ -122,12 +122,12 @@ export class Rotation implements SecretRotation {
   }
 
   requiredCapabilities(): RequiredCapability[] {
-    const { reader } = this.#deps;
+    const { answers, mounts } = this.#deps.reader;
     return [...this.#refreshers].map(([key, { refresher }]) => {
       const { path, args } = refresher.requested.request;
       if (args !== undefined) return { path, capability: 'update' };
-      const sentPath = reader.answers.get(key)?.request.path;
-      return { path: sentPath ?? pathsToRead(path, reader.engineOf(path))[0], capability: 'read' };
+      const sentPath = answers.get(key)?.request.path;
+      return { path: sentPath ?? pathsToRead(path, mounts.cached(path))[0], capability: 'read' };
     });
   }
 
@@ -137,7 +137,7 @@ export class Rotation implements SecretRotation {
     );
   }
 
-  save(tokenEndsAt: number): void {
+  save(tokenEndsAt = this.#deps.tokenState.endsAt): void {
     const { store, reader } = this.#deps;
     const state = {
       latest: reader.answers,
@@ -151,9 +151,8 @@ export class Rotation implements SecretRotation {
 
   #notify(names: readonly string[]): void {
     if (this.#notifier === undefined || names.length === 0) return;
-    const save = () => this.save(this.#deps.tokenState.endsAt);
-    this.#runInBackground(this.#notifier.notify(names).then(save));
-    save();
+    this.#runInBackground(this.#notifier.notify(names).then(() => this.save()));
+    this.save();
   }
 
   /** Describes a secret's expiry as a problem, which is reported only once the secret has expired. */
@@ -245,7 +244,7 @@ export class Rotation implements SecretRotation {
     outputs: readonly Output[],
     { fromSavedState = false } = {},
   ): void {
-    const { plan, tokenState } = this.#deps;
+    const { plan } = this.#deps;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
     if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
@@ -255,7 +254,7 @@ export class Rotation implements SecretRotation {
       fromSavedState,
     );
     this.#logExpired();
-    this.save(tokenState.endsAt);
+    this.save();
   }
 
   #recordOutputProblems(rendered: readonly Output[]): void {
@@ -304,7 +303,7 @@ export class Rotation implements SecretRotation {
     const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
       if (hasChanged) this.#runInBackground(this.#writeUntilDone());
-      else this.save(this.#deps.tokenState.endsAt);
+      else this.save();
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
     const deps = {
