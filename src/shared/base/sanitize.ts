@@ -24,7 +24,7 @@ function encodings(secret: Secret): string[] {
   const forms = [
     plain,
     JSON.stringify(plain).slice(1, -1),
-    encodeURIComponent(plain),
+    encodeURIComponent(plain.toWellFormed()),
     bytes.toString('base64'),
     bytes.toString('base64').replace(/=+$/, ''),
     bytes.toString('base64url'),

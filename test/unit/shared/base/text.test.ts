@@ -125,3 +125,8 @@ test('S18 any text becomes one short line of whole characters', () => {
 test('S18 a short harmless text stays unchanged', () => {
   assert.equal(sanitize('HTTP 404: no such role "größe"'), 'HTTP 404: no such role "größe"');
 });
+
+test('a secret that is not well-formed text is hidden like any other', () => {
+  const token = 'hvs.\ud800broken';
+  assert.equal(sanitize(`bad token ${token}`, [new Secret(token)]), 'bad token [secret]');
+});
