@@ -77,7 +77,7 @@ async function clientOf(account: string): Promise<KubeClient> {
 const controller = await clientOf(ACCOUNT);
 const guarded = (client = controller) => isGuarded(client, ownerOf('Deployment'), signal);
 await until('the guard is enforced', () => guarded());
-await until('also for the record', () => isRecordGuarded(controller, 'default', signal));
+await until('also for the record', () => isRecordGuarded(controller, 'default'));
 
 function patch(path: string, value: object, method: 'PATCH' | 'DELETE' = 'PATCH') {
   const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
@@ -497,10 +497,7 @@ test('the doctor proves the guard, and fails without it', async () => {
   assert.equal(await doctorOnRecord(false), '');
   await kubectl(['delete', 'validatingadmissionpolicybindings', '--all'], kube.laptop());
   await until('the guard is gone', async () => !(await guarded()));
-  await until(
-    'also for the record',
-    async () => !(await isRecordGuarded(controller, 'default', signal)),
-  );
+  await until('also for the record', async () => !(await isRecordGuarded(controller, 'default')));
   const record = await kube.request('GET', RECORD);
   assert.match(await doctorOnRecord(), /^failed .*could change anything in the ConfigMap default/);
   assert.match(
@@ -527,9 +524,7 @@ test("the kustomize component gives the base's service account the right and the
     ({ kind, metadata }) => kind === 'Role' && metadata.name === 'kubernetes-vault-pods',
   );
   assert.deepEqual(role.rules.at(-1), parse(RECORDS_RBAC_RULE));
-  await until('also for the record', () =>
-    isRecordGuarded(client, role.metadata.namespace, signal),
-  );
+  await until('also for the record', () => isRecordGuarded(client, role.metadata.namespace));
   await writeRecord(client, role.metadata.namespace, 'text', signal);
   client.close();
   controller.close();

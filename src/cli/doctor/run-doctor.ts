@@ -12,6 +12,7 @@ import {
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
 import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
+import { decodePod } from '../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { examineKubelets } from './cluster/api-server.ts';
@@ -161,7 +162,7 @@ async function examineAllPods(
   }
   const { kubernetes } = deps.settings;
   const policy = new PolicyProbe({ ...deps, client });
-  const api = createPodsApi(client, podScope(kubernetes.watch), kubernetes.podSelector);
+  const api = createPodsApi(client, podScope(kubernetes.watch), kubernetes.podSelector, decodePod);
   const pods = await examinePods(api, { ...deps, policy });
   const injection = await examineInjection(policy, kubernetes.watch, pods.namespaces ?? []);
   const unwatched = await examineUnwatchedPods(client, kubernetes);

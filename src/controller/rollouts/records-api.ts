@@ -14,7 +14,7 @@ import {
   RECORD_KEY,
   type RevisionRecord,
 } from '../../shared/wire/revision-record.ts';
-import { DRY_RUN, FIELD_MANAGER, isDeniedByGuard } from './workloads-api.ts';
+import { DRY_RUN, FIELD_MANAGER, isDeniedByGuard, type Kube } from './workloads-api.ts';
 
 export interface RecordsDeps {
   readonly kube: Pick<KubeClient, 'json' | 'stream'>;
@@ -63,7 +63,7 @@ export async function listRecords(
  * @throws the abort reason if the signal is aborted
  */
 export async function writeRecord(
-  kube: Pick<KubeClient, 'json'>,
+  kube: Kube,
   namespace: string,
   record: string,
   signal: AbortSignal,
@@ -80,7 +80,7 @@ export async function writeRecord(
  * record itself, during an upgrade or after a downgrade, they have a request and a field manager of their own.
  */
 async function hideFromOtherTools(
-  kube: Pick<KubeClient, 'json'>,
+  kube: Kube,
   namespace: string,
   signal: AbortSignal,
 ): Promise<void> {
@@ -93,37 +93,27 @@ async function hideFromOtherTools(
 /**
  * Checks with a dry run that the controllers may write a namespace's record.
  * @throws KubeError if the write would be refused
- * @throws the abort reason if the signal is aborted
  */
-export async function dryRunRecord(
-  kube: Pick<KubeClient, 'json'>,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<void> {
-  await apply(kube, { namespace }, 'dry run', DRY_RUN, signal);
+export async function dryRunRecord(kube: Kube, namespace: string): Promise<void> {
+  await apply(kube, { namespace }, 'dry run', DRY_RUN);
 }
 
 /**
  * Checks that the guard is in force for a namespace's record: a dry run that adds a label must be denied by it.
  * @throws KubeError if the dry run fails for another reason
- * @throws the abort reason if the signal is aborted
  */
-export async function isRecordGuarded(
-  kube: Pick<KubeClient, 'json'>,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<boolean> {
+export async function isRecordGuarded(kube: Kube, namespace: string): Promise<boolean> {
   // The guard accepts a label that the ConfigMap already has, so the value is new each time.
   const labels = { 'pod.boostport.com/guard-check': randomUUID() };
-  return await isDeniedByGuard(apply(kube, { namespace, labels }, 'dry run', DRY_RUN, signal));
+  return await isDeniedByGuard(apply(kube, { namespace, labels }, 'dry run', DRY_RUN));
 }
 
 async function apply(
-  kube: Pick<KubeClient, 'json'>,
+  kube: Kube,
   place: ObjectMeta & { readonly namespace: string },
   record: string | undefined,
   query: Readonly<Record<string, string>>,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<void> {
   const metadata = { name: RECORD_CONFIG_MAP, ...place };
   const data = record === undefined ? undefined : { [RECORD_KEY]: record };

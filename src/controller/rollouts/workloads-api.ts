@@ -60,7 +60,7 @@ export interface WorkloadFacts {
   readonly isOrderedStatefulSet: boolean;
 }
 
-type Kube = Pick<KubeClient, 'json'>;
+export type Kube = Pick<KubeClient, 'json'>;
 
 /** Has the fields of all three kinds. */
 interface Workload {
@@ -108,7 +108,7 @@ export async function getWorkload(
  * @throws KubeError if the dry run fails for another reason
  * @throws the abort reason if the signal is aborted
  */
-export async function isGuarded(kube: Kube, owner: Owner, signal: AbortSignal): Promise<boolean> {
+export async function isGuarded(kube: Kube, owner: Owner, signal?: AbortSignal): Promise<boolean> {
   const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
   return await isDeniedByGuard(patch(kube, owner, change, DRY_RUN, signal));
 }
@@ -127,15 +127,10 @@ export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolea
 /**
  * Checks with a dry run that the controllers may set the annotation `vault-versions`.
  * @throws KubeError if the patch would be refused
- * @throws the abort reason if the signal is aborted
  */
-export async function dryRunVersionsPatch(
-  kube: Kube,
-  owner: Owner,
-  signal: AbortSignal,
-): Promise<void> {
+export async function dryRunVersionsPatch(kube: Kube, owner: Owner): Promise<void> {
   const change = templateAnnotationsPatch({ [ANNOTATION.versions]: 'dry run' });
-  await patch(kube, owner, change, DRY_RUN, signal);
+  await patch(kube, owner, change, DRY_RUN);
 }
 
 /**
@@ -187,7 +182,7 @@ function patch(
   owner: Owner,
   value: Sent<Workload>,
   query: Readonly<Record<string, string>>,
-  signal: AbortSignal,
+  signal?: AbortSignal,
   contentType = 'application/merge-patch+json',
 ): Promise<Workload> {
   return kube.json({

@@ -89,7 +89,12 @@ export async function isPodAlive(
   kube: KubeClient,
   { uid, namespace, name }: TokenClaim,
 ): Promise<boolean> {
-  const pods = createPodsApi(kube, podScope({ kind: 'one', name: namespace }), undefined);
+  const pods = createPodsApi(
+    kube,
+    podScope({ kind: 'one', name: namespace }),
+    undefined,
+    decodePod,
+  );
   const query = { fieldSelector: `metadata.name=${name}` };
   const [pod] = await listAll({ ...pods, listDeadlineMs: 10_000 }, query);
   return pod?.uid === uid && !hasEnded(pod);

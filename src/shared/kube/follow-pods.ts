@@ -12,7 +12,7 @@ import {
   type WatchEvent,
   watchOnce,
 } from './list-watch.ts';
-import { decodePod, type PodEvent, type PodFacts } from './pod-facts.ts';
+import type { PodEvent, PodFacts } from './pod-facts.ts';
 import { Retries, type RetryPolicy, type RetryReport } from './retries.ts';
 
 /** For logs, metrics and readiness. */
@@ -268,18 +268,15 @@ export function isExpiredVersion(error: KubeError): boolean {
   return error.kind === 'gone' || error.kind === 'rejected';
 }
 
-/** The pods in `scope` that match the label selector, reduced to PodFacts to save memory. */
-export function createPodsApi(
-  client: Collection<PodFacts>['client'],
+/** The pods in `scope` that match the label selector, each reduced by `keep` to save memory. */
+export function createPodsApi<T>(
+  client: Collection<T>['client'],
   { path, includes, rbacRule }: PodScope,
   labelSelector: string | undefined,
-  decodeOne: typeof decodePod = decodePod,
-): Collection<PodFacts, Pod> {
+  keep: (pod: Pod) => T | undefined,
+): Collection<T, Pod> {
   const selectors = labelSelector === undefined ? {} : { labelSelector };
-  const decode = (object: Pod) => {
-    const pod = decodeOne(object);
-    return pod !== undefined && includes(pod.namespace) ? pod : undefined;
-  };
+  const decode = (pod: Pod) => (includes(pod.metadata?.namespace ?? '') ? keep(pod) : undefined);
   // kube-apiserver ends requests after 60 s as well.
   return { client, name: 'pods', path, selectors, decode, rbacRule, listDeadlineMs: 60_000 };
 }

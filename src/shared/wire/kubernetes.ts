@@ -62,7 +62,6 @@ export type ContainerPort = core.IContainerPort;
 export type ContainerStatus = core.IContainerStatus;
 export type EnvVar = core.IEnvVar;
 export type Probe = core.IProbe;
-export type Volume = core.IVolume;
 export type VolumeMount = core.IVolumeMount;
 export type ContainerEnd = core.IContainerStateTerminated;
 
@@ -82,6 +81,8 @@ export type EndpointSlice = Item<discovery.IEndpointSlice>;
 export type Endpoint = discovery.IEndpoint;
 export type Lease = Item<coordination.ILease>;
 export type NetworkPolicy = Item<networking.INetworkPolicy>;
+export type NetworkPolicyRule = networking.INetworkPolicyIngressRule &
+  networking.INetworkPolicyEgressRule;
 export type NetworkPolicyPeer = networking.INetworkPolicyPeer;
 export type NetworkPolicyPort = networking.INetworkPolicyPort;
 export type LabelSelector = NonNullable<networking.INetworkPolicySpec['podSelector']>;

@@ -1,5 +1,6 @@
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import { createPodsApi, podScope } from '../../../src/shared/kube/follow-pods.ts';
+import { decodePod } from '../../../src/shared/kube/pod-facts.ts';
 import { createApiServer } from '../../embedded/api-server/api-server.ts';
 import { apiHandler } from '../../embedded/api-server/handler.ts';
 import { KINDS } from '../../embedded/api-server/kinds.ts';
@@ -29,7 +30,7 @@ export function inMemoryKube(clock = virtualClock()) {
     faults,
     client,
     requests,
-    pods: createPodsApi(client, podScope({ kind: 'one', name: 'default' }), undefined),
+    pods: createPodsApi(client, podScope({ kind: 'one', name: 'default' }), undefined, decodePod),
     putPod: (pod: PodBuilder) => server.put(KINDS.pods, { ...pod.build() }),
     passes: (ms: number) => clock.advanceAsync(ms),
     /** The milliseconds between the requests of this name. */

@@ -13,9 +13,9 @@ import type { KubeAccess } from '../../../shared/kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
 import type { Query } from '../../../shared/kube/list-watch.ts';
-import { isTooOldFor } from '../../../shared/kube/versions.ts';
+import { isTooOldFor, readVersion } from '../../../shared/kube/versions.ts';
 import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
-import type { KubeNode, List, ServerVersion } from '../../../shared/wire/kubernetes.ts';
+import type { KubeNode, List } from '../../../shared/wire/kubernetes.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   checkCertificate,
@@ -104,9 +104,8 @@ function checkVersion(origin: string, status: number, body: string): Finding {
  */
 export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
   if (client === undefined) return [];
-  const request = { name: 'get the version', path: '/version' };
-  const server = await client.json<ServerVersion>(request).catch(asKubeError);
-  if (isKubeError(server) || isTooOldFor('variables', server.gitVersion)) return [];
+  const server = await readVersion(client).catch(asKubeError);
+  if (isKubeError(server) || isTooOldFor('variables', server)) return [];
   const all = collectionAt(client, '/api/v1/nodes', (node: KubeNode) => ({
     name: node.metadata?.name,
     version: node.status?.nodeInfo?.kubeletVersion,

@@ -50,8 +50,7 @@ export async function examineLeftoverRecordRight(
   const namespace = anyNamespace(scope);
   if ((await examineRight(client, { ...RECORD, verb: 'patch', namespace })).result !== 'ok')
     return [];
-  const { signal } = new AbortController();
-  if ((await isRecordGuarded(client, namespace, signal).catch(asKubeError)) !== false) return [];
+  if ((await isRecordGuarded(client, namespace).catch(asKubeError)) !== false) return [];
   const reason = `rollouts are off, but the controllers could change anything in the ${nameIn(namespace)}`;
   return [
     it.warning(reason, `remove the rule ${RECORDS_RBAC_RULE} from their roles: ${GUARD_GUIDE}`),
@@ -64,16 +63,15 @@ async function examineWriting(
   namespace: string,
 ): Promise<Finding> {
   const name = nameIn(namespace);
-  const { signal } = new AbortController();
   try {
-    if (!(await isRecordGuarded(client, namespace, signal))) {
+    if (!(await isRecordGuarded(client, namespace))) {
       const remedy = `install this version's guard for their service account, or remove their right to write ConfigMaps: ${GUARD_GUIDE}`;
       return it.failed(
         `the controllers could change anything in the ${name}, such as its labels`,
         remedy,
       );
     }
-    await dryRunRecord(client, namespace, signal);
+    await dryRunRecord(client, namespace);
   } catch (thrown) {
     const error = asKubeError(thrown);
     if (error.kind === 'notFound' || isNamespaceTerminating(error)) {

@@ -63,14 +63,13 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
   if (sample === undefined) return [it.skipped('there is no workload yet to try it on')];
   const { owner, asks } = sample;
   const name = nameOf(owner);
-  const { signal } = new AbortController();
   try {
-    if (!(await isGuarded(client, owner, signal))) {
+    if (!(await isGuarded(client, owner))) {
       const reason = `the controllers could change anything in the ${name}, so they start no rollout`;
       const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUARD_GUIDE}`;
       return [it.failed(reason, remedy)];
     }
-    if (asks) await dryRunVersionsPatch(client, owner, signal);
+    if (asks) await dryRunVersionsPatch(client, owner);
     const allowed = asks ? ', and accepts vault-versions' : '';
     return [it.ok(`in a dry run on the ${name}, it refuses another annotation${allowed}`)];
   } catch (error) {
@@ -89,9 +88,7 @@ async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Prom
   if ((await examineRight(client, right)).result !== 'ok') return [];
   const sample = await sampleOf(client, deps);
   if (sample === undefined) return [];
-  const guarded = await isGuarded(client, sample.owner, new AbortController().signal).catch(
-    asKubeError,
-  );
+  const guarded = await isGuarded(client, sample.owner).catch(asKubeError);
   if (guarded !== false) return [];
   const reason = `rollouts are off, but the controllers could change anything in the ${nameOf(sample.owner)}`;
   return [
@@ -109,15 +106,13 @@ async function sampleOf(
   { settings }: RolloutDeps,
 ): Promise<Sample | undefined> {
   const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
-  const scope = podScope(watch);
   const decode = (json: Pod) => {
     const pod = decodePod(json);
-    const { metadata } = json;
-    if (pod === undefined || pod.deleting || !scope.includes(pod.namespace)) return undefined;
-    const owner = ownerOf(pod, metadata);
-    return isSupportedKind(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;
+    if (pod === undefined || pod.deleting) return undefined;
+    const owner = ownerOf(pod, json.metadata);
+    return isSupportedKind(owner) ? { owner, asks: asksForRollouts(json.metadata) } : undefined;
   };
-  const pods = { ...createPodsApi(client, scope, podSelector), decode };
+  const pods = createPodsApi(client, podScope(watch), podSelector, decode);
   const listed = await listAll(pods).catch(asKubeError);
   // Another check reports that.
   const samples = isKubeError(listed) ? [] : listed;

@@ -42,7 +42,9 @@ export async function examineTokens(
   const it = about('pods.tokens');
   if (kube === undefined) return [it.skipped('cannot query the API server')];
   if (client === undefined) return [it.skipped('cannot query Vault')];
-  const claims = await listClaims(deps, kube).catch(asKubeError);
+  const { watch, podSelector } = settings.kubernetes;
+  const pods = createPodsApi(kube, podScope(watch), podSelector, claimToCheck);
+  const claims = await listAll(pods).catch(asKubeError);
   if (isKubeError(claims)) return [it.skipped(`the pods cannot be listed: ${claims.message}`)];
   if (claims.length === 0)
     return [it.ok('no running pod depends on the controllers for its token')];
@@ -62,15 +64,10 @@ export async function examineTokens(
   ];
 }
 
-function listClaims({ settings }: DoctorDeps, kube: KubeClient) {
-  const { watch, podSelector } = settings.kubernetes;
-  const api = createPodsApi(kube, podScope(watch), podSelector, decodePodWithTokenClaim);
-  const decode = (object: Pod) => {
-    const pod: PodWithTokenClaim | undefined = api.decode(object);
-    if (pod === undefined || pod.deleting || hasEnded(pod)) return undefined;
-    return typeof pod.claim === 'object' && isWorthChecking(pod.claim) ? pod.claim : undefined;
-  };
-  return listAll({ ...api, decode }, {});
+function claimToCheck(json: Pod): (TokenClaim & { accessor: string }) | undefined {
+  const pod = decodePodWithTokenClaim(json);
+  if (pod === undefined || pod.deleting || hasEnded(pod)) return undefined;
+  return typeof pod.claim === 'object' && isWorthChecking(pod.claim) ? pod.claim : undefined;
 }
 
 /** @throws VaultError */

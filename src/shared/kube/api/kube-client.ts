@@ -39,7 +39,7 @@ export interface KubeRequest {
   readonly deadlineMs?: number | undefined;
   /** Time limit for the TCP and TLS handshakes, if not the usual 10 s. */
   readonly connectMs?: number | undefined;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** Called after a 2xx status. A watch may have no events for minutes after it. */
   readonly onAccepted?: () => void;
 }

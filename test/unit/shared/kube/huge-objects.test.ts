@@ -48,7 +48,7 @@ test("a workload's list of 100,000 objects is not parsed, whether it is read or 
   };
   const { signal } = new AbortController();
   await getWorkload({ json }, OWNER, signal);
-  await dryRunVersionsPatch({ json }, OWNER, signal);
+  await dryRunVersionsPatch({ json }, OWNER);
   assert.deepEqual(parsed, [{ terms: [] }, { terms: [] }]);
 });
 

@@ -12,6 +12,7 @@ import {
   watchOnce,
 } from '../../../../src/shared/kube/list-watch.ts';
 import type { PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
+import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { inMemoryKube, refusal } from '../../../support/kube/in-memory-kube.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { liveBytes } from '../../../support/live-bytes.ts';
@@ -26,7 +27,7 @@ function arriving(...pieces: readonly Buffer[]): Collection<PodFacts> {
   async function* stream() {
     yield* pieces;
   }
-  return createPodsApi({ stream }, TEAMS, undefined);
+  return createPodsApi({ stream }, TEAMS, undefined, decodePod);
 }
 
 async function list(pods: Collection<PodFacts>): Promise<PodFacts[]> {
@@ -149,7 +150,7 @@ for (const [scope, path, rule] of [
 ] as const) {
   test(`S3 requests for ${path} have the selector and a timeout with jitter, and name missing rights`, async () => {
     const { client, faults, requests } = inMemoryKube();
-    const pods = createPodsApi(client, scope, 'vault=yes');
+    const pods = createPodsApi(client, scope, 'vault=yes', decodePod);
     faults.order({ fault: refusal(403) });
     await assert.rejects(list(pods), rule);
     for (const jitter of [0, 1]) assert.match(String((await watch(pods, jitter)).error), rule);

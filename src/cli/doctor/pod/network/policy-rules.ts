@@ -7,6 +7,7 @@ import type {
   NetworkPolicy,
   NetworkPolicyPeer,
   NetworkPolicyPort,
+  NetworkPolicyRule,
   StringMap,
 } from '../../../../shared/wire/kubernetes.ts';
 
@@ -90,18 +91,12 @@ function typesOf({ spec }: NetworkPolicy): readonly Direction[] {
   return spec?.egress?.length ? ['Ingress', 'Egress'] : ['Ingress'];
 }
 
-interface Rule {
-  readonly from?: NetworkPolicyPeer[];
-  readonly to?: NetworkPolicyPeer[];
-  readonly ports?: NetworkPolicyPort[];
-}
-
-function rulesOf({ spec }: NetworkPolicy, direction: Direction): Rule[] {
+function rulesOf({ spec }: NetworkPolicy, direction: Direction): NetworkPolicyRule[] {
   return (direction === 'Ingress' ? spec?.ingress : spec?.egress) ?? [];
 }
 
 function ruleAllows(
-  rule: Rule,
+  rule: NetworkPolicyRule,
   direction: Direction,
   namespace: string,
   connection: Connection,
