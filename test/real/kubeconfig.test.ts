@@ -16,7 +16,7 @@ const plane = await shared(startControlPlane());
 const proxy = await shared(webProxyTo(plane.url));
 const folder = new ScratchFolder('kubeconfig');
 let environment = plane.laptop();
-const credentials = () => findCredentials(environment, folder.path, systemClock);
+const credentials = () => findCredentials(environment, systemClock);
 const token = plane.adminToken;
 const PLUGIN = { apiVersion: 'client.authentication.k8s.io/v1', interactiveMode: 'Never' };
 

@@ -68,10 +68,7 @@ await helm.install('token', ...ON, '--set=watchNamespace=default');
 
 async function clientOf(account: string): Promise<KubeClient> {
   const token = await kube.serviceAccountToken(RELEASE.namespace, account);
-  return createKubeClient(
-    findCredentials(kube.laptop({ token }), '/none', systemClock),
-    systemClock,
-  );
+  return createKubeClient(findCredentials(kube.laptop({ token }), systemClock), systemClock);
 }
 
 const controller = await clientOf(ACCOUNT);

@@ -15,11 +15,7 @@ import { systemClock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { patience } from '../../shared/base/patience.ts';
 import { decodeText, decodeUnicode, type Environment } from '../../shared/base/user-text.ts';
-import {
-  currentNamespace,
-  findCredentials,
-  serviceAccountDir,
-} from '../../shared/kube/api/credentials.ts';
+import { currentNamespace, findCredentials } from '../../shared/kube/api/credentials.ts';
 import {
   createKubeClient,
   type KubeClient,
@@ -129,7 +125,7 @@ function readSmallFile(path: string): string {
 }
 
 function connect(clients: DisposableStack, variables: Environment): KubeClient {
-  const credentials = findCredentials(variables, serviceAccountDir(variables), systemClock);
+  const credentials = findCredentials(variables, systemClock);
   const client = clients.adopt(createKubeClient(credentials, systemClock), (one) => one.close());
   const progress = (line: string) => complain(`kubernetes-vault: ${line}\n`);
   return patientKubeClient(client, patience('the API server', systemClock, progress));

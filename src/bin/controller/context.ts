@@ -4,7 +4,7 @@ import type { Logger } from '../../shared/base/logger.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { version } from '../../shared/base/version.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
-import { findCredentials, serviceAccountDir } from '../../shared/kube/api/credentials.ts';
+import { findCredentials } from '../../shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { createMetrics, type Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 
@@ -24,7 +24,7 @@ export function createControllerContext(
   logger: Logger,
 ): ControllerContext {
   const clock = systemClock;
-  const credentials = findCredentials(variables, serviceAccountDir(variables), clock);
+  const credentials = findCredentials(variables, clock);
   const kube = createKubeClient(credentials, clock);
   return {
     settings,

@@ -6,7 +6,6 @@ import type { ControllerSettings } from '../../shared/config/settings.ts';
 import {
   findCredentials,
   type KubeCredentials,
-  serviceAccountDir,
   usesServiceAccount,
 } from '../../shared/kube/api/credentials.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
@@ -114,7 +113,7 @@ async function examine(
 /** Missing credentials become a finding, and do not end the examination. */
 function credentialsFrom(variables: Environment): KubeCredentials {
   try {
-    return findCredentials(variables, serviceAccountDir(variables), systemClock);
+    return findCredentials(variables, systemClock);
   } catch (error) {
     return { access: () => Promise.reject(error), refused: () => {} };
   }

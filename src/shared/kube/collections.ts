@@ -15,14 +15,11 @@ import type { Retries } from './retries.ts';
 
 /**
  * All objects of a collection, for those who look only once.
- * @throws KubeError; the signal's reason
+ * @throws KubeError
  */
-export async function listAll<T>(
-  collection: Collection<T>,
-  parameters: Query = {},
-  signal = new AbortController().signal,
-): Promise<T[]> {
+export async function listAll<T>(collection: Collection<T>, parameters: Query = {}): Promise<T[]> {
   const objects: T[] = [];
+  const { signal } = new AbortController();
   await listEach(collection, parameters, (one) => objects.push(one), signal);
   return objects;
 }

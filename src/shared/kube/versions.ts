@@ -1,7 +1,6 @@
 /** What each feature needs from Kubernetes, and what a cluster has. docs/reference/versions-and-limits.md has the same table. */
 
 import { sanitize } from '../base/sanitize.ts';
-import type { ApiResources, ServerVersion } from '../wire/kubernetes.ts';
 import { FIRST_KUBELET_WITH_VARIABLES } from '../wire/old-kubelet.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { isKubeError } from './api/kube-error.ts';
@@ -32,7 +31,7 @@ export function isTooOldFor(feature: Feature, version: string | undefined): bool
 /** Returns the API server's version, fit for a message. A server that emulates an older version counts as that one. */
 export async function readVersion(client: KubeClient, deadlineMs?: number): Promise<string> {
   const request = { name: 'get the version', path: '/version', deadlineMs };
-  const answer = await client.json<ServerVersion>(request);
+  const answer = await client.json<{ gitVersion?: string; emulationMinor?: string }>(request);
   const version = answer.gitVersion ?? '';
   const emulated = /^\d+/.exec(answer.emulationMinor ?? '')?.[0];
   const isEmulated = emulated !== undefined && !version.startsWith(`v1.${emulated}.`);
@@ -56,7 +55,7 @@ export async function findPolicyApi(client: KubeClient): Promise<PolicyApi | und
 async function servesPolicies(client: KubeClient, api: PolicyApi): Promise<boolean> {
   const path = `${POLICY_GROUP}/${api}`;
   const group = await client
-    .json<ApiResources>({ name: 'list the kinds of policies', path })
+    .json<{ resources?: { name: string }[] }>({ name: 'list the kinds of policies', path })
     .catch((error: unknown) => {
       if (!isKubeError(error) || error.kind !== 'notFound') throw error;
     });

@@ -26,17 +26,6 @@ export type Sent<T> = T extends object
   ? { readonly [Key in keyof T]?: Sent<T[Key]> | undefined }
   : T;
 
-/** The answer of `/version`. */
-export interface ServerVersion {
-  gitVersion?: string;
-  emulationMinor?: string;
-}
-
-/** The answer of a path such as `/apis/apps/v1`. */
-export interface ApiResources {
-  resources?: { name: string }[];
-}
-
 export interface List<T> {
   metadata?: { resourceVersion?: string; continue?: string };
   items?: T[];

@@ -95,7 +95,7 @@ const WHILE_INSTALLED: Readonly<Record<string, () => void>> = {
       const values = ['--set=image=init', '--set=secrets.db.from=secret/shop/db'];
       await helmSucceeds('install', 'tls', `${CHART}/../vault-secrets`, ...values, ...release);
       const token = await kube.serviceAccountToken(namespace, 'kv-kubernetes-vault');
-      const credentials = findCredentials(kube.laptop({ token }), '/none', systemClock);
+      const credentials = findCredentials(kube.laptop({ token }), systemClock);
       using stack = new DisposableStack();
       const client = stack.adopt(createKubeClient(credentials, systemClock), (it) => it.close());
       const list = (watched: WatchedNamespaces) =>

@@ -79,7 +79,7 @@ async function userOf(plane: ControlPlane, cluster: string, helm: 'helm' | 'olde
 
 /** What the controllers and the doctor find out about the policy. Their Events and findings follow from it. */
 async function policyState(plane: ControlPlane): Promise<unknown> {
-  const client = createKubeClient(findCredentials(plane.laptop(), '', systemClock), systemClock);
+  const client = createKubeClient(findCredentials(plane.laptop(), systemClock), systemClock);
   const settings = { kubernetes: { serviceNamespace: 'kubernetes-vault' } };
   const probe = new PolicyProbe({ client, clock: systemClock, variables: {}, settings });
   return await probe

@@ -92,7 +92,7 @@ test('a missing right is no failure', async () => {
 });
 
 async function said(token = plane.adminToken): Promise<string> {
-  const credentials = findCredentials(plane.laptop({ token }), '/none', systemClock);
+  const credentials = findCredentials(plane.laptop({ token }), systemClock);
   const client = createKubeClient(credentials, systemClock);
   const findings = await examineSpread(client, { serviceNamespace: 'default', service: 'kv' });
   client.close();

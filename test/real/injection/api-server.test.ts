@@ -401,7 +401,7 @@ test("with the chart's rights, the doctor names the nodes whose kubelet is too o
   }
   const token = await plane.serviceAccountToken('kubernetes-vault', 'kv-kubernetes-vault');
   const environment = plane.laptop({ token });
-  const client = createKubeClient(findCredentials(environment, '', systemClock), systemClock);
+  const client = createKubeClient(findCredentials(environment, systemClock), systemClock);
   const [finding] = await examineKubelets(client).finally(() => client.close());
   assert.match(finding?.reason ?? '', /^1 of 2 .*: old \(v1.34.2-eks-1\)$/);
 });

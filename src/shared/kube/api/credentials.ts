@@ -44,16 +44,11 @@ export function currentNamespace(environment: NodeJS.ProcessEnv): string {
 
 /**
  * The credentials of the kubeconfig, or else those of this pod's service account.
- * @param directory contains the account's `token` and `ca.crt`, which the kubelet replaces when they rotate
  * @throws Error if there are none
  */
-export function findCredentials(
-  environment: NodeJS.ProcessEnv,
-  directory: string,
-  clock: Clock,
-): KubeCredentials {
+export function findCredentials(environment: NodeJS.ProcessEnv, clock: Clock): KubeCredentials {
   if (usesServiceAccount(environment)) {
-    return cached(clock, () => readServiceAccount(environment, directory));
+    return cached(clock, () => readServiceAccount(environment));
   }
   if (!environment['KUBECONFIG'] && !environment['HOME'] && !hasKubeconfig(environment)) {
     throw new Error(
@@ -68,10 +63,9 @@ export function findCredentials(
   );
 }
 
-async function readServiceAccount(
-  environment: NodeJS.ProcessEnv,
-  directory: string,
-): Promise<KubeAccess> {
+/** The kubelet replaces the account's `token` and `ca.crt` when they rotate. */
+async function readServiceAccount(environment: NodeJS.ProcessEnv): Promise<KubeAccess> {
+  const directory = serviceAccountDir(environment);
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = 443 } = environment;
   // One after the other: if both files are missing, the error is always about the same one.
   const token = await readText(join(directory, 'token'));

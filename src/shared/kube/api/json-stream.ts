@@ -65,22 +65,6 @@ export function lineSplitter(longest: number) {
 /** The metadata of a list (resource version, continue token) takes a few hundred bytes. */
 const LARGEST_FRAME_BYTES = 1024 * 1024;
 
-/**
- * Splits a Kubernetes list while it is received. For `{"metadata": …, "items": [A, B, …]}` it
- * returns the bytes of A, B and so on, and at the end the frame, `{"metadata": …, "items": []}`.
- * Memory then depends on the largest pod, not on the page, and no long JSON.parse blocks the event
- * loop.
- */
-interface ListScanner {
-  /**
-   * Returns the elements that end within this chunk.
-   * @throws MalformedJsonError for an element above the size limit
-   */
-  push(chunk: Buffer): Buffer[];
-  /** The list without its elements. Valid JSON only after the last chunk. */
-  frame(): Buffer;
-}
-
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const BACKSLASH = 0x5c;
@@ -92,14 +76,23 @@ const CLOSE_BRACE = 0x7d;
 /** The elements are in an array in the top-level object. */
 const ARRAY_DEPTH = 2;
 
-/** Elements may be objects or arrays of up to `longestElement` bytes. */
-export function listScanner(longestElement: number): ListScanner {
+/**
+ * Splits a Kubernetes list while it is received. For `{"metadata": …, "items": [A, B, …]}` it
+ * returns the bytes of A, B and so on, and at the end the frame, `{"metadata": …, "items": []}`.
+ * Memory then depends on the largest pod, not on the page, and no long JSON.parse blocks the event
+ * loop. Elements may be objects or arrays of up to `longestElement` bytes.
+ */
+export function listScanner(longestElement: number) {
   const element = byteCollector('an element', longestElement);
   const frame = byteCollector('the text around the elements', LARGEST_FRAME_BYTES);
   const structure = structureFinder();
   let depth = 0;
   let inArray = false;
 
+  /**
+   * Returns the elements that end within this chunk.
+   * @throws MalformedJsonError for an element above the size limit
+   */
   const push = (chunk: Buffer): Buffer[] => {
     const found: Buffer[] = [];
     let from = 0;
@@ -127,7 +120,8 @@ export function listScanner(longestElement: number): ListScanner {
     within.add(chunk.subarray(from));
     return found;
   };
-  return { push, frame: () => frame.take() };
+  // The frame is valid JSON only after the last chunk.
+  return { push, frame: (): Buffer => frame.take() };
 }
 
 /** Counts commas, and opening braces and brackets. That is room for over 6,000 variables, or 500 statuses of containers. */

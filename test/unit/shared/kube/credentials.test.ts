@@ -37,7 +37,8 @@ function write(name: string, content: string | object): string {
 }
 
 function find(variables: NodeJS.ProcessEnv = {}): KubeCredentials {
-  return findCredentials({ HOME: home, PATH: process.env['PATH'], ...variables }, home, clock);
+  const folders = { HOME: home, KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: home };
+  return findCredentials({ ...folders, PATH: process.env['PATH'], ...variables }, clock);
 }
 
 function kubeconfig(user: object, cluster: object = {}): string {
@@ -161,7 +162,7 @@ test('without a CA in the kubeconfig, the roots of the system are trusted', asyn
   const module = new URL('../../../../src/shared/kube/api/credentials.ts', import.meta.url);
   // Node reads the system's roots once for each process.
   const script = `const { findCredentials } = await import('${module.href}');
-    const { tls } = await findCredentials(process.env, '', { now: () => 0, wallClock: () => 0 }).access();
+    const { tls } = await findCredentials(process.env, { now: () => 0, wallClock: () => 0 }).access();
     console.log(tls.ca?.join(''));`;
   const env = { KUBECONFIG: kubeconfig({}), SSL_CERT_FILE: write('company.crt', caPem) };
   const trusted = execFileSync(process.execPath, ['--input-type=module', '-e', script], { env });
