@@ -1,5 +1,9 @@
 import { json } from 'node:stream/consumers';
-import type { KubeClient, KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
+import {
+  JSON_DEADLINE_MS,
+  type KubeClient,
+  type KubeRequest,
+} from '../../../src/shared/kube/api/kube-client.ts';
 import { RetryableKubeError, refusalError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { SimRequest } from '../../embedded/exchange.ts';
 import type { SimLink } from '../../simulation/fleet/sim-link.ts';
@@ -40,7 +44,8 @@ export function simKubeClient(
   }
   return {
     stream,
-    json: async <T>(request: KubeRequest) => (await json(stream(request))) as T,
+    json: async <T>({ deadlineMs = JSON_DEADLINE_MS, ...request }: KubeRequest) =>
+      (await json(stream({ ...request, deadlineMs }))) as T,
     close: () => {},
   };
 }

@@ -63,7 +63,7 @@ export interface KubeClient {
 /** etcd limits an object to 1.5 MB. In JSON, escaping can make it several times larger. */
 export const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
 const MAX_REFUSAL_BYTES = 64 * 1024;
-const JSON_DEADLINE_MS = 10_000;
+export const JSON_DEADLINE_MS = 10_000;
 /** Time limit for the TCP and TLS handshakes. */
 const CONNECT_DEADLINE_MS = 10_000;
 /**

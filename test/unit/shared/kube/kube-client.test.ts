@@ -223,12 +223,23 @@ for (const [title, said] of SILENCES) {
   });
 }
 
-test('a TLS handshake that does not end is aborted after 10 s, though the request has no deadline', async () => {
+test('a request for JSON that names no deadline ends after 10 s', async () => {
+  await using server = await rawServer();
+  const clock = virtualClock();
+  const kube = client(server.origin, {}, clock);
+  const failure = errorOf(kube.json({ ...REQUEST, deadlineMs: undefined }));
+  await until('the request has come', () => (server.sockets[0]?.bytesRead ?? 0) > 0);
+  assert.equal(clock.nextWake(), clock.now() + 10_000);
+  clock.advance(10_000);
+  assert.match((await failure).detail, /the response timed out after 10 s/);
+});
+
+test('a TLS handshake that does not end is aborted after 10 s, though the request has more time', async () => {
   await using server = await rawServer();
   const clock = virtualClock();
   const origin = `https://127.0.0.1:${server.port}`;
   const kube = client(origin, {}, clock);
-  const failure = errorOf(kube.json({ ...REQUEST, deadlineMs: undefined }));
+  const failure = errorOf(kube.json(REQUEST));
   await until('the handshake has begun', () => (server.sockets[0]?.bytesRead ?? 0) > 0);
   clock.advance(10_000);
   assert.match((await failure).detail, /the TLS handshake timed out after 10 s/);

@@ -131,7 +131,7 @@ for (const [what, answers, says, looks = answers.length] of LEASES) {
 test('only the leader’s Lease is requested, and only read', async () => {
   const { requests } = await examined(LEADING);
   const path = '/apis/coordination.k8s.io/v1/namespaces/kv/leases/vault';
-  assert.deepEqual(requests, [{ name: 'get the Lease', path, deadlineMs: 10_000 }]);
+  assert.deepEqual(requests, [{ name: 'get the Lease', path }]);
 });
 
 test('S18 any text in the Lease becomes readable', async () => {
