@@ -20,11 +20,14 @@ const ORIGIN_BY_VOLUME = new Map<unknown, VariableOrigin>([
 
 /** Returns the ways in which the containers of a pod spec have asked for variables from Vault. */
 export function variableOrigins(spec: PodSpec = {}): Set<VariableOrigin> {
-  const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
-  const volumes = containers
-    .flatMap(({ env }) => env ?? [])
-    .map(({ valueFrom }) => valueFrom?.fileKeyRef?.volumeName);
-  return new Set(volumes.flatMap((name) => ORIGIN_BY_VOLUME.get(name) ?? []));
+  const origins = new Set<VariableOrigin>();
+  for (const { env } of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {
+    for (const { valueFrom } of env ?? []) {
+      const origin = ORIGIN_BY_VOLUME.get(valueFrom?.fileKeyRef?.volumeName);
+      if (origin !== undefined) origins.add(origin);
+    }
+  }
+  return origins;
 }
 
 /** Returns undefined for a pod that has no variables from Vault, or no node yet. */

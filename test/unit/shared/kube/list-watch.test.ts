@@ -11,8 +11,7 @@ import {
   type WatchEvent,
   watchOnce,
 } from '../../../../src/shared/kube/list-watch.ts';
-import type { PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
-import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
+import { decodePod, type PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
 import { inMemoryKube, refusal } from '../../../support/kube/in-memory-kube.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { liveBytes } from '../../../support/live-bytes.ts';
