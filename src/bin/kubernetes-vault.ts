@@ -43,24 +43,6 @@ async function carryOut(command: CommandLine): Promise<number> {
     case 'exit':
       (command.code === EXIT.stopped ? print : complain)(command.output);
       return command.code;
-    case 'completion':
-      print((await onDemand()).COMPLETION_SCRIPTS[command.shell]);
-      return 0;
-    case 'complete':
-      print((await onDemand()).complete(command, variables));
-      return 0;
-    case 'check':
-      return (await onDemand()).runCheck(command.options, { variables, print, complain });
-    case 'convert':
-      return (await onDemand()).convert(command.options);
-    case 'doctor':
-      return (await onDemand()).doctor(command, variables);
-    case 'inject':
-      return (await onDemand()).inject(command.options, variables);
-    case 'setup':
-      return (await onDemand()).setup(command.options, variables);
-    case 'status':
-      return (await onDemand()).runStatus({ ...command.options, ...choice });
     case 'members': {
       const { runMembers } = await loadRaft();
       const environment = { variables, clock: systemClock, print, complain };
@@ -68,6 +50,8 @@ async function carryOut(command: CommandLine): Promise<number> {
     }
     case 'run':
       return run(command, variables);
+    default:
+      return (await onDemand()).runSubcommand(command, variables);
   }
 }
 

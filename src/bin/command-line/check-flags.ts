@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import { CONTROLLER_NAMESPACE } from '../../cli/check/uses.ts';
+import { collect, parseNamespace } from './common-flags.ts';
 
 const VALUE_FLAGS = {
   '-f, --values <file>': "the chart's values, or - for standard input; can be repeated",
@@ -44,11 +45,7 @@ const IGNORED = {
   ],
 };
 
-export function addCheck(
-  program: Command,
-  parseNamespace: (text: string) => string,
-  choose: (options: CheckCommand) => void,
-): void {
+export function addCheck(program: Command, choose: (options: CheckCommand) => void): void {
   const check = program
     .command('check')
     .description('say whether Secrets from Vault serve a Helm chart, or it needs real ones')
@@ -58,7 +55,7 @@ export function addCheck(
     .option(
       '--accept <name>',
       'let this Secret pass, because you know its alarm to be false; can be repeated',
-      (name: string, before?: readonly string[]) => [...(before ?? []), name],
+      collect,
     )
     .option(
       '--controller-namespace <name>',
@@ -86,11 +83,11 @@ function addHelmFlags(command: Command, descriptions: Record<string, string>): s
   const given: string[] = [];
   for (const [flags, description] of Object.entries(descriptions)) {
     const option = new Option(flags, description);
-    const collect = (value: string) => {
+    const note = (value: string) => {
       given.push(`${option.long}=${value}`);
       return value;
     };
-    command.addOption(option.argParser(collect));
+    command.addOption(option.argParser(note));
   }
   return given;
 }

@@ -1,12 +1,8 @@
 import type { Command } from 'commander';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
+import { collect, parseNamespace } from './common-flags.ts';
 
-export function addConvert(
-  program: Command,
-  parseNamespace: (text: string) => string,
-  choose: (options: ConvertCommand) => void,
-): void {
-  const collect = (value: string, before: readonly string[] = []) => [...before, value];
+export function addConvert(program: Command, choose: (options: ConvertCommand) => void): void {
   program
     .command('convert')
     .description("turn an operator's objects into values for the chart vault-secrets")

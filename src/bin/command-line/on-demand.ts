@@ -5,11 +5,11 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
-import { type ConvertCommand, runConvert } from '../../cli/convert/run-convert.ts';
+import { runCheck } from '../../cli/check/run-check.ts';
+import { runConvert } from '../../cli/convert/run-convert.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { manifestFiles } from '../../cli/inject/manifest-files.ts';
-import { type InjectCommand, runInject } from '../../cli/inject/run-inject.ts';
-import type { SetupCommand } from '../../cli/setup/options/options.ts';
+import { runInject } from '../../cli/inject/run-inject.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
 import { systemClock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
@@ -24,13 +24,12 @@ import {
 import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
 import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { versionInKubeconfig } from '../../shared/kube/kubeconfig-version.ts';
+import { complete } from './complete.ts';
+import { COMPLETION_SCRIPTS } from './completion-scripts.ts';
 import { complain, print } from './output.ts';
 import type { CommandLine } from './parse.ts';
+import { runStatus } from './status.ts';
 
-export { runCheck } from '../../cli/check/run-check.ts';
-export { complete } from './complete.ts';
-export { COMPLETION_SCRIPTS } from './completion-scripts.ts';
-export { runStatus } from './status.ts';
 export { addSubcommands } from './subcommands.ts';
 
 /** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
@@ -47,57 +46,56 @@ export function choiceProblem(command: CommandLine, variables: Environment): str
   }
 }
 
-/** Runs `kubernetes-vault doctor` on this machine, and returns the exit code. */
-export function doctor(
-  command: Extract<CommandLine, { kind: 'doctor' }>,
+/** Runs a command on this machine, and returns its exit code. */
+export async function runSubcommand(
+  command: Exclude<CommandLine, { kind: 'exit' | 'run' | 'members' }>,
   variables: Environment,
 ): Promise<number> {
-  const { options } = command;
-  return runDoctor(options, command, {
+  using clients = new DisposableStack();
+  const deps = {
     variables,
-    isTerminal: Boolean(process.stdout.isTTY),
     print,
     complain,
-  });
-}
-
-/** Runs `kubernetes-vault inject` on this machine, and returns the exit code. */
-export async function inject(command: InjectCommand, variables: Environment): Promise<number> {
-  const { stdin } = process;
-  using clients = new DisposableStack();
-  return await runInject(
-    { ...command, choice: choiceIn(variables) },
-    {
-      filesAt: (path) => manifestFiles(path, command.recursive ?? false),
-      async read(file) {
-        if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-        return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
-      },
-      connect: () => connect(clients, variables),
-      versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
-      currentNamespace: () => currentNamespace(variables),
-      print,
-      complain,
-    },
-  );
-}
-
-/** Runs `kubernetes-vault convert` on this machine, and returns the exit code. */
-export function convert(command: ConvertCommand): Promise<number> {
-  return runConvert(command, { stdin: process.stdin, readFile: readSmallFile, print, complain });
-}
-
-/** Runs `kubernetes-vault setup` on this machine, and returns the exit code. */
-export async function setup(command: SetupCommand, variables: Environment): Promise<number> {
-  using clients = new DisposableStack();
-  return await runSetup(command, {
-    variables,
-    readFile: readSmallFile,
-    connect: () => connect(clients, variables),
     clock: systemClock,
-    print,
-    complain,
-  });
+    readFile: readSmallFile,
+    isTerminal: Boolean(process.stdout.isTTY),
+    connect: () => connect(clients, variables),
+  };
+  switch (command.kind) {
+    case 'completion':
+      print(COMPLETION_SCRIPTS[command.shell]);
+      return 0;
+    case 'complete':
+      print(complete(command, variables));
+      return 0;
+    case 'check':
+      return await runCheck(command.options, deps);
+    case 'convert':
+      return await runConvert(command.options, { ...deps, stdin: process.stdin });
+    case 'doctor':
+      return await runDoctor(command.options, command, deps);
+    case 'inject':
+      return await runInject(
+        { ...command.options, choice: choiceIn(variables) },
+        {
+          ...deps,
+          filesAt: (path) => manifestFiles(path, command.options.recursive ?? false),
+          read: readManifest,
+          versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
+          currentNamespace: () => currentNamespace(variables),
+        },
+      );
+    case 'setup':
+      return await runSetup(command.options, deps);
+    case 'status':
+      return await runStatus({ ...command.options, ...command.choice });
+  }
+}
+
+async function readManifest(file: string): Promise<string> {
+  const { stdin } = process;
+  if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
+  return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
 }
 
 /**

@@ -6,7 +6,7 @@ import { nearestName } from '../../shared/base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { withKubeconfigFlags } from './kubeconfig-flags.ts';
+import { withKubeconfigFlags } from './common-flags.ts';
 import type { Subcommand } from './subcommands.ts';
 
 /** Print `output`, to standard error if the code is 2, and exit. */

@@ -4,7 +4,7 @@ import {
   type NamedOption,
   type SetupCommand,
 } from '../../cli/setup/options/options.ts';
-import { withKubeconfigFlags } from './kubeconfig-flags.ts';
+import { withKubeconfigFlags } from './common-flags.ts';
 
 export function addSetup(program: Command, choose: (options: SetupCommand) => void): void {
   const setup = withKubeconfigFlags(program.command('setup'))
@@ -12,7 +12,7 @@ export function addSetup(program: Command, choose: (options: SetupCommand) => vo
       "print a script that prepares Vault for this cluster and writes the chart's values",
     )
     .addHelpText('after', NOTES)
-    .action((options: SetupCommand) => choose(options));
+    .action(choose);
   for (const option of ALL_OPTIONS) if (option.flag) setup.addOption(flagOf(option));
 }
 

@@ -10,9 +10,9 @@ import { parsePort } from '../../shared/config/schema/value-types.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import { addCheck } from './check-flags.ts';
+import { collect, KUBERNETES_NAME, parseNamespace, withKubeconfigFlags } from './common-flags.ts';
 import type { CompletionRequest } from './complete.ts';
 import { addConvert } from './convert-flags.ts';
-import { withKubeconfigFlags } from './kubeconfig-flags.ts';
 import { addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
 
@@ -36,17 +36,15 @@ type Choose = (command: Subcommand) => void;
 
 export function addSubcommands(program: Command, choose: Choose): void {
   addSetup(program, (options) => choose({ kind: 'setup', options }));
-  addCheck(program, parseNamespace, (options) => choose({ kind: 'check', options }));
-  addConvert(program, parseNamespace, (options) => choose({ kind: 'convert', options }));
+  addCheck(program, (options) => choose({ kind: 'check', options }));
+  addConvert(program, (options) => choose({ kind: 'convert', options }));
   for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])
     add(program, choose);
 }
 
 const CONFIG = ['--config <file>', "the controller's configuration file"] as const;
 const outputOption = () =>
-  new Option('-o, --output <format>', 'what to print (default: table)')
-    .choices(['table', 'json'])
-    .argParser(parseOutput);
+  new Option('-o, --output <format>', 'what to print (default: table)').choices(['table', 'json']);
 
 function addStatus(program: Command, choose: Choose): void {
   const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');
@@ -167,7 +165,6 @@ Example:
 Exit codes: 0 the members are listed; 1 there is no list; 2 the command line or the configuration is wrong`;
 
 function addInject(program: Command, choose: Choose): void {
-  const collect = (file: string, before: readonly string[] = []) => [...before, file];
   withKubeconfigFlags(program.command('inject'))
     .description('add the init container to annotated manifests, as the admission policy does')
     .option(
@@ -235,29 +232,17 @@ Examples:
   eval "$(kubernetes-vault completion zsh)"    # in ~/.zshrc
   kubernetes-vault completion fish | source    # in ~/.config/fish/config.fish`;
 
-function parseOutput(text: string): OutputFormat {
-  if (text === 'table' || text === 'json') return text;
-  throw new InvalidArgumentError('Expected table or json.');
-}
-
 function parseRoles(text: string, before: readonly string[] = []): readonly string[] {
   const role = parseRoleName(text);
   if (role === undefined) throw new InvalidArgumentError('Not a valid AppRole name.');
   return [...before, role];
 }
 
-const KUBERNETES_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
-
 function parsePod(text: string): NonNullable<DoctorCommand['pod']> {
   const [namespace = '', name = '', ...more] = text.split('/');
   const isRight = [namespace, name].every((part) => KUBERNETES_NAME.test(part));
   if (!isRight || more.length > 0) throw new InvalidArgumentError('Expected NAMESPACE/NAME.');
   return { namespace, name };
-}
-
-function parseNamespace(text: string): string {
-  if (KUBERNETES_NAME.test(text)) return text;
-  throw new InvalidArgumentError('Not a valid namespace name.');
 }
 
 function parseKubeVersion(text: string): string {

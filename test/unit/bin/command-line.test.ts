@@ -93,7 +93,7 @@ const WRONG: readonly [args: readonly string[], says: RegExp][] = [
     ['--config', '/missing.yml'],
     /there is no configuration: the file \/missing\.yml does not exist/,
   ],
-  [['doctor', '--output', 'xml'], /'xml' is invalid.*table or json/],
+  [['doctor', '--output', 'xml'], /'xml' is invalid.*table, json/],
   [['doctor', '--role', 'a b'], /'a b' is invalid.*Not a valid AppRole name/],
   [['doctor', '--pre', '--as', 'kv'], /'--pre' cannot be used with option '--as <account>'/],
   [['doctor', 'pods'], /too many arguments|unknown command/],

@@ -1,0 +1,20 @@
+import { type Command, InvalidArgumentError } from 'commander';
+
+/** The program takes these flags wherever they stand. A subcommand repeats them for its help and its completion. */
+export function withKubeconfigFlags(command: Command): Command {
+  return command
+    .option('--context <name>', "the kubeconfig's context (default: the current one)")
+    .option('--kubeconfig <file>', 'the kubeconfig (default: KUBECONFIG, or ~/.kube/config)');
+}
+
+/** Reads a flag that can be repeated. */
+export function collect(value: string, before: readonly string[] = []): readonly string[] {
+  return [...before, value];
+}
+
+export const KUBERNETES_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
+
+export function parseNamespace(text: string): string {
+  if (KUBERNETES_NAME.test(text)) return text;
+  throw new InvalidArgumentError('Not a valid namespace name.');
+}
