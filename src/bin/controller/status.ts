@@ -75,7 +75,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const others = await healthOf(listedPeers(roster).others);
     const filter = parseFilter(filterText);
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
-    delivery.stepDownIfExpired();
+    delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;
     const running = listRunning(freshness.findings(), isLeader);
     const workloads = rollouts && (rollouts.workloads() ?? []);

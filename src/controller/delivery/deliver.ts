@@ -120,8 +120,7 @@ async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wa
   const token = unsentToken ?? (await mint(delivery, turn, deps));
   if (token === undefined) return undefined;
   delivery.unsentToken = token;
-  deps.stepDownIfExpired();
-  if (!deps.isLeading() || delivery.isInterrupted) return discardUnsent(delivery, deps);
+  if (!deps.confirmLead() || delivery.isInterrupted) return discardUnsent(delivery, deps);
   return await push(delivery, token, turn, deps);
 }
 
@@ -172,7 +171,7 @@ async function push(
   const { target, podAndRole, kubeletVersion, accessor: previousAccessor } = delivery;
   const onConnected = () => {
     // If this process was paused, it may have lost the leadership meanwhile. Stepping down then aborts the push.
-    deps.stepDownIfExpired();
+    deps.confirmLead();
     if (delivery.isInterrupted) return;
     turn.release('connecting');
     secretIds.track(token, podAndRole.pod.uid, target.start);
@@ -253,8 +252,7 @@ function handleUnsent(
 ): Wait {
   const wait = handleNotListening(delivery, failure, deps);
   deps.report({ kind: 'push-failed', ...delivery.podAndRole, reason: wait.reason });
-  deps.stepDownIfExpired();
-  return deps.isLeading() ? wait : discardUnsent(delivery, deps);
+  return deps.confirmLead() ? wait : discardUnsent(delivery, deps);
 }
 
 /**

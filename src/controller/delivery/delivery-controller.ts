@@ -32,12 +32,7 @@ export class DeliveryController {
 
   constructor(dependencies: DeliveryDeps & ReportDeps) {
     const { stop, ...clock } = stoppable(dependencies.clock);
-    const deps = {
-      ...dependencies,
-      clock,
-      isLeading: () => this.#isLeading(),
-      stepDownIfExpired: () => this.stepDownIfExpired(),
-    };
+    const deps = { ...dependencies, clock, confirmLead: () => this.confirmLead() };
     const queue = new WorkQueue(deps);
     this.#warnings = new ManifestWarnings(deps);
     this.#stopTimers = stop;
@@ -79,9 +74,9 @@ export class DeliveryController {
   /** Starts, continues or ends the pod's delivery according to the pod's current state. */
   #update(observed: PodFacts): void {
     const { reports, secretIds } = this.#deps;
-    this.stepDownIfExpired();
+    const isLeading = this.confirmLead();
     const delivery = this.#pods.get(observed.uid)?.delivery;
-    const facts = delivery?.withSidecarDoubt(observed, this.#isLeading()) ?? observed;
+    const facts = delivery?.withSidecarDoubt(observed, isLeading) ?? observed;
     if (delivery !== undefined) {
       delivery.pod.facts = facts;
       // Only exit code 0 proves that the pod has its credential. `exitCodeOf` also returns 0 for a sidecar that has
@@ -190,7 +185,7 @@ export class DeliveryController {
   async stop(withinMs: number): Promise<void> {
     const { clock, queue } = this.#deps;
     const endsAt = clock.now() + withinMs;
-    this.stepDownIfExpired();
+    this.confirmLead();
     this.#isStopping = true;
     this.#stepDown(({ step }) => step.kind === 'connecting');
     this.#term = { isValid: (now) => now <= endsAt };
@@ -206,10 +201,11 @@ export class DeliveryController {
   }
 
   /**
-   * Interrupts all deliveries if the term has expired before its abort signal fired, as when the process was suspended.
+   * A term can expire before its signal aborts, as when the process was suspended. This then steps down.
    */
-  stepDownIfExpired(): void {
+  confirmLead(): boolean {
     if (this.#term?.isValid(this.#deps.clock.now()) === false) this.#stepDown();
+    return this.#isLeading();
   }
 
   /**

@@ -45,9 +45,8 @@ export interface KnownPod {
  * or callback before the election code notices.
  */
 export interface LeadershipGuard {
-  readonly isLeading: () => boolean;
-  /** Interrupts all deliveries if the term is over. */
-  readonly stepDownIfExpired: () => void;
+  /** Returns whether this controller leads. If the term is over, it first interrupts all deliveries. */
+  readonly confirmLead: () => boolean;
 }
 
 /**

@@ -29,7 +29,7 @@ export async function followWait(
     await pause(clock, Math.max(backoffDelay(ASK_BACKOFF, round, random()), spreadMs));
     if (pods.get(uid) !== pod) return;
     reports.repeatIfDue(pod);
-    const target = deps.isLeading() && addressToAsk(pod, deps);
+    const target = deps.confirmLead() && addressToAsk(pod, deps);
     if (!target) continue;
     const failure = await pusher.askWhyWaiting(target, uid);
     if (pods.get(uid) !== pod || !addressToAsk(pod, deps)) continue;

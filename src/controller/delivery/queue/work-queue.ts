@@ -63,13 +63,13 @@ export class WorkQueue {
    * address.
    */
   readonly #addresses = new Map<string, QueuedTask>();
-  readonly #leadership: LeadershipGuard;
+  readonly #confirmLead: () => boolean;
   #runningCleanups = 0;
   #isDispatchScheduled = false;
   #onIdle: (() => void) | undefined;
 
   constructor(deps: QueueDeps & LeadershipGuard) {
-    this.#leadership = deps;
+    this.#confirmLead = deps.confirmLead;
     this.mints = new MintQueue(deps, () => this.scheduleDispatch());
   }
 
@@ -143,9 +143,7 @@ export class WorkQueue {
   }
 
   #dispatch(): void {
-    for (;;) {
-      this.#leadership.stepDownIfExpired();
-      if (!this.#leadership.isLeading()) break;
+    while (this.#confirmLead()) {
       // Pushes go first, because their tokens are already using up their TTL.
       const next =
         this.#pushesAndProbes.take((namespace) => this.#hasSlots(namespace, 'push')) ??

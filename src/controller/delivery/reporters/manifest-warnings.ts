@@ -39,13 +39,13 @@ export class ManifestWarnings {
   }
 
   update(facts: PodFacts): void {
-    const { clock, isLeading, report } = this.#deps;
+    const { clock, confirmLead, report } = this.#deps;
     const { uid, warnings } = facts;
     if (warnings === undefined || clock.wallClock() - warnings.createdAt > MAX_POD_AGE_MS) {
       return this.forget(uid);
     }
     if (this.#pods.get(uid) === 'reported') return;
-    if (!isLeading()) {
+    if (!confirmLead()) {
       this.#pods.set(uid, facts);
       return;
     }

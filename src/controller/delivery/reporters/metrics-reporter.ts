@@ -105,14 +105,14 @@ function observeDurations(metrics: DeliveryMetrics, clock: Clock, report: Delive
 /** Counts the waiting pods at each scrape. A reason that no longer applies keeps its series, with the value 0. */
 export function measureWaiting(
   metrics: Pick<Metrics, 'delivery' | 'onScrape'>,
-  controller: { waitingPods(): Iterable<WaitingPod>; stepDownIfExpired(): void },
+  controller: { waitingPods(): Iterable<WaitingPod>; confirmLead(): boolean },
   clock: Clock,
 ): void {
   const { waiting, oldestWait, ineligible, withoutContainer } = metrics.delivery;
   const kinds = new Map<WaitingPod['reason'], WaitingPod['kind']>();
   metrics.onScrape(() => {
     const now = clock.now();
-    controller.stepDownIfExpired();
+    controller.confirmLead();
     const all = [...controller.waitingPods()];
     for (const { reason, kind } of all) kinds.set(reason, kind);
     withoutContainer.set(

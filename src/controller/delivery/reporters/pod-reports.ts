@@ -52,7 +52,7 @@ export class PodReports {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
   readonly #policy: PolicyStates;
-  readonly #leadership: LeadershipGuard;
+  readonly #confirmLead: () => boolean;
   #leadingSince = 0;
   /**
    * On a standby, these are the pods that the leader has served, each with the time by which the leader should have
@@ -64,7 +64,7 @@ export class PodReports {
     this.#report = deps.report;
     this.#clock = deps.clock;
     this.#policy = deps.policy;
-    this.#leadership = deps;
+    this.#confirmLead = deps.confirmLead;
   }
 
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
@@ -75,8 +75,7 @@ export class PodReports {
   }
 
   #catchUp(pods: ReadonlyMap<string, KnownPod>): void {
-    this.#leadership.stepDownIfExpired();
-    if (!this.#leadership.isLeading()) return;
+    if (!this.#confirmLead()) return;
     for (const pod of pods.values()) {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
@@ -92,15 +91,14 @@ export class PodReports {
 
   ineligible(pod: KnownPod): void {
     const { facts, ineligible } = pod;
-    this.#leadership.stepDownIfExpired();
-    if (!this.#leadership.isLeading() || ineligible === undefined) return;
+    if (!this.#confirmLead() || ineligible === undefined) return;
     if (isNormalAtStart(ineligible.reason))
       return this.#report({ ...ineligible, pod: podRef(facts) });
     if (ineligible.cause === undefined)
       return this.#warn(pod, { ...ineligible, pod: podRef(facts) });
     // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
     void withCause(ineligible, facts, this.#policy).then((explained) => {
-      if (pod.ineligible !== ineligible || !this.#leadership.isLeading()) return;
+      if (pod.ineligible !== ineligible || !this.#confirmLead()) return;
       pod.ineligible = explained;
       this.#report({ ...explained, pod: podRef(facts) });
     });
@@ -111,8 +109,7 @@ export class PodReports {
    * change of it, so that the newest warning is the true one.
    */
   waiting(delivery: Delivery, reason: DelayReason): void {
-    this.#leadership.stepDownIfExpired();
-    if (!this.#leadership.isLeading()) return;
+    if (!this.#confirmLead()) return;
     if (reason.kind === 'not-listening' && !isSilentTooLong(delivery, reason, this.#clock.now()))
       return;
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
@@ -129,11 +126,10 @@ export class PodReports {
 
   /** Reports what a running init container says about its wait, unless the pod's last warning says the same. */
   initWaiting(pod: KnownPod, failure: Failure | undefined): void {
-    this.#leadership.stepDownIfExpired();
     const report = { kind: 'init-waiting', pod: podRef(pod.facts), failure } as const;
     const isNews =
       !pod.warning || inSentences(explain(pod.warning.report)) !== inSentences(explain(report));
-    if (isNews && this.#leadership.isLeading()) this.#warn(pod, report);
+    if (this.#confirmLead() && isNews) this.#warn(pod, report);
   }
 
   waitEnded({ facts }: KnownPod): void {
@@ -143,7 +139,7 @@ export class PodReports {
   /** Repeats the warning of a pod that still waits, before Kubernetes deletes its Event. */
   repeatIfDue(pod: KnownPod): void {
     const { warning } = pod;
-    if (warning && this.#clock.now() >= warning.at + REPEAT_MS && this.#leadership.isLeading())
+    if (warning && this.#clock.now() >= warning.at + REPEAT_MS && this.#confirmLead())
       this.#warn(pod, warning.report);
   }
 
@@ -159,8 +155,7 @@ export class PodReports {
    */
   initFailed(pod: KnownPod, hasAnswered: boolean): void {
     const { failure, initState } = pod.facts;
-    this.#leadership.stepDownIfExpired();
-    if (!this.#leadership.isLeading() || failure === undefined) return;
+    if (!this.#confirmLead() || failure === undefined) return;
     // The status keeps the last failure after a later run has succeeded.
     if (initState.kind === 'running' && initState.sidecarStarted) return;
     if (pod.reportedFailure?.containerId === failure.containerId) return;
@@ -176,8 +171,7 @@ export class PodReports {
   notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
     // A standby reports only the containers to which it has pushed. The leader reports the others.
     const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
-    this.#leadership.stepDownIfExpired();
-    if (!this.#leadership.isLeading() && !hasPushed) return;
+    if (!this.#confirmLead() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     const reported = exitCode === EXIT_BY_SIGTERM && pod.warning && { isReported: true as const };
@@ -215,16 +209,11 @@ export class PodReports {
     const { seenAt, reportedReason, hadNoCredential } = delivery;
     const hasWarned = reportedReason !== undefined;
     if (!hadNoCredential && !hasWarned) return;
-    this.#leadership.stepDownIfExpired();
+    const isLeading = this.#confirmLead();
     // The init container had no credential when the delivery began. If this controller has led ever since, no other one
     // can have pushed, so the container has succeeded without any push.
-    if (
-      hadNoCredential &&
-      this.#leadership.isLeading() &&
-      seenAt > this.#leadingSince + MAX_TAKEOVER_MS
-    )
-      return;
-    if (this.#leadership.isLeading() || hasWarned) return this.#report(report);
+    if (hadNoCredential && isLeading && seenAt > this.#leadingSince + MAX_TAKEOVER_MS) return;
+    if (isLeading || hasWarned) return this.#report(report);
     // Estimate when the leader will have written this Event, given that it writes its queued Events one by one.
     const served = this.#servedByLeader;
     const nextWriteAt = Math.max(now, served.at(-1)?.dueAt ?? now) + EVENT_INTERVAL_MS;
