@@ -44,7 +44,6 @@ async function findCause(
   return annotations.includes(ANNOTATION.role) ? 'vault-role-off' : 'no-role';
 }
 
-const REPLACE_POD_REMEDY = 'replace the pod';
 const RUN_INJECT_REMEDY = advise`pass its manifest through ${runnable('kubernetes-vault inject')}`;
 const BETA_COMPONENT = '(before Kubernetes 1.36, also v1beta1)';
 
@@ -54,19 +53,19 @@ type Wording = readonly [why: string, remedy: Remedy];
 export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   serves: [
     'because it was created before the admission policy took effect, or annotated afterwards',
-    advise`the policy is in effect now, so check that the pod template has the annotations, and ${REPLACE_POD_REMEDY}, for example with ${runnable('kubectl rollout restart')}`,
+    advise`the policy is in effect now, so check that the pod template has the annotations, and replace the pod, for example with ${runnable('kubectl rollout restart')}`,
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
-    `apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding (before Kubernetes 1.36, also enable its feature gate), check that the policy covers this namespace, and ${REPLACE_POD_REMEDY}`,
+    'apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding (before Kubernetes 1.36, also enable its feature gate), check that the policy covers this namespace, and replace the pod',
   ],
   'not-installed': [
     'because the admission policy is not installed',
-    advise`set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then replace the pod`,
   ],
   unsupported: [
     'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    advise`${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}; before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    advise`${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and replace the pod; before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
@@ -74,7 +73,7 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'vault-role-off': [
     'because vault-role is not switched on in this cluster',
-    `set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then ${REPLACE_POD_REMEDY}`,
+    'set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then replace the pod',
   ],
   'no-role': [
     'because it names no role, and this cluster has no namespace roles',
@@ -82,7 +81,7 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'from-vault-off': [
     'because the names from-vault.NAME are not switched on in this cluster',
-    `set injection.fromVault in the chart (or add the component from-vault to the overlay) and ${REPLACE_POD_REMEDY}, or rename the Secret if it is a real one`,
+    'set injection.fromVault in the chart (or add the component from-vault to the overlay) and replace the pod, or rename the Secret if it is a real one',
   ],
   'too-large': [
     'because it is too large for the admission policy to search',
@@ -90,11 +89,11 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'agent-annotations': [
     'because it has the annotations of the Vault Agent Injector, or was created before the admission policy took effect',
-    `${REPLACE_POD_REMEDY}, and if the new one is reported too, replace the injector's annotations with vault-secrets`,
+    `replace the pod, and if the new one is reported too, replace the injector's annotations with vault-secrets`,
   ],
   unknown: [
     'for an unknown reason',
-    advise`unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then replace the pod`,
   ],
 };
 
@@ -103,15 +102,15 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ...MISSING_CAUSES,
   serves: [
     'because it was created before the admission policy served that name, or a webhook added the name afterwards',
-    `the policy serves it now, so check that the pod template has the name, and delete the pod`,
+    'the policy serves it now, so check that the pod template has the name, and delete the pod',
   ],
   'not-installed': [
     MISSING_CAUSES['not-installed'][0],
-    advise`set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then ${REPLACE_POD_REMEDY}`,
+    advise`set injection.enabled and injection.fromVault in the chart, add the components injection and from-vault to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then replace the pod`,
   ],
   unsupported: [
     MISSING_CAUSES.unsupported[0],
-    advise`${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and ${REPLACE_POD_REMEDY}; before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
+    advise`${RUN_INJECT_REMEDY}, with injection.manual and injection.fromVault set in the chart (${OLDER_CLUSTERS_GUIDE}), and replace the pod; before Kubernetes 1.35, mount the Secret as a volume instead of using secretKeyRef`,
   ],
   'namespace-excluded': [
     MISSING_CAUSES['namespace-excluded'][0],

@@ -75,7 +75,7 @@ export async function examineUnserved(
 ): Promise<Finding[]> {
   const { pod } = found;
   const lack = await withCause(ineligibleWithoutContainer(pod, request), pod, policy);
-  const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
+  const { message, remedy } = explainIneligible(lack);
   const check = lack.reason === 'init-container-absent' ? 'pod.init-container' : 'pod.annotations';
   return [checkWatched(found, scope), about(check).failed(message, remedy), ...checkWarnings(pod)];
 }
@@ -130,7 +130,10 @@ function checkAnnotations({ pod, json }: FoundPod, result: Eligibility): Finding
   if (roleOf(pod) === undefined && initContainer === undefined) {
     const reason = 'it has no annotations for kubernetes-vault, so it requests no credential';
     if (!hasOurContainer(json.spec)) {
-      return it.failed(reason, explainIneligible('no-approle-annotation', '').remedy);
+      return it.failed(
+        reason,
+        explainIneligible({ reason: 'no-approle-annotation', detail: '' }).remedy,
+      );
     }
     const remedy = `if it is a copy from kubectl debug --copy-to, copy it again with --keep-annotations; otherwise add ${ANNOTATION.initContainer}, and the annotation for its role`;
     return it.failed(`${reason}, although it has our init container`, remedy);
@@ -163,7 +166,7 @@ export function ineligibleFinding(
   reason: IneligibleReason,
   detail = '',
 ): Finding {
-  const { message, remedy } = explainIneligible(reason, sanitize(detail));
+  const { message, remedy } = explainIneligible({ reason, detail: sanitize(detail) });
   return it.failed(message, remedy);
 }
 
@@ -178,7 +181,10 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   const said = failure === undefined ? '' : `; it said: ${failure.message}`;
   if (initState.kind === 'running') return checkRunning(it, initState, said, now);
   if (initState.kind === 'waiting') {
-    const { message, remedy } = explainIneligible('init-container-not-running', name);
+    const { message, remedy } = explainIneligible({
+      reason: 'init-container-not-running',
+      detail: name,
+    });
     return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}${said}`, remedy);
   }
   if (initState.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
@@ -235,10 +241,7 @@ const REFUSALS: readonly IneligibleReason[] = [
 function checkAuthorization(result: Eligibility, { authorization, setup }: PodRules): Finding {
   const it = about('pod.authorization');
   if (result.kind === 'ineligible' && REFUSALS.includes(result.reason)) {
-    const { message, remedy } = explainIneligible(result.reason, result.detail, {
-      ...result,
-      setup,
-    });
+    const { message, remedy } = explainIneligible(result, setup);
     return it.failed(message, remedy);
   }
   if (result.kind === 'ineligible' && result.reason === 'own-login') {

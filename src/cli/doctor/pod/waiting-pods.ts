@@ -122,11 +122,11 @@ function checkIneligible(
   setup: KnownSetup | undefined,
 ): Finding {
   const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
-  const { reason, detail } = ineligible;
+  const { reason } = ineligible;
   if (isNormalAtStart(reason) && pod.failure !== undefined) {
     return it.warning(`its init container has failed: ${pod.failure.message}`, forDetails(pod));
   }
-  const { message, remedy } = explainIneligible(reason, detail, { ...ineligible, setup });
+  const { message, remedy } = explainIneligible(ineligible, setup);
   // A pod with the injector's annotations may be the injector's to serve.
   const isOurFailure = !isNormalAtStart(reason) && reason !== 'agent-not-injected';
   return (isOurFailure ? it.failed : it.warning)(message, remedy);

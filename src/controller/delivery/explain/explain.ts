@@ -23,7 +23,7 @@ export type ProblemReport = Extract<
 export function explain(report: ProblemReport, setup?: KnownSetup): Explanation {
   switch (report.kind) {
     case 'ineligible':
-      return explainIneligible(report.reason, report.detail, { ...report, setup });
+      return explainIneligible(report, setup);
     case 'waiting':
       return explainDelay(report.reason, report.pod, setup);
     case 'not-finished':

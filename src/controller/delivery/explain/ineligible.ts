@@ -8,16 +8,8 @@ import { MISSING_CAUSES, MISSING_CAUSES_OF_REFERENCE } from '../missing-containe
 
 /** If `secret` is empty, the message fits any Secret from Vault. */
 export function explainIneligible(
-  reason: IneligibleReason,
-  detail: string,
-  {
-    mismatch,
-    cause,
-    secret,
-    setup,
-  }: Pick<Ineligible, 'mismatch' | 'cause' | 'secret'> & {
-    readonly setup?: KnownSetup | undefined;
-  } = {},
+  { reason, detail, mismatch, cause, secret }: Omit<Ineligible, 'kind'>,
+  setup?: KnownSetup,
 ): Explanation {
   const named = secret ? `the Secret ${secret}` : 'a Secret';
   if (cause !== undefined && secret !== undefined) {

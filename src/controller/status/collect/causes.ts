@@ -123,7 +123,7 @@ function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): 
     const { reason, detail, lacksContainer = false } = pod;
     // Pods with the same cause form one group, whichever Secrets they name.
     const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
-    const explanation = explainIneligible(reason, detail, { ...unnamed, setup });
+    const explanation = explainIneligible(unnamed, setup);
     const about = `${detail} ${String(explanation.remedy)}`;
     return { reason, severity, about, lacksContainer, ...explanation };
   }
@@ -148,5 +148,5 @@ function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): 
     };
   }
   if (pod.kind === 'waiting') return BEING_SERVED;
-  return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod.reason, pod.detail) };
+  return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod) };
 }

@@ -96,7 +96,7 @@ async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): 
   assert.ok(facts.unserved);
   const policy = { stateFor: async () => state };
   const lack = await withCause(ineligibleWithoutContainer(facts, facts.unserved), facts, policy);
-  const { message, remedy } = explainIneligible(lack.reason, lack.detail, lack);
+  const { message, remedy } = explainIneligible(lack);
   return `${message}: ${String(remedy)}`;
 }
 

@@ -101,6 +101,9 @@ test('remedies name the way in which Vault is managed', () => {
   ] as const) {
     const setup = { managedBy };
     assert.match(eventOf('shop', lacking('shop', ['secret/a']), setup), way);
-    assert.match(String(explainIneligible('namespace-not-allowed', 'shop', { setup }).remedy), way);
+    assert.match(
+      String(explainIneligible({ reason: 'namespace-not-allowed', detail: 'shop' }, setup).remedy),
+      way,
+    );
   }
 });

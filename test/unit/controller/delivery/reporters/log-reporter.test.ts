@@ -68,8 +68,8 @@ const OBSTACLES: readonly IneligibleReason[] = [
 test('S5 each reason why a pod is not eligible is explained with its detail, which cannot close the quotes', () => {
   fc.assert(
     fc.property(fc.constantFrom(...OBSTACLES), fc.string(), (by, detail) => {
-      const { message, remedy } = explainIneligible(by, detail);
-      const plain = explainIneligible(by, '%').message;
+      const { message, remedy } = explainIneligible({ reason: by, detail });
+      const plain = explainIneligible({ reason: by, detail: '%' }).message;
       assert.ok(
         message === plain.replace('%', () => detail.replaceAll('"', "'")) &&
           String(remedy).length > 5,
