@@ -93,8 +93,10 @@ function addDoctor(program: Command, choose: Choose): void {
     if (pod && (pre || role)) {
       command.error('error: --pre and --role cannot be used with doctor pod');
     }
-    const input = networkPolicies === undefined ? {} : { networkPolicies };
-    choose({ kind: 'doctor', options: { pod, pre, roles: role ?? [], as, output, ...input } });
+    choose({
+      kind: 'doctor',
+      options: { pod, pre, roles: role ?? [], as, networkPolicies, output },
+    });
   };
   const early = 'check before installing, when the service account and pods do not exist yet';
   const doctor = withDoctorOptions(program.command('doctor'))

@@ -16,7 +16,7 @@ export interface DoctorCommand {
   /** The service account (`NAME` or `NAMESPACE/NAME`) or user to impersonate. */
   readonly as: string | undefined;
   /** A file with the output of `kubectl get`, or `-` for standard input. Without it, the API server is asked. */
-  readonly networkPolicies?: string;
+  readonly networkPolicies?: string | undefined;
   readonly output: 'table' | 'json';
 }
 

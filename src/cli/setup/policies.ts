@@ -146,8 +146,8 @@ function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
     plan.cluster.name,
   );
   const shape = Object.entries(namespaceRoleParameters(ownFolder));
-  const settings = Object.values(ROLE_SETTING_PATHS).map(
-    (path) => `path "auth/${pods}/role/+/${path}" { capabilities = ["read"] }`,
+  const settings = Object.values(ROLE_SETTING_PATHS).map((path) =>
+    rule(`auth/${pods}/role/+/${path}`, 'read'),
   );
   return `${rememberedInput(plan)}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
 path "auth/${pods}/role/+" {

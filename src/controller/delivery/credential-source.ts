@@ -35,7 +35,7 @@ export interface WrappingToken {
   readonly secret: Secret;
   readonly role: Role;
   /** The role's name as it was sent to Vault. It can differ from `role.name`, which is in lower case. */
-  readonly roleAsWritten?: string;
+  readonly roleAsWritten: string;
   /**
    * The accessor identifies the secret_id in Vault's audit log, and is needed to destroy it. Old versions of Vault do
    * not return one.
@@ -125,8 +125,7 @@ export function vaultCredentialSource(
     },
     async destroy({ role, roleAsWritten, accessor }) {
       if (accessor === undefined) return;
-      const mount = mountOf(role);
-      await destroySecretId(client, { mount, role: roleAsWritten ?? role.name, accessor });
+      await destroySecretId(client, { mount: mountOf(role), role: roleAsWritten, accessor });
     },
     isGone: (token) => isGone(client, token, clock).catch(falseIfVaultFails),
     lookUpSelf: () => lookupSelf(client).then(() => undefined, problemOfOwnToken),
@@ -234,7 +233,7 @@ function falseIfVaultFails(error: unknown): false {
 function problemOfOwnToken(error: unknown): VaultProblem {
   const { kind, detail, timeout } = toVaultFailure(error);
   const problem = kind === 'denied' ? 'token-invalid' : kind;
-  return { kind: 'vault-unavailable', problem, detail, ...(timeout && { timeout }) };
+  return { kind: 'vault-unavailable', problem, detail, timeout };
 }
 
 /**

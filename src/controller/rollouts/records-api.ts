@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import type { WatchedNamespaces } from '../../shared/base/pattern.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { listEach } from '../../shared/kube/collections.ts';
+import { collectionAt, listEach } from '../../shared/kube/collections.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ConfigMap, ObjectMeta, Sent } from '../../shared/wire/kubernetes.ts';
 import {
@@ -42,18 +42,15 @@ export async function listRecords(
     const record = parseRecord(data?.[RECORD_KEY] ?? '', now);
     if (record !== undefined) records.set(namespace, record);
   };
-  const collection = {
-    client: kube,
-    name: 'configmaps',
-    path: watch.kind === 'one' ? collectionPath(watch.name) : '/api/v1/configmaps',
-    selectors: { fieldSelector: `metadata.name=${RECORD_CONFIG_MAP}` },
-    decode: (configMap: ConfigMap) => configMap,
-    // A record is one long text, and `parseRecord` has its own limits.
-    isUnbounded: true,
-    rbacRule: RECORDS_RBAC_RULE,
-    listDeadlineMs: 30_000,
-  } as const;
-  await listEach(collection, {}, store, signal);
+  const path = watch.kind === 'one' ? collectionPath(watch.name) : '/api/v1/configmaps';
+  // Nothing is cut, because a record is one long text, and `parseRecord` has its own limits.
+  const configMaps = { ...collectionAt<ConfigMap>(kube, path), rbacRule: RECORDS_RBAC_RULE };
+  await listEach(
+    configMaps,
+    { fieldSelector: `metadata.name=${RECORD_CONFIG_MAP}` },
+    store,
+    signal,
+  );
   return records;
 }
 

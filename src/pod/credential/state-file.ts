@@ -23,7 +23,6 @@ export interface StateFileDeps {
   readonly settings: Pick<Settings, 'statePath'>;
   readonly files: Files;
   readonly readFile: ReadFile;
-  readonly clock: Clock;
   readonly log: Logger;
 }
 

@@ -15,7 +15,6 @@ const PROGRESS_EVERY_MS = 5_000;
 
 /** What the errors of requests to Vault and to the API server have in common. */
 interface Failure extends Error {
-  readonly retryable?: boolean;
   /** `throttled` for a rate limit. */
   readonly kind?: string | undefined;
   readonly retryAfterMs?: number;

@@ -25,8 +25,6 @@ export interface MintedSecretId {
   /** RFC 3339, by Vault's clock. */
   readonly creationTime: string;
   readonly ttlSeconds: number;
-  /** Vault before 0.8 omits it. */
-  readonly creationPath: string | undefined;
 }
 
 /**
@@ -37,15 +35,14 @@ export interface MintedSecretId {
  */
 export async function mintSecretId(
   client: VaultClient,
-  mint: MintRequest,
+  { mount, role, wrappingTtlSeconds, metadata, cidrList, tokenBoundCidrs }: MintRequest,
 ): Promise<MintedSecretId> {
-  const name = `mint a secret_id for role ${mint.role}`;
-  const { mount, role, wrappingTtlSeconds, metadata, cidrList, tokenBoundCidrs } = mint;
+  const name = `mint a secret_id for role ${role}`;
   const body = {
     // Vault expects a JSON object in a string here.
-    ...(metadata && { metadata: JSON.stringify(metadata) }),
-    ...(cidrList && { cidr_list: cidrList }),
-    ...(tokenBoundCidrs && { token_bound_cidrs: tokenBoundCidrs }),
+    metadata: metadata && JSON.stringify(metadata),
+    cidr_list: cidrList,
+    token_bound_cidrs: tokenBoundCidrs,
   };
   const path = secretIdPath(mount, role);
   const request = { name, method: 'POST', path, wrappingTtlSeconds, body } as const;
@@ -60,7 +57,6 @@ export async function mintSecretId(
     accessor: wrapInfo.optionalText('wrapped_accessor'),
     creationTime: wrapInfo.text('creation_time'),
     ttlSeconds: wrapInfo.number('ttl'),
-    creationPath: wrapInfo.optionalText('creation_path'),
   };
 }
 

@@ -186,7 +186,7 @@ export async function renewSelf(
   { incrementSeconds, ...options }: CallOptions & { readonly incrementSeconds?: number } = {},
 ): Promise<RenewedToken> {
   const name = 'renew the token';
-  const body = incrementSeconds === undefined ? {} : { increment: incrementSeconds };
+  const body = { increment: incrementSeconds };
   const request = { name, method: 'POST', path: 'auth/token/renew-self', token, body } as const;
   const auth = (await ask(client, request, options)).object('auth');
   return {

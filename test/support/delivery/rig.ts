@@ -259,7 +259,8 @@ export class Rig {
     const { ttlMs = 60_000 } = this.#options;
     const accessor = `accessor-${++this.#minted}`;
     const secret = new Secret(`${SECRET_MARK}-${this.#minted}`);
-    return { secret, role, accessor, creationTime: '', ttlMs, requestedAt: this.now };
+    const times = { creationTime: '', ttlMs, requestedAt: this.now };
+    return { secret, role, roleAsWritten: role.name, accessor, ...times };
   }
 
   /** The outcome of a push whose connection breaks now. */

@@ -184,6 +184,7 @@ const PLAIN: DoctorCommand = {
   pre: false,
   roles: [],
   as: undefined,
+  networkPolicies: undefined,
   output: 'table',
 };
 const WEB = { namespace: 'shop', name: 'web-1' };

@@ -101,7 +101,7 @@ export class MintQueue<Pod extends MintTicket> {
    */
   started(trial: MintTicket): void {
     const { namespace, role } = trial;
-    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
+    const pause = this.#vaultPauseFor(namespace);
     if (pause !== undefined) pause.trial = trial;
     if (this.#isAcceptedByRole.get(role)) return;
     // Until Vault accepts the role, only one of its mints is in flight at a time.
@@ -132,12 +132,7 @@ export class MintQueue<Pod extends MintTicket> {
     const { kind, detail, retryable, timeout, roleProblem } = failure;
     const { namespace, appRole: role } = mint;
     if (retryable) {
-      return this.#vaultFailed(mint, {
-        kind: 'vault-unavailable',
-        problem: kind,
-        detail,
-        ...(timeout && { timeout }),
-      });
+      return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail, timeout });
     }
     this.#resumeVault(namespace);
     if (kind === 'denied') return void this.#diagnoseDenial({ kind: 'role-denied', role, detail });
@@ -153,14 +148,18 @@ export class MintQueue<Pod extends MintTicket> {
 
   /** Returns the problem that currently blocks mints for this namespace and role, if there is one. */
   problemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
-    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
+    const pause = this.#vaultPauseFor(namespace);
     return blockingProblem(this.#rolePauses.get(qualifiedName(role))) ?? blockingProblem(pause);
   }
 
   /** Works like `problemFor`, but keeps returning the problem until a trial has succeeded. */
   lastProblemFor(namespace: string, role: Role): RoleProblem | VaultProblem | undefined {
-    const pause = this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
+    const pause = this.#vaultPauseFor(namespace);
     return this.#rolePauses.get(qualifiedName(role))?.lastProblem ?? pause?.problem;
+  }
+
+  #vaultPauseFor(namespace: string): Pause<VaultProblem> | undefined {
+    return this.#vaultPauses.get(ALL_NAMESPACES) ?? this.#vaultPauses.get(namespace);
   }
 
   /** Whether Vault has ever minted for the role. */

@@ -4,9 +4,10 @@ import {
   type CredentialOptions,
   vaultCredentialSource,
 } from '../../../../src/controller/delivery/credential-source.ts';
-import type {
-  VaultClient,
-  VaultRequest,
+import {
+  encodeBody,
+  type VaultClient,
+  type VaultRequest,
 } from '../../../../src/shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
@@ -43,7 +44,7 @@ function sourceWith(answers: readonly (object | Error)[], change: Partial<Creden
   const requests: VaultRequest[] = [];
   const client: VaultClient = {
     async send(request) {
-      requests.push(request);
+      requests.push({ ...request, body: JSON.parse(encodeBody(request.body ?? {})) });
       const answer = answers[Math.min(requests.length, answers.length) - 1];
       if (answer instanceof Error) throw answer;
       return JSON.stringify(answer);
@@ -205,11 +206,13 @@ test('S14 a lookup of the own token tells an invalid token from an unavailable V
     kind: 'vault-unavailable',
     problem: 'token-invalid',
     detail: 'permission denied',
+    timeout: undefined,
   });
   assert.deepEqual(await sourceWith([AWAY]).source.lookUpSelf(), {
     kind: 'vault-unavailable',
     problem: 'unreachable',
     detail: 'ECONNREFUSED',
+    timeout: undefined,
   });
 });
 

@@ -1,6 +1,7 @@
 /** Reads the objects that decide about a connection, from the API server or from the output of `kubectl get`. */
 import { createReadStream } from 'node:fs';
 import { fieldsIn, listOf } from '../../../../shared/base/json.ts';
+import { readHead } from '../../../../shared/base/read-head.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
 import type {
   KubeObject,
@@ -81,16 +82,12 @@ const MAX_MEBIBYTES = 16;
  * @throws Error
  */
 export async function readList(file: string): Promise<KubeObject[]> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of file === '-' ? process.stdin : createReadStream(file)) {
-    bytes += chunk.length;
-    if (bytes > MAX_MEBIBYTES * 2 ** 20) {
-      throw new Error(`it has more than ${MAX_MEBIBYTES} MiB, so leave out the services`);
-    }
-    chunks.push(chunk);
+  const most = MAX_MEBIBYTES * 2 ** 20;
+  const json = await readHead(file === '-' ? process.stdin : createReadStream(file), most + 1);
+  if (Buffer.byteLength(json) > most) {
+    throw new Error(`it has more than ${MAX_MEBIBYTES} MiB, so leave out the services`);
   }
-  const list = fieldsIn(Buffer.concat(chunks).toString());
+  const list = fieldsIn(json);
   if (Array.isArray(list['items'])) return listOf(list, 'items');
-  throw new Error(bytes === 0 ? 'it is empty' : 'it is not a list in JSON');
+  throw new Error(json === '' ? 'it is empty' : 'it is not a list in JSON');
 }

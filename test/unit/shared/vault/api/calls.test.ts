@@ -47,14 +47,13 @@ test('a minted secret_id is wrapped, and has an accessor', async () => {
     accessor: MINTED.wrap_info.wrapped_accessor,
     creationTime: MINTED.wrap_info.creation_time,
     ttlSeconds: 60,
-    creationPath: 'auth/approle/role/web/secret-id',
   });
 });
 
 test('an old Vault without accessor and creation path can mint, too', async () => {
   const { wrapped_accessor: _1, creation_path: _2, ...old } = MINTED.wrap_info;
   const { result } = await against(json({ wrap_info: old }), mintSecretId, MINT);
-  assert.deepEqual([result.accessor, result.creationPath], [undefined, undefined]);
+  assert.equal(result.accessor, undefined);
 });
 
 test('a secret_id is destroyed by its accessor', async () => {
