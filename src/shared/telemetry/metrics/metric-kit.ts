@@ -1,3 +1,4 @@
+/** The names of counters, gauges and histograms are given without this. */
 const PREFIX = 'kubernetesvault_';
 
 /** Prometheus' text format. */
@@ -16,36 +17,12 @@ export interface Metric {
   samples(): Sample[];
 }
 
-export type MetricKit = ReturnType<typeof metricKit>;
-
-/** Creates metrics, and adds them to `all`. Names are given without the prefix `kubernetesvault_`. */
-export function metricKit(all: Metric[]) {
-  const add = <M extends Metric>(metric: M): M => {
-    all.push(metric);
-    return metric;
-  };
-  return {
-    counter: <L extends string = never>(name: string, help: string, labels: readonly L[] = []) =>
-      add(counter(PREFIX + name, help, labels)),
-    gauge<L extends string = never>(name: string, help: string, labels: readonly L[] = []) {
-      const metric = add(gauge(PREFIX + name, help, labels));
-      if (labels.length === 0) metric.set(0);
-      return metric;
-    },
-    /** A gauge without a sample until it is set, because 0 would be a wrong value. */
-    unknownGauge: (name: string, help: string) => add(gauge(PREFIX + name, help, [])),
-    histogram: <L extends string = never>(
-      name: string,
-      help: string,
-      { buckets, labels = [] }: { buckets: readonly number[]; labels?: readonly L[] },
-    ) => add(histogram(PREFIX + name, help, labels, buckets)),
-    /** Without our prefix, under a name that is common to many programs. Each scrape calls `value`. */
-    standard: (type: Metric['type'], name: string, help: string, value: () => number) =>
-      add({ type, name, help, labels: [], samples: () => [[name, value()]] }),
-  };
-}
-
-function counter<L extends string>(name: string, help: string, labels: readonly L[]) {
+export function counter<L extends string = never>(
+  shortName: string,
+  help: string,
+  labels: readonly L[] = [],
+) {
+  const name = PREFIX + shortName;
   const counts = new Map<string, number>(labels.length === 0 ? [[name, 0]] : []);
   const metric: Metric = { type: 'counter', name, help, labels, samples: () => [...counts] };
   return {
@@ -57,8 +34,13 @@ function counter<L extends string>(name: string, help: string, labels: readonly 
   };
 }
 
-function gauge<L extends string>(name: string, help: string, labels: readonly L[]) {
-  const latest = new Map<string, number>();
+export function gauge<L extends string = never>(
+  shortName: string,
+  help: string,
+  labels: readonly L[] = [],
+) {
+  const name = PREFIX + shortName;
+  const latest = new Map<string, number>(labels.length === 0 ? [[name, 0]] : []);
   const metric: Metric = { type: 'gauge', name, help, labels, samples: () => [...latest] };
   return {
     ...metric,
@@ -71,12 +53,20 @@ function gauge<L extends string>(name: string, help: string, labels: readonly L[
   };
 }
 
-function histogram<L extends string>(
-  name: string,
+/** A gauge without a sample until it is set, because 0 would be a wrong value. */
+export function unknownGauge(shortName: string, help: string) {
+  const metric = gauge(shortName, help);
+  metric.reset();
+  return metric;
+}
+
+export function histogram<L extends string = never>(
+  shortName: string,
   help: string,
-  labels: readonly L[],
   bounds: readonly number[],
+  labels: readonly L[] = [],
 ) {
+  const name = PREFIX + shortName;
   const empty = () => ({
     sum: 0,
     count: 0,
@@ -104,6 +94,16 @@ function histogram<L extends string>(
       for (const bucket of seen.buckets) if (value <= bucket.bound) bucket.count += 1;
     },
   };
+}
+
+/** Without our prefix, under a name that is common to many programs. Each scrape calls `value`. */
+export function standard(
+  type: Metric['type'],
+  name: string,
+  help: string,
+  value: () => number,
+): Metric {
+  return { type, name, help, labels: [], samples: () => [[name, value()]] };
 }
 
 /** The lines of a metric in the response to a scrape. */

@@ -1,4 +1,12 @@
-import { exposition, type Metric, type MetricKit, metricKit } from './metric-kit.ts';
+import {
+  counter,
+  exposition,
+  gauge,
+  histogram,
+  type Metric,
+  standard,
+  unknownGauge,
+} from './metric-kit.ts';
 
 /** All metrics. docs/reference/metrics.md lists them. */
 export type Metrics = Readonly<ReturnType<typeof createMetrics>>;
@@ -10,25 +18,26 @@ interface BuildInfo {
 }
 
 export function createMetrics(build: BuildInfo, usage: ProcessUsage) {
-  const all: Metric[] = [];
-  const kit = metricKit(all);
   const measures: (() => void)[] = [];
   const groups = {
-    delivery: { ...deliveryCounts(kit), ...waitMetrics(kit) },
-    credentials: credentialMetrics(kit),
-    tokens: tokenMetrics(kit),
-    secrets: secretMetrics(kit),
-    rollouts: rolloutMetrics(kit),
-    cluster: clusterMetrics(kit),
-    election: electionMetrics(kit),
+    delivery: { ...deliveryCounts(), ...waitMetrics() },
+    credentials: credentialMetrics(),
+    tokens: tokenMetrics(),
+    secrets: secretMetrics(),
+    rollouts: rolloutMetrics(),
+    cluster: clusterMetrics(),
+    election: electionMetrics(),
   };
-  kit
-    .gauge('build_info', 'Always 1; the labels carry the versions', ['version', 'node_version'])
-    .set({ version: build.version, node_version: build.runtime }, 1);
-  processMetrics(kit, usage);
+  const info = gauge('build_info', 'Always 1; the labels carry the versions', [
+    'version',
+    'node_version',
+  ]);
+  info.set({ version: build.version, node_version: build.runtime }, 1);
+  const grouped = Object.values(groups).flatMap((group) => Object.values<Metric>(group));
+  const all: readonly Metric[] = [...grouped, info, ...processMetrics(usage)];
   return {
     ...groups,
-    all: all as readonly Metric[],
+    all,
     /** Calls `measure` before each scrape, to update gauges. */
     onScrape: (measure: () => void): void => void measures.push(measure),
     /** The response to a scrape. */
@@ -46,7 +55,7 @@ const DELIVERY_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 
 export type DeliveryStep = 'seen' | 'minted' | 'pushed' | 'exchanged' | 'confirmed';
 
 /** The label `approle` is empty until Vault has minted for that role, so that pods cannot add label values. */
-function deliveryCounts({ counter }: MetricKit) {
+function deliveryCounts() {
   return {
     mints: counter('vault_secret_id_requests_total', 'Requests to Vault for a wrapped secret_id', [
       'approle',
@@ -84,17 +93,18 @@ function deliveryCounts({ counter }: MetricKit) {
 }
 
 /** How long deliveries take, and which pods are waiting now. */
-function waitMetrics({ histogram, gauge, unknownGauge }: MetricKit) {
+function waitMetrics() {
   return {
     duration: histogram(
       'delivery_duration_seconds',
       'From the start of the init container until the controller sees its successful end',
-      { buckets: DELIVERY_BUCKETS },
+      DELIVERY_BUCKETS,
     ),
     steps: histogram(
       'delivery_step_duration_seconds',
       "The steps of a delivery. seen: until the controller saw the container's start; minted: until Vault created the secret_id; pushed: until the init container was connected; exchanged: until it answered; confirmed: until its end was seen",
-      { buckets: DELIVERY_BUCKETS, labels: ['step'] },
+      DELIVERY_BUCKETS,
+      ['step'],
     ),
     waiting: gauge('pods_waiting', 'Pods whose init container is running without a credential', [
       'reason',
@@ -113,7 +123,7 @@ function waitMetrics({ histogram, gauge, unknownGauge }: MetricKit) {
 }
 
 /** Metrics of Vault and of the controller's own credentials. */
-function credentialMetrics({ counter, unknownGauge }: MetricKit) {
+function credentialMetrics() {
   return {
     unrestricted: unknownGauge(
       'authorization_unrestricted',
@@ -156,7 +166,7 @@ function credentialMetrics({ counter, unknownGauge }: MetricKit) {
 }
 
 /** Metrics of the pods' tokens. They have samples only with `tokens.keepAlive`. */
-function tokenMetrics({ counter, gauge }: MetricKit) {
+function tokenMetrics() {
   return {
     actions: counter('pod_token_actions_total', 'Pod tokens that were renewed or revoked', [
       'action',
@@ -168,7 +178,7 @@ function tokenMetrics({ counter, gauge }: MetricKit) {
 }
 
 /** Metrics of the secrets of running pods. Only the leader has samples. */
-function secretMetrics({ gauge, unknownGauge }: MetricKit) {
+function secretMetrics() {
   return {
     withProblems: gauge(
       'pods_with_stale_secrets',
@@ -189,7 +199,7 @@ function secretMetrics({ gauge, unknownGauge }: MetricKit) {
 }
 
 /** Only the leader has samples. */
-function rolloutMetrics({ counter, gauge }: MetricKit) {
+function rolloutMetrics() {
   return {
     started: counter(
       'rollouts_started_total',
@@ -207,7 +217,7 @@ function rolloutMetrics({ counter, gauge }: MetricKit) {
 /** Seconds, up to the time limit of a request. */
 const RENEWAL_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.25];
 
-function electionMetrics({ counter, gauge, unknownGauge, histogram }: MetricKit) {
+function electionMetrics() {
   return {
     leading: gauge(
       'election_acting',
@@ -231,7 +241,7 @@ function electionMetrics({ counter, gauge, unknownGauge, histogram }: MetricKit)
     renewals: histogram(
       'election_lease_renewal_seconds',
       'Duration of the writes that renew the Lease',
-      { buckets: RENEWAL_BUCKETS },
+      RENEWAL_BUCKETS,
     ),
   };
 }
@@ -241,7 +251,7 @@ function electionMetrics({ counter, gauge, unknownGauge, histogram }: MetricKit)
  * keep their names with any kind of election. Without Raft the gossip counters stay 0, and the Raft
  * gauges have no sample.
  */
-function clusterMetrics({ counter, unknownGauge }: MetricKit) {
+function clusterMetrics() {
   return {
     watchRestarts: counter(
       'watch_restarts_total',
@@ -289,11 +299,22 @@ interface ProcessUsage {
 }
 
 /** The standard process metrics that dashboards use. */
-function processMetrics({ standard }: MetricKit, usage: ProcessUsage): void {
-  const { cpuSeconds, residentBytes, openFiles } = usage;
-  const started = () => usage.startedAt;
-  standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', cpuSeconds);
-  standard('gauge', 'process_resident_memory_bytes', 'Resident memory, in bytes', residentBytes);
-  standard('gauge', 'process_open_fds', 'Open file descriptors', openFiles);
-  standard('gauge', 'process_start_time_seconds', 'When the process started (Unix time)', started);
+function processMetrics({
+  cpuSeconds,
+  residentBytes,
+  openFiles,
+  startedAt,
+}: ProcessUsage): Metric[] {
+  const started = () => startedAt;
+  return [
+    standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', cpuSeconds),
+    standard('gauge', 'process_resident_memory_bytes', 'Resident memory, in bytes', residentBytes),
+    standard('gauge', 'process_open_fds', 'Open file descriptors', openFiles),
+    standard(
+      'gauge',
+      'process_start_time_seconds',
+      'When the process started (Unix time)',
+      started,
+    ),
+  ];
 }
