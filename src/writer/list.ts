@@ -1,5 +1,5 @@
 /** The list of Secrets that the chart vault-secrets gives its writer. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { ConfigMap } from '../shared/wire/kubernetes.ts';
 import { type Api, accepted } from './api.ts';
@@ -34,7 +34,7 @@ export interface Entry {
 export function digestOf(entry: Entry): string {
   const { type, labels, annotations, from, keys, binaryKeys, constants } = entry;
   const shown = JSON.stringify([type, labels, annotations, from, keys, binaryKeys, constants]);
-  return createHash('sha256').update(shown).digest('hex').slice(0, 16);
+  return hash('sha256', shown).slice(0, 16);
 }
 
 /**

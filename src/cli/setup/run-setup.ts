@@ -4,7 +4,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../shared/kube/api/kube-error.ts';
-import { choiceIn, contextCluster } from '../../shared/kube/api/kubeconfig.ts';
+import { choiceIn, ofCurrentContext } from '../../shared/kube/api/kubeconfig.ts';
 import { readSigningKeys } from '../../shared/kube/signing-keys.ts';
 import {
   FIRST_MINOR,
@@ -44,7 +44,8 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
     const { version, ...cluster } = options.remove
       ? await clusterToRemove(options, deps, say)
       : await readCluster(deps.connect());
-    const name = options.cluster ?? shortClusterName(contextCluster(variables) ?? '', cluster.id);
+    const name =
+      options.cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', cluster.id);
     if (!options.remove) {
       for (const warning of optionWarnings(options)) say(`warning: ${warning}`);
       for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
@@ -66,8 +67,7 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
 }
 
 function render(plan: SetupPlan, options: SetupOptions): string {
-  if (options.output === 'terraform')
-    return setupTerraform(plan, { imports: options.import ?? false });
+  if (options.output === 'terraform') return setupTerraform(plan, { imports: options.import });
   return options.remove ? removalScript(plan) : setupScript(plan);
 }
 

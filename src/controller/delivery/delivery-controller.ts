@@ -200,9 +200,7 @@ export class DeliveryController {
     return !this.#isStopping && this.#term?.isValid(this.#deps.clock.now()) === true;
   }
 
-  /**
-   * A term can expire before its signal aborts, as when the process was suspended. This then steps down.
-   */
+  /** Steps down first if the term has expired before its signal aborted, as when the process was suspended. */
   confirmLead(): boolean {
     if (this.#term?.isValid(this.#deps.clock.now()) === false) this.#stepDown();
     return this.#isLeading();

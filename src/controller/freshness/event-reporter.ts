@@ -1,6 +1,9 @@
 import { inSentences } from '../../shared/base/explanation.ts';
-import type { Logger } from '../../shared/base/logger.ts';
-import { leadersNotice, type PodNotice } from '../../shared/kube/events/events-api.ts';
+import {
+  type EventReporterDeps,
+  leadersNotice,
+  type PodNotice,
+} from '../../shared/kube/events/events-api.ts';
 import { StandingProblems } from '../../shared/kube/events/standing-problems.ts';
 import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
@@ -10,12 +13,6 @@ import type { PodIdentity } from './running-pod.ts';
  * and still has capacity for Events about pods that are waiting for a credential.
  */
 const MAX_EVENTS_PER_SECOND = 5;
-
-export interface EventReporterDeps {
-  readonly logger: Logger;
-  /** Hands an Event to the controller's Event recorder. */
-  readonly write: (notice: PodNotice) => void;
-}
 
 export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
 

@@ -1,5 +1,6 @@
 import { inBackground } from '../../shared/base/background.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import { hasSucceeded } from '../../shared/kube/init-facts.ts';
 import type { KubeletVersionOf, VariablesOnNode } from '../../shared/kube/kubelet-versions.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
@@ -26,9 +27,8 @@ export class OldKubeletMonitor extends PodKeeper<StartedPod, Disposable> {
   }
 
   protected see({ uid, namespace, name, variables, initState, initContainer }: PodFacts): void {
-    const hasSucceeded = initState.kind === 'ended' && initState.exitCode === 0;
     // In a Job, a sidecar may follow the init container. It holds the app back, and reports the kubelet itself.
-    if (variables === undefined || !hasSucceeded || initContainer?.endsWith('-sidecar')) return;
+    if (!variables || !hasSucceeded(initState) || initContainer?.endsWith('-sidecar')) return;
     const pod = this.pods.get(uid) ?? { uid, namespace, name, ...variables, isChecked: false };
     this.pods.set(uid, pod);
     if (this.work !== undefined) void this.#check(pod);

@@ -1,5 +1,6 @@
 /** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
+import { formatTime } from '../../shared/base/duration.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { type Expiry, expiresSoon } from '../../shared/wire/expiry.ts';
@@ -202,7 +203,7 @@ function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: numbe
 /** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
 function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
   const expiresAt = pod.deliveredAt + lifetimeMs;
-  const date = new Date(expiresAt).toISOString().replace(/\.\d+/, '');
+  const date = formatTime(expiresAt);
   const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
   const verb = expiresAt <= now ? 'expired' : 'expires';
   const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;

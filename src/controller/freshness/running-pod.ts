@@ -6,7 +6,7 @@
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers, allStatuses } from '../../shared/kube/containers.ts';
-import { findByName } from '../../shared/kube/init-facts.ts';
+import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import type { Container, EnvVar, Pod } from '../../shared/wire/kubernetes.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
@@ -94,7 +94,7 @@ export function decodeRunningPod(
   }
   const { message = '', finishedAt } = status?.state?.terminated ?? {};
   // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.
-  if (initState.kind !== 'ended' || initState.exitCode !== 0 || message === NO_TOKEN) return;
+  if (!hasSucceeded(initState) || message === NO_TOKEN) return;
   const delivered = parseToken(message);
   const deliveredAt = time(finishedAt);
   if (delivered === undefined || deliveredAt === undefined) return 'unknown';

@@ -3,7 +3,7 @@ import { bounded } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
-import { findByName } from '../../shared/kube/init-facts.ts';
+import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { type Owner, ownerOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -75,7 +75,7 @@ export function decodeRolloutPod(
   const isPodReady = ready?.status === 'True';
   const transitionAt = time(ready?.lastTransitionTime) ?? createdAt;
 
-  const initSucceeded = facts.initState.kind === 'ended' && facts.initState.exitCode === 0;
+  const initSucceeded = hasSucceeded(facts.initState);
   const init = findByName(facts.initContainer, status.initContainerStatuses);
   const initEnd = initSucceeded ? init?.state?.terminated : undefined;
   const initRejectsValue =

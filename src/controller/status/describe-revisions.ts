@@ -1,5 +1,5 @@
 /** The words about revisions that the page and the terminal share. */
-import { counted, type Verdict } from './describe.ts';
+import { counted, notShown, type Verdict } from './describe.ts';
 import type { Difference, RevisionList, RevisionStatus, WorkloadRevisions } from './status.ts';
 
 /** By the difference in the secrets, and then by that in the release. `%` stands for the earlier revision. */
@@ -83,6 +83,5 @@ export function waysBack({ revisions, lastGood, previousRelease }: WorkloadRevis
 }
 
 export function omitted({ count, workloads }: RevisionList): string | undefined {
-  if (count === workloads.length) return undefined;
-  return `${counted(count - workloads.length, 'more workload')}: use the filter to see the rest.`;
+  return notShown(count - workloads.length, 'workload');
 }

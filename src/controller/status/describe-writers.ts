@@ -1,6 +1,6 @@
 /** The words about writers of real Secrets that the page and the terminal share. */
 
-import { between, counted, type Verdict } from './describe.ts';
+import { between, notShown, type Verdict } from './describe.ts';
 import type { WriterState, WriterStatus, Writers } from './status.ts';
 
 const VERDICTS: Readonly<Record<WriterState, Verdict>> = {
@@ -20,6 +20,5 @@ export function verdictOf({ release, state, since }: WriterStatus, now: string):
 }
 
 export function omitted({ count, deployments }: Writers): string | undefined {
-  const more = count - deployments.length;
-  return more > 0 ? `${counted(more, 'more writer')}: use the filter to see the rest.` : undefined;
+  return notShown(count - deployments.length, 'writer');
 }

@@ -192,8 +192,12 @@ export function withRole({ role }: Pick<PodName, 'role'>, ...words: string[]): s
 }
 
 export function omitted({ omittedGroups }: ShownGroups): string | undefined {
-  if (omittedGroups === 0) return undefined;
-  return `${counted(omittedGroups, 'more cause')}: use the filter to see the rest.`;
+  return notShown(omittedGroups, 'cause');
+}
+
+export function notShown(count: number, noun: string): string | undefined {
+  if (count <= 0) return undefined;
+  return `${counted(count, `more ${noun}`)}: use the filter to see the rest.`;
 }
 
 /** Of the times until the exchange, by nearest rank. */
@@ -219,10 +223,6 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 /** With commas. `toLocaleString` would load megabytes of locale data into the controller. */
 export function number(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
-}
-
-export function sentence(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** A message keeps its case if it begins with a path, or with the files or variables that end the group's id. */

@@ -2,7 +2,7 @@ import { parseBoolean } from '../../shared/base/user-text.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { listAll } from '../../shared/kube/collections.ts';
 import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
-import { findByName, settingIn } from '../../shared/kube/init-facts.ts';
+import { findByName, hasSucceeded, settingIn } from '../../shared/kube/init-facts.ts';
 import { decodePod, hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { Pod, PodSpec, PodStatus } from '../../shared/wire/kubernetes.ts';
@@ -54,7 +54,7 @@ function leavesNoToken({ initContainer }: PodFacts, spec: PodSpec = {}): boolean
 function claimOf(pod: PodFacts, status: PodStatus = {}): TokenClaim | undefined {
   const { uid, namespace, name, initState, usesNamespaceRole } = pod;
   const role = parseRoleName(pod.approle ?? '');
-  if (role === undefined || initState.kind !== 'ended' || initState.exitCode !== 0) return;
+  if (role === undefined || !hasSucceeded(initState)) return;
   const message = terminationMessageOf(pod, status);
   if (message === NO_TOKEN) return;
   const { accessor, ttlSeconds = 0, use } = parseToken(message) ?? {};

@@ -39,3 +39,8 @@ export function formatDuration(ms: number): string {
   const parts = [hours > 0 ? `${hours}h` : '', minutes > 0 ? `${minutes}m` : ''];
   return [...parts, rest > 0 && hours === 0 ? `${rest}s` : ''].join('');
 }
+
+/** Formats milliseconds since the Unix epoch as RFC 3339, in whole seconds. */
+export function formatTime(ms: number): string {
+  return new Date(ms).toISOString().replace(/\.\d+/, '');
+}

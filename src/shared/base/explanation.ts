@@ -24,6 +24,6 @@ export function quoted(text: string): string {
   return `“${text.replace(/[“”„‟″〞]/g, '"')}”`;
 }
 
-function capitalized(text: string): string {
+export function capitalized(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -16,13 +16,18 @@ export function fields(value: unknown): Fields {
   return isObject(value) ? value : NONE;
 }
 
+/** Undefined if the text is not JSON. */
+export function valueIn(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
 /** The fields of the JSON object in a text; no fields for any other text. */
 export function fieldsIn(json: string): Fields {
-  try {
-    return fields(JSON.parse(json));
-  } catch {
-    return NONE;
-  }
+  return fields(valueIn(json));
 }
 
 export function isObject(value: unknown): value is Fields {

@@ -1,4 +1,4 @@
-import { type Fields, isObject, isPresent } from './json.ts';
+import { type Fields, isObject, isPresent, valueIn } from './json.ts';
 
 /** Makes the error to throw. The problem names the field, and repeats nothing of the JSON. */
 type ToError = (problem: string) => Error;
@@ -10,12 +10,8 @@ export class StrictFields {
 
   /** @param what names the whole text in errors, such as `the answer` */
   static parse(what: string, json: string, toError: ToError): StrictFields {
-    let value: unknown;
-    try {
-      value = JSON.parse(json);
-    } catch {
-      throw toError(`${what} is not JSON`);
-    }
+    const value = valueIn(json);
+    if (value === undefined) throw toError(`${what} is not JSON`);
     if (!isObject(value)) throw toError(`${what} is not a JSON object`);
     return new StrictFields(value, toError);
   }

@@ -65,6 +65,10 @@ export interface RunningContainer {
   readonly inheritsToken?: boolean;
 }
 
+export function hasSucceeded(state: InitContainerState): state is EndedContainer & { exitCode: 0 } {
+  return state.kind === 'ended' && state.exitCode === 0;
+}
+
 /** A native sidecar that has its credential already, as far as the status shows. */
 export function isStartedSidecar({ sidecarStarted, isStartDoubtful }: RunningContainer): boolean {
   return sidecarStarted && !isStartDoubtful;
@@ -103,7 +107,7 @@ export function exitCodeOf(start: ContainerStart, { initState }: InitFacts): num
 
 /** The latest start of the init container that is known to have succeeded. */
 export function successfulStart({ initState }: InitFacts): ContainerStart | undefined {
-  if (initState.kind === 'ended') return initState.exitCode === 0 ? initState.start : undefined;
+  if (hasSucceeded(initState)) return initState.start;
   if (initState.kind !== 'running') return undefined;
   if (isStartedSidecar(initState)) return initState.start;
   const { previous, start } = initState;
@@ -120,7 +124,7 @@ export function decodeInit(named: string | undefined, spec: PodSpec, status: Pod
   };
   const first = find(named) ?? { initContainer: named, initState: { kind: 'absent' } };
   const { initState } = first;
-  if (initState.kind !== 'ended' || initState.exitCode !== 0) return first;
+  if (!hasSucceeded(initState)) return first;
   const name = `${named}-sidecar`;
   const isNative = findByName(name, spec.initContainers)?.restartPolicy === 'Always';
   const sidecar = isNative ? find(name) : undefined;

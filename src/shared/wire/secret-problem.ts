@@ -4,6 +4,7 @@
  * a Vault path, a secret's value, or text from Vault.
  */
 
+import { formatTime } from '../base/duration.ts';
 import { type Explanation, inSentences, quoted } from '../base/explanation.ts';
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -172,7 +173,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
 export function describeProblem(problem: SecretProblem): Explanation {
   const { reason, names, time, keys = [], editors = [] } = problem;
   const [what, remedy] = MESSAGES[reason]({
-    time: new Date(time).toISOString().replace(/\.\d+/, ''),
+    time: formatTime(time),
     keys: keys.length === 0 ? '' : `the key${keys.length > 1 ? 's' : ''} ${listNames(keys)}`,
     editors: listNames(editors),
   });

@@ -3,7 +3,7 @@
  * message. The leader compares the report with Vault, and starts a rollout when a secret has changed.
  */
 import { LONGEST_TEXT, MOST_ELEMENTS, shortened } from '../base/bounded.ts';
-import { count, elements, text } from '../base/json.ts';
+import { count, elements, text, valueIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { fitNames, parseNames } from './secret-problem.ts';
 
@@ -101,7 +101,7 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
   if (!hasVersions(message)) return undefined;
   const report = shortened(message.slice(message.indexOf(FIRST_LINE) + 1), LONGEST_TEXT);
   const lines = report.split('\n', MOST_ELEMENTS);
-  const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(parseRow);
+  const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(valueIn).map(elements);
   const seconds = count(replaceAfter);
   return {
     vaultNamespace: typeof vaultNamespace === 'string' ? vaultNamespace : undefined,
@@ -114,14 +114,6 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
     versions: rows.flatMap((row) => parseSecretVersion(row) ?? []),
     isComplete: lines.includes(LAST_LINE),
   };
-}
-
-function parseRow(line: string): readonly unknown[] {
-  try {
-    return elements(JSON.parse(line));
-  } catch {
-    return [];
-  }
 }
 
 function parseSecretVersion([kind, ...row]: readonly unknown[]): SecretVersion | undefined {

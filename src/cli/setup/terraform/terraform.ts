@@ -14,12 +14,8 @@ import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
 import { block, call, Expression, heredoc, interpolated } from './syntax.ts';
 
-interface TerraformOptions {
-  /** Take over what the script has created. Such a file fails on a Vault that the script has not set up. */
-  readonly imports?: boolean | undefined;
-}
-
-export function setupTerraform(plan: SetupPlan, { imports }: TerraformOptions = {}): string {
+/** @param imports takes over what the script has created. Such a file fails on a Vault that the script has not set up. */
+export function setupTerraform(plan: SetupPlan, { imports = false } = {}): string {
   const checks = vaultChecks(plan);
   const parts = [
     introduction(plan),

@@ -1,13 +1,10 @@
 import { inSentences } from '../../../shared/base/explanation.ts';
-import type { Logger } from '../../../shared/base/logger.ts';
-import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
+import type { EventReporterDeps, PodNotice } from '../../../shared/kube/events/events-api.ts';
 import { podOfHolder } from '../../../shared/kube/leader-lease.ts';
 import { UNFIT_REASONS } from '../../../shared/wire/unfit.ts';
 import type { FitnessReport } from './monitor.ts';
 
-interface Outputs {
-  readonly logger: Logger;
-  readonly write: (notice: PodNotice) => void;
+interface Outputs extends EventReporterDeps {
   /** This controller's pod. */
   readonly pod: PodNotice['pod'];
   readonly nodeName: string | undefined;

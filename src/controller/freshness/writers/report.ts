@@ -2,9 +2,8 @@
 
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { type Explanation, inSentences, quoted } from '../../../shared/base/explanation.ts';
-import { leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
-import type { EventReporterDeps } from '../event-reporter.ts';
 import { selectorOf, type WriterDeployment } from './deployments.ts';
 
 /** The labels under which the metric and the log show a missing writer. The impact selects the alert. */

@@ -8,7 +8,7 @@ import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../../shared/base/driver.ts';
 import type { Term } from '../../../shared/base/term.ts';
 import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
-import type { EventReporterDeps } from '../event-reporter.ts';
+import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
 import { needsAction, type PodProblem } from '../problems.ts';
 import type { PodWithSidecar } from '../running-pod.ts';
 import type { WriterDeployment, WriterList } from './deployments.ts';

@@ -1,12 +1,11 @@
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { type Explanation, inSentences } from '../../../shared/base/explanation.ts';
 import type { Ticket } from '../../../shared/base/fair-queue.ts';
-import type { Logger } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import {
+  type EventReporterDeps,
   leadersNotice,
   MAX_MESSAGE_LENGTH,
-  type PodNotice,
 } from '../../../shared/kube/events/events-api.ts';
 import type { EventReason } from '../../../shared/kube/events/reasons.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
@@ -18,12 +17,6 @@ import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
 import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
 import { fixSecret } from './vault-commands.ts';
-
-export interface EventReporterDeps {
-  readonly logger: Logger;
-  /** Hands an Event to the controller's Event recorder. */
-  readonly write: (notice: PodNotice) => void;
-}
 
 /** The Event recorder is rate-limited. This leaves it capacity for Events about waiting pods and stale secrets. */
 const MAX_WARNINGS_PER_SECOND = 3;

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { between, counted, deliveryTimes, ms, percentile, sentence } from '../describe.ts';
+import { capitalized } from '../../../shared/base/explanation.ts';
+import { between, counted, deliveryTimes, ms, percentile } from '../describe.ts';
 import { type DeliveredPod, deliveryKey } from '../status.ts';
 import { Section, type StatusProps, Table } from './sections.tsx';
 
@@ -18,7 +19,7 @@ export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode
   const [showsAll, setShowsAll] = useState(false);
   const all = counted(deliveries.length, 'delivery', 'deliveries');
   return (
-    <Section title="Deliveries" note={sentence(deliveryTimes(deliveries) ?? 'none yet.')}>
+    <Section title="Deliveries" note={capitalized(deliveryTimes(deliveries) ?? 'none yet.')}>
       {deliveries.length > 0 && (
         <div class="card deliveries">
           <Chart deliveries={deliveries} />

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { sentence } from '../describe.ts';
+import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe-revisions.ts';
 import type { RevisionList, WorkloadRevisions } from '../status.ts';
 import { Section } from './sections.tsx';
@@ -24,7 +24,7 @@ function Workload({ workload }: { workload: WorkloadRevisions }): VNode {
   return (
     <details class={`card group revisions ${severity}`} open={severity === 'problem'}>
       <summary>
-        <code>{`${workload.namespace}/${workload.name}`}</code> {sentence(text)}
+        <code>{`${workload.namespace}/${workload.name}`}</code> {capitalized(text)}
       </summary>
       <ul>
         {workload.revisions.map((revision) => (

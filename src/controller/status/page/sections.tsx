@@ -1,4 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
+import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe.ts';
 import type { ControllerStatus, Status } from '../status.ts';
 
@@ -185,9 +186,9 @@ function Controller({ controller, status }: StatusProps & { controller: Controll
       <h3>
         {pod} <span class="badge">{text}</span>
       </h3>
-      {news && <p>{say.sentence(news)}</p>}
+      {news && <p>{capitalized(news)}</p>}
       {say.fitnessOf(controller, status).map((line) => (
-        <p key={line}>{say.sentence(line)}</p>
+        <p key={line}>{capitalized(line)}</p>
       ))}
       <ul class="checks">
         {checks.map(({ name, problem }) => (

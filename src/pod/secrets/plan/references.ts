@@ -3,7 +3,7 @@
  * we serve from Vault, such as `from-vault.db`. The admission policy rewrites each reference, and describes the original
  * here as JSON (deploy/policies/pieces/secret-references.yaml). `kubernetes-vault inject` reads it to undo that.
  */
-import { count, elements, type Fields, fields, text } from '../../../shared/base/json.ts';
+import { count, elements, fields, text, valueIn } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isFileName } from './grammar.ts';
 
@@ -61,12 +61,9 @@ export function envFileKey({ secret, key }: Pick<EnvReference, 'secret' | 'key'>
 
 /** Returns undefined if the text is not JSON, which happens if a name or path in the pod has a control character. */
 export function parseReferences(json: string): References | undefined {
-  let all: Fields;
-  try {
-    all = fields(JSON.parse(json));
-  } catch {
-    return undefined;
-  }
+  const parsed = valueIn(json);
+  if (parsed === undefined) return undefined;
+  const all = fields(parsed);
   const listOf = (value: unknown) => elements(value).map(fields);
   const textOf = (value: unknown) => text(value) ?? '';
   return {

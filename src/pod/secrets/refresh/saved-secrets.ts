@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
@@ -54,7 +54,7 @@ export interface SecretsStore {
 export function secretsStore(deps: PodSecretsDeps): SecretsStore {
   const { clock, settings } = deps;
   const file = stateFile(deps, 'secrets.json');
-  const hashOf = (token: Secret) => createHash('sha256').update(token.reveal()).digest('hex');
+  const hashOf = (token: Secret) => hash('sha256', token.reveal());
   // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
   // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
   let load = () =>

@@ -13,6 +13,7 @@ import {
   isTruthy,
   kindOf,
   Missing,
+  sortedMap,
   TemplateProblem,
   textOf,
   toByteString,
@@ -111,11 +112,6 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
 export const functions: ReadonlyMap<string, TemplateFunction> = new Map(
   Object.entries({ ...IMPLEMENTATIONS, ...OWN_FUNCTIONS }),
 );
-
-/** Go iterates over a map in the order of its keys. Of two entries with one key, the later one wins. */
-function sortedMap(entries: readonly (readonly [string, Value])[]): Value {
-  return new Map([...new Map(entries)].sort(([a], [b]) => (a < b ? -1 : 1)));
-}
 
 function entriesOf(value: Value): [string, Value][] {
   if (isMap(value)) return [...value];

@@ -98,7 +98,7 @@ export function trim(cutset: string, text: string, atStart = true, atEnd = true)
 const MAX_JSON_DEPTH = 100;
 
 /**
- * Converts parsed JSON into a template value. The keys of maps are sorted, because Go iterates over them in that order.
+ * Converts parsed JSON into a template value.
  * @param numberOf converts the text of a number into a value
  */
 export function fromJson(
@@ -115,10 +115,17 @@ export function fromJson(
   if (typeof json !== 'object') return null;
   // This is a `JSON.rawJSON` value, which holds a number with all its digits.
   if ('rawJSON' in json && Object.isFrozen(json)) return numberOf(String(json.rawJSON));
-  const entries = Object.entries(json).map(
-    ([key, value]) => [toByteString(key), fromJson(value, numberOf, depth + 1)] as const,
+  return sortedMap(
+    Object.entries(json).map(([key, value]) => [
+      toByteString(key),
+      fromJson(value, numberOf, depth + 1),
+    ]),
   );
-  return new Map(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** Go iterates over a map in the order of its keys. Of two entries with one key, the later one wins. */
+export function sortedMap(entries: readonly (readonly [string, Value])[]): Value {
+  return new Map([...new Map(entries)].sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 export function isMap(value: Value): value is ReadonlyMap<string, Value> {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import { hostPort } from '../../base/ip.ts';
 import { Secret } from '../../base/secret.ts';
-import { contextNamespace, hasKubeconfig, type KubeAccess, readKubeconfig } from './kubeconfig.ts';
+import { hasKubeconfig, type KubeAccess, ofCurrentContext, readKubeconfig } from './kubeconfig.ts';
 import { LoginPlugins } from './kubeconfig-user.ts';
 
 /** Tokens and CAs rotate, so access is looked up for each request. */
@@ -39,7 +39,7 @@ export function currentNamespace(environment: NodeJS.ProcessEnv): string {
   const file = join(serviceAccountDir(environment), 'namespace');
   const isInPod = Boolean(environment['KUBERNETES_SERVICE_HOST']) && existsSync(file);
   const ofPod = isInPod && (environment['POD_NAMESPACE'] || readFileSync(file, 'utf8').trim());
-  return contextNamespace(environment) ?? (ofPod || 'default');
+  return ofCurrentContext(environment, 'namespace') ?? (ofPod || 'default');
 }
 
 /**

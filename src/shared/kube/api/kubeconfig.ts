@@ -61,21 +61,15 @@ export function hasKubeconfig(environment: NodeJS.ProcessEnv): boolean {
 }
 
 /** @throws Error that says what could not be read */
-export function contextNamespace(environment: NodeJS.ProcessEnv): string | undefined {
-  return ofContext(environment, 'namespace');
-}
-
-/** The name of the current context's cluster. Throws as `contextNamespace` does. */
-export function contextCluster(environment: NodeJS.ProcessEnv): string | undefined {
-  return ofContext(environment, 'cluster');
-}
-
-function ofContext(environment: NodeJS.ProcessEnv, key: string): string | undefined {
+export function ofCurrentContext(
+  environment: NodeJS.ProcessEnv,
+  key: 'cluster' | 'namespace',
+): string | undefined {
   const configs = readConfigs(environment);
   return text(named(configs, 'context', currentContext(configs, environment))?.values[key]);
 }
 
-/** Throws as `contextNamespace` does. */
+/** Throws as `ofCurrentContext` does. */
 export function contextNames(environment: NodeJS.ProcessEnv): string[] {
   const contexts = readConfigs(environment).flatMap(({ values }) => elements(values['contexts']));
   return [...new Set(contexts.flatMap((context) => text(fields(context)['name']) ?? []))].sort();

@@ -1,5 +1,7 @@
 import { hash } from 'node:crypto';
 import { bounded } from '../../base/bounded.ts';
+import { formatTime } from '../../base/duration.ts';
+import type { Logger } from '../../base/logger.ts';
 import type { KubeEvent, Sent } from '../../wire/kubernetes.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { asKubeError } from '../api/kube-error.ts';
@@ -27,6 +29,12 @@ export interface PodNotice {
    * of the same pod cancels it, and so does a newer cause of the pod's failure.
    */
   readonly urgency: 'urgent' | 'usual' | 'patient';
+}
+
+export interface EventReporterDeps {
+  readonly logger: Logger;
+  /** Hands an Event to the controller's Event recorder. */
+  readonly write: (notice: PodNotice) => void;
 }
 
 /** A notice that a new leader may write again. It then updates its predecessor's Event instead of adding a duplicate. */
@@ -120,7 +128,7 @@ export async function writeEvent(
   const change: Sent<KubeEvent> = {
     message: notice.message,
     count: event.count,
-    lastTimestamp: timestamp(at),
+    lastTimestamp: formatTime(at),
   };
   const patch = async () => {
     const body = { contentType: 'application/merge-patch+json', value: change };
@@ -147,7 +155,7 @@ export async function writeEvent(
     source,
     reportingComponent: source.component,
     reportingInstance: source.host,
-    firstTimestamp: timestamp(event.firstAt),
+    firstTimestamp: formatTime(event.firstAt),
     ...change,
   };
   try {
@@ -159,9 +167,4 @@ export async function writeEvent(
     await patch();
   }
   event.exists = true;
-}
-
-/** `v1` times have whole seconds. */
-function timestamp(epochMs: number): string {
-  return new Date(epochMs).toISOString().replace(/\.\d+Z$/, 'Z');
 }

@@ -1,7 +1,7 @@
 import { inBackground, Sleeper } from '../../base/background.ts';
 import { backoffDelay } from '../../base/backoff.ts';
 import type { Cancel, Clock, Timing } from '../../base/clock.ts';
-import { formatDuration } from '../../base/duration.ts';
+import { formatDuration, formatTime } from '../../base/duration.ts';
 import type { Logger } from '../../base/logger.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { VaultClient } from '../client/vault-client.ts';
@@ -189,5 +189,5 @@ function lifetimeOf({ token, role }: TokenFacts): number {
 
 /** A time of the monotonic clock, for people. */
 export function wallTime(clock: Clock, at: number): string {
-  return new Date(clock.wallClock() + at - clock.now()).toISOString().replace(/\.\d+Z$/, 'Z');
+  return formatTime(clock.wallClock() + at - clock.now());
 }
