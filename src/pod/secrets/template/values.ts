@@ -125,7 +125,7 @@ export function fromJson(
 
 /** Go iterates over a map in the order of its keys. Of two entries with one key, the later one wins. */
 export function sortedMap(entries: readonly (readonly [string, Value])[]): Value {
-  return new Map([...new Map(entries)].sort(([a], [b]) => (a < b ? -1 : 1)));
+  return new Map(entries.toSorted(([a], [b]) => (a < b ? -1 : Number(a > b))));
 }
 
 export function isMap(value: Value): value is ReadonlyMap<string, Value> {

@@ -305,7 +305,6 @@ function processMetrics({
   openFiles,
   startedAt,
 }: ProcessUsage): Metric[] {
-  const started = () => startedAt;
   return [
     standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', cpuSeconds),
     standard('gauge', 'process_resident_memory_bytes', 'Resident memory, in bytes', residentBytes),
@@ -314,7 +313,7 @@ function processMetrics({
       'gauge',
       'process_start_time_seconds',
       'When the process started (Unix time)',
-      started,
+      () => startedAt,
     ),
   ];
 }
