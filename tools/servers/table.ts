@@ -78,6 +78,38 @@ function ofExternalSecrets(name: string): Server {
   });
 }
 
+/** Argo CD's application controller and repo server, as two subcommands, without its API server and command line. */
+function ofArgoCd(name: string): Server {
+  const module = 'github.com/argoproj/argo-cd/v3';
+  const main = `package main
+
+import (
+	controller "${module}/cmd/argocd-application-controller/commands"
+	repoServer "${module}/cmd/argocd-repo-server/commands"
+	"github.com/spf13/cobra"
+)
+
+func main() {
+	root := &cobra.Command{}
+	root.AddCommand(controller.NewCommand(), repoServer.NewCommand())
+	cobra.CheckErr(root.Execute())
+}
+`;
+  const crds = ['application', 'appproject'].map((kind) => `manifests/crds/${kind}-crd.yaml`);
+  const version = goModuleVersion(name, module);
+  return ofGo(name, version, ['about 6 minutes the first time', 4_000], {
+    folder: name,
+    package: './cmd',
+    stamps: [`${module}/common.version=${version}`],
+    isUnoptimized: true,
+    copy: {
+      module,
+      replaced: { 'cmd/main.go': main },
+      kept: [...crds, 'hack/git-verify-wrapper.sh'],
+    },
+  });
+}
+
 /** A program from Debian. `member` is its path in the package. */
 function ofDebian(
   env: string,
@@ -232,6 +264,13 @@ export const servers = {
   }),
   /** In no group, like flux-sync. Its CRDs are in bundle.yaml, beside the program. */
   'external-secrets': ofExternalSecrets('external-secrets'),
+  /** In no group. Its CRDs, and a script that its repo server runs, are beside the program. */
+  'argo-cd': ofArgoCd('argo-cd'),
+  /** Argo CD's cache, in no group. The program is a link to a file of redis-tools. */
+  'redis-server': ofDebian('REDIS_SERVER', 'usr/bin/redis-server', {
+    package: 'redis-server',
+    libraries: ['redis-tools', 'libatomic1', 'libjemalloc2', 'liblzf1', 'libssl3', 'libsystemd0'],
+  }),
   'vault-k8s': ofModule('vault-k8s', 'github.com/hashicorp/vault-k8s'),
   /** Under a name of its own: an installed `busybox` may need libraries that an image lacks. */
   'busybox-static': {
