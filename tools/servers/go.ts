@@ -91,8 +91,26 @@ export async function obtainGo(server: Server, source: GoSource, target: string)
       if (!ok) throw new Failure(`building ${name} ${version} failed. Go's last output:\n${tail}`);
       for (const file of source.copy?.kept ?? [])
         copyFileSync(join(cwd, file), join(content, basename(file)));
+      if (source.crds) {
+        const crds = join(await folderOf(go, source.package, cwd), source.crds);
+        writableCopy(crds, join(content, 'crds'));
+      }
     }),
   );
+}
+
+async function folderOf(go: string, goPackage: string, cwd: string): Promise<string> {
+  const args = ['list', '-find', '-f={{.Dir}}', goPackage];
+  const { ok, stdout, tail } = await run(go, args, { cwd, env: buildEnvironment() });
+  if (!ok) throw new Failure(`finding ${goPackage} failed. Go's last output:\n${tail}`);
+  return stdout.trim();
+}
+
+/** The module cache is read-only, and so is a plain copy of one of its folders. */
+function writableCopy(folder: string, copy: string): void {
+  cpSync(folder, copy, { recursive: true });
+  for (const path of ['.', ...readdirSync(copy, { recursive: true, encoding: 'utf8' })])
+    chmodSync(join(copy, path), 0o755);
 }
 
 /** Copies a module that the tools module in `folder` pins, and returns the copy's path. */
@@ -107,10 +125,7 @@ async function changedCopy(
   const { ok, stdout, tail } = await run(go, ['mod', 'download', '-json', pinned], place);
   if (!ok) throw new Failure(`downloading ${pinned} failed. Go's last output:\n${tail}`);
   const copy = join(scratch, 'module');
-  cpSync(JSON.parse(stdout).Dir, copy, { recursive: true });
-  // The module cache is read-only, and so is a copy of it.
-  for (const path of ['.', ...readdirSync(copy, { recursive: true, encoding: 'utf8' })])
-    chmodSync(join(copy, path), 0o755);
+  writableCopy(JSON.parse(stdout).Dir, copy);
   for (const [path, text] of Object.entries(replaced)) writeFileSync(join(copy, path), text);
   return copy;
 }

@@ -34,6 +34,8 @@ export interface GoSource {
   /** Without optimization, the build is faster and the program is slower. */
   readonly isUnoptimized?: boolean;
   readonly copy?: ModuleCopy;
+  /** A folder of CRDs, from the folder of the main package. It is kept beside the program, as `crds`. */
+  readonly crds?: string;
 }
 
 /** Builds in a changed copy of a module, because Go's overlays can't replace a file of the module cache. */

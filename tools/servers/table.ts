@@ -110,6 +110,17 @@ func main() {
   });
 }
 
+/** A controller of Flux, with its CRDs. One tools module builds all three. */
+function ofFlux(name: string, takes: string): Server {
+  const module = `github.com/fluxcd/${name}`;
+  return ofGo(name, goModuleVersion('flux', module), [takes, 4_000], {
+    folder: 'flux',
+    package: module,
+    isUnoptimized: true,
+    crds: 'config/crd/bases',
+  });
+}
+
 /** A program from Debian. `member` is its path in the package. */
 function ofDebian(
   env: string,
@@ -262,6 +273,10 @@ export const servers = {
     folder: 'flux-sync',
     package: '.',
   }),
+  /** These three are in no group, like flux-sync. */
+  'source-controller': ofFlux('source-controller', 'about 5 minutes the first time'),
+  'kustomize-controller': ofFlux('kustomize-controller', 'about a minute after source-controller'),
+  'helm-controller': ofFlux('helm-controller', 'about half a minute after source-controller'),
   /** In no group, like flux-sync. Its CRDs are in bundle.yaml, beside the program. */
   'external-secrets': ofExternalSecrets('external-secrets'),
   /** In no group. Its CRDs, and a script that its repo server runs, are beside the program. */
