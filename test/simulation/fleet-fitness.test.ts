@@ -133,6 +133,43 @@ for (const election of ['lease', 'raft']) {
       },
       election,
     ));
+
+  test(`S48 if all restart while Vault is sealed, one leads, and stays after the unseal (${election})`, () =>
+    onFleet(
+      THREE,
+      async (fleet, _, at) => {
+        fleet.vault.server.seal();
+        for (const one of fleet.alive()) one.restart();
+        await withPods(fleet, 20 * SECOND);
+        const leader = leaderOf(fleet);
+        assert.equal(fleet.register.lease?.unfit, 'vault');
+        await assertStaysAfterRepair(fleet);
+        await fleet.untilAllServed(MINUTE);
+        assert.deepEqual([fleet.unserved(), successors(fleet, at)], [[], [leader]]);
+      },
+      election,
+    ));
+
+  test(`S48 a controller that starts without Vault leads only while no other has it (${election})`, () =>
+    onFleet(
+      [{}, { lacksVault: true }, {}],
+      async (fleet, _, at) => {
+        const broken = fleet.all[1] ?? assert.fail();
+        for (const end of ['terminate', 'kill', 'vanish', 'terminate', 'kill'] as const) {
+          leaderOf(fleet)[end]();
+          fleet.start();
+          await withPods(fleet, 15 * SECOND);
+        }
+        assert.ok(!successors(fleet, at).includes(broken));
+        for (const one of fleet.alive()) if (one !== broken) one.terminate();
+        await withPods(fleet, 15 * SECOND);
+        assert.equal(leaderOf(fleet), broken);
+        fleet.start();
+        await withPods(fleet, 15 * SECOND);
+        assert.equal(leaderOf(fleet), fleet.all.at(-1));
+      },
+      election,
+    ));
 }
 
 test('S48 a Vault that fails most requests for half an hour does not move the leadership', () =>

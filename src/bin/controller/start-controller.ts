@@ -43,7 +43,7 @@ export async function startController(
   starting.defer(() => context.kube.close());
 
   const vault = starting.use(openVault(context));
-  starting.use(await serveMetrics({ ...context, vault: vault.client }));
+  starting.use(await serveMetrics({ ...context, vault: vault.waitingClient }));
   const reporting = starting.use(startReporting(context));
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
@@ -78,14 +78,14 @@ export async function startController(
   };
   starting.use(watchPods(context, pods, progress, onPodEvent));
 
-  const ready = Promise.all([vault.ready, pendingListed.promise]);
-  const campaigning = ready.then(() => {
+  const campaigning = pendingListed.promise.then(async () => {
+    await fitness.untilEligible(vault.ready);
     election.campaign();
     fitness.start();
   });
   const started = starting.move();
   return {
-    failed: campaigning.then(() => new Promise<never>(() => {})),
+    failed: Promise.all([vault.ready, campaigning]).then(() => new Promise<never>(() => {})),
     async stop() {
       fitness[Symbol.dispose]();
       const finished = delivery.stop(PUSHES_MS);

@@ -29,6 +29,7 @@ import {
 import {
   FinalVaultError,
   isVaultError,
+  RetryableVaultError,
   type VaultError,
 } from '../../shared/vault/client/vault-error.ts';
 import { TokenKeeper } from '../../shared/vault/own-token/keeper.ts';
@@ -36,8 +37,10 @@ import type { ControllerContext } from './context.ts';
 
 /** The controller's access to Vault: the CA certificates that verify it, and a valid token. */
 export interface ControllerVault extends Disposable {
-  /** Requests wait until there is a token. */
+  /** Until there is a token, requests fail with the reason for that, so that a leader can report it. */
   readonly client: VaultClient;
+  /** Requests wait until there is a token. */
+  readonly waitingClient: VaultClient;
   /** The CA certificates that verify Vault, as PEM. They are pushed to the pods as well. */
   ca(): string | undefined;
   /** As PEM, without its key. */
@@ -73,7 +76,9 @@ export function openVault(context: ControllerContext): ControllerVault {
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
 
   const reportIfUntrusted = untrustedCertificateHandler(trust, clock, logger);
+  let lastError: unknown;
   const onEnd = (error: unknown, request: VaultRequest) => {
+    lastError = error;
     reportIfUntrusted(error);
     measureVaultUp(metrics, error);
     contact.requestEnded(error);
@@ -108,8 +113,16 @@ export function openVault(context: ControllerContext): ControllerVault {
   ready.catch(() => {});
   // This keeps a connection to Vault open, so that a standby can take over without a new handshake.
   open.use(every(clock, KEEP_CONNECTED_MS, () => keeper.recheck()));
+  const sendOrExplain: VaultClient['send'] = async (request, options) => {
+    if (keeper.token() !== undefined) return await client.send(request, options);
+    const isOutage = lastError instanceof RetryableVaultError;
+    const error = isOutage ? lastError : whyNoToken(request, trust, keeper);
+    measureVaultUp(metrics, error);
+    throw error;
+  };
   return {
-    client: { ...client, send: (...call) => ready.then(() => client.send(...call)) },
+    client: { ...client, send: sendOrExplain },
+    waitingClient: { ...client, send: (...call) => ready.then(() => client.send(...call)) },
     ca: () => trust.pem(),
     clientCertificate: () => certificate()?.chain,
     tokenLeftMs: () => keeper.status().leftMs || Number.NaN,
@@ -118,6 +131,19 @@ export function openVault(context: ControllerContext): ControllerVault {
     contact,
     [Symbol.dispose]: () => open.dispose(),
   };
+}
+
+/** The error for a request that cannot be sent, because the controller has never had a token. */
+function whyNoToken({ name }: VaultRequest, trust: VaultTrust, keeper: TokenKeeper): VaultError {
+  const { kind, reason } = keeper.status();
+  if (kind === 'invalid') return new FinalVaultError('denied', name, reason);
+  const detail = missingCas(trust) ?? `its token is ${reason}`;
+  return new RetryableVaultError('unavailable', name, detail);
+}
+
+function missingCas(trust: VaultTrust): string | undefined {
+  const missing = trust.missing();
+  return missing && `there are no CA certificates for Vault yet: ${missing}`;
 }
 
 /** Pods notice nothing of one bad node, so the log must say that Vault has no node to spare. */
@@ -156,10 +182,8 @@ function isDenied(error: unknown, { token, path }: VaultRequest): boolean {
 
 /** Each probe also starts a new check of the token, for the next probe. */
 function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
-  const missing = trust.missing();
-  if (missing !== undefined) {
-    return { reason: `there are no CA certificates for Vault yet: ${missing}` };
-  }
+  const missing = missingCas(trust);
+  if (missing !== undefined) return { reason: missing };
   keeper.recheck();
   const { kind, reason } = keeper.status();
   return kind === 'valid' ? 'ok' : { reason };

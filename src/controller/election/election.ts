@@ -11,7 +11,7 @@ export interface Election {
   /** Another controller that leads, and has noted in the Lease that it is unfit. */
   unfitLeader(): UnfitLeader | undefined;
   setFitness(fitness: Fitness): void;
-  /** This controller can serve pods now, so it may become the leader. */
+  /** This controller may become the leader from now on. */
   campaign(): void;
   /**
    * Steps down and never campaigns again. Resolves when others can take over, or after the engine's

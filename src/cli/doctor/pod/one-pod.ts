@@ -129,7 +129,7 @@ function isServed({ initState }: PodFacts): boolean {
 
 /**
  * Checks everything from Vault to the leader. Vault comes before the election, because a
- * controller without a Vault token cannot become the leader. A pod that logs in by itself needs none of this.
+ * controller without a Vault token is unfit to lead. A pod that logs in by itself needs none of this.
  */
 async function examineDelivery(
   deps: DoctorDeps,

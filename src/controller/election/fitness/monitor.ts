@@ -32,6 +32,8 @@ const TICK_MS = 1_000;
 const PATIENCE_MS = 10_000;
 /** Raft replaces a leader that has lost the other nodes before that leader knows why. */
 const EXPLAINED_WITHIN_MS = 15_000;
+/** Longer than a controller that has Vault takes to fill a vacancy, with either election. */
+const VACANCY_MS = 5_000;
 
 export class FitnessMonitor implements Disposable {
   /** Undefined while this controller is fit. */
@@ -50,7 +52,26 @@ export class FitnessMonitor implements Disposable {
     this.#running.use(deps.peers);
   }
 
-  /** Call it when the controller can serve pods for the first time. */
+  /**
+   * Resolves when this controller should begin to campaign: once it has Vault, or else when the election works and
+   * still no one leads. Then no other controller has Vault either, and only a leader can tell the pods why they wait.
+   * @throws the error of `hasVault`
+   */
+  async untilEligible(hasVault: Promise<void>): Promise<void> {
+    const { clock, election } = this.#deps;
+    if (this.#running.disposed) return await hasVault;
+    const vacancy = Promise.withResolvers<void>();
+    let vacantSince = clock.now();
+    using looking = every(clock, TICK_MS, () => {
+      const mayHaveLeader = election.leader() !== undefined || election.check.state() !== 'ok';
+      if (mayHaveLeader) vacantSince = clock.now();
+      if (clock.now() - vacantSince >= VACANCY_MS) vacancy.resolve();
+    });
+    this.#running.use(looking);
+    await Promise.race([hasVault, vacancy.promise]);
+  }
+
+  /** Call it when the controller begins to campaign. */
   start(): void {
     if (this.#running.disposed) return;
     this.#running.use(every(this.#deps.clock, TICK_MS, () => this.#tick()));

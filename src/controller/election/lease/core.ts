@@ -61,9 +61,11 @@ export class LeaseCore implements PureCore<LeaseInput, LeaseAction> {
     return 'until' in this.#role ? Math.min(this.#role.until, moveAt ?? Infinity) : moveAt;
   }
 
-  /** The known leader. This controller only while it leads. */
-  leader(): Leader | undefined {
-    return this.#holder?.isUs && !this.#is('leading') ? undefined : this.#holder;
+  /** The known leader. This controller only while it leads, and another one only until its Lease expires. */
+  leader(now: number): Leader | undefined {
+    if (this.#holder?.isUs) return this.#is('leading') ? this.#holder : undefined;
+    const { changedAt = -Infinity } = this.#view.known ?? {};
+    return now < changedAt + this.#settings.durationMs ? this.#holder : undefined;
   }
 
   unfitLeader(): UnfitLeader | undefined {

@@ -78,7 +78,7 @@ export class LeaseElection implements Election {
   }
 
   leader(): Leader | undefined {
-    return this.#abort.signal.aborted ? undefined : this.#core.leader();
+    return this.#abort.signal.aborted ? undefined : this.#core.leader(this.#deps.clock.now());
   }
 
   unfitLeader(): UnfitLeader | undefined {

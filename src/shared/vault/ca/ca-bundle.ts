@@ -8,7 +8,7 @@ import { apiUrl } from '../../wire/vault-address.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/http-agents.ts';
 import { type HttpAnswer, HttpFailure, isUntrusted, roundTrip } from '../client/http-round-trip.ts';
 import { commonHeaders } from '../client/vault-client.ts';
-import { retryAfterOf } from '../client/vault-error.ts';
+import { retryAfterOf, saysSealed } from '../client/vault-error.ts';
 
 /** Certificates that verify Vault, exactly as they are used and pushed. */
 export interface CaBundle {
@@ -138,6 +138,9 @@ function wrongStatus(mount: string, answer: HttpAnswer): CaFetchError {
     return new ThrottledCaFetchError(`${answers} HTTP 429, a rate limit`, retryAfterOf(answer));
   }
   const isOfNode = status >= 500;
+  if (isOfNode && saysSealed(answer.body)) {
+    return new CaFetchError(`${answers} HTTP ${status}: Vault is sealed`, true);
+  }
   const check = isOfNode ? 'Vault is unsealed and healthy' : `${mount} is the path of a PKI mount`;
   return new CaFetchError(`${answers} HTTP ${status}; check that ${check}`, isOfNode);
 }

@@ -50,6 +50,17 @@ test('S44 a term can be over before its signal aborts', async () => {
   assert.equal(term.isValid(4_000), false);
 });
 
+test('a holder that does not renew its Lease no longer counts as the leader', async () => {
+  const { watch, election, clock } = electing();
+  watch.see(OTHERS);
+  await clock.advanceAsync(4_999);
+  assert.equal(election.leader()?.identity, 'other');
+  await clock.advanceAsync(1);
+  assert.equal(election.leader(), undefined);
+  watch.see({ ...OTHERS, version: '77' });
+  assert.deepEqual(election.leader(), { identity: 'other', isUs: false, since: 0 });
+});
+
 test('S40 a term ends as soon as the watch shows another holder, whose peer port is then watched', async () => {
   const { term, watch, peers, election } = await leading();
   watch.see({ ...OTHERS, version: '7' });

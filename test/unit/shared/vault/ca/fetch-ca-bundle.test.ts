@@ -110,7 +110,7 @@ const ANSWERS: readonly [string, Reaction, boolean, RegExp][] = [
   ['403', pem('{"errors":["permission denied"]}', 403), false, /HTTP 403/],
   ['404', pem('{"errors":[]}', 404), false, /HTTP 404/],
   ['429', pem('', 429), true, /HTTP 429/],
-  ['503', pem('{"errors":["Vault is sealed"]}', 503), true, /HTTP 503/],
+  ['503', pem('{"errors":["Vault is sealed"]}', 503), true, /HTTP 503: Vault is sealed$/],
   [
     'a cut connection',
     (socket) => socket.destroy(),
