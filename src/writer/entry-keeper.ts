@@ -5,7 +5,7 @@ import type { SecretReader } from '../pod/secrets/read/reader.ts';
 import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
 import { backoffDelay } from '../shared/base/backoff.ts';
 import { InitError } from '../shared/wire/termination.ts';
-import type { Api } from './api.ts';
+import { type Api, UnavailableError } from './api.ts';
 import { EntryProblems } from './entry-problems.ts';
 import { type Content, KeptSecret } from './kept-secret.ts';
 import type { Entry } from './list.ts';
@@ -97,10 +97,20 @@ export class EntryKeeper {
       try {
         found.set(secret, await secret.get());
       } catch (error) {
-        this.problems.failed(secret.name, error, startedAt);
+        if (await this.#isDueToUpgrade(error)) this.problems.succeeded(secret.name);
+        else this.problems.failed(secret.name, error, startedAt);
       }
     }
     return found;
+  }
+
+  /**
+   * An upgrade that drops a Secret from the list takes away the right to it, while the old writer still runs. If the
+   * new list has the Secret too, a writer with that list reports the refusal.
+   */
+  async #isDueToUpgrade(error: unknown): Promise<boolean> {
+    if (error instanceof UnavailableError) return false;
+    return await this.#deps.isListReplaced(this.#entry).catch(() => false);
   }
 
   async #read(reading: Reading, found: Found, startedAt: number): Promise<Content | undefined> {

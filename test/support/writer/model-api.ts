@@ -47,6 +47,8 @@ export class ModelApi {
   protectsOwners = false;
   /** The namespaces in which a quota allows no new Secret. */
   readonly full = new Set<string>();
+  /** The namespaces in which the writer has no Role. */
+  readonly forbidden = new Set<string>();
   onChange: (name: string, secret: StoredSecret) => void = () => {};
   #version = 1;
 
@@ -55,6 +57,7 @@ export class ModelApi {
     const key = `${namespace}/${name}`;
     if (kind === 'configmaps')
       return { status: 200, object: { data: { '.kubernetes-secrets.json': this.lists.get(key) } } };
+    if (this.forbidden.has(namespace)) return failure(403);
     if (patch && !this.secrets.has(key) && this.full.has(namespace)) return failure(403);
     return (patch && this.#patch(key, patch)) ?? this.#get(key);
   };

@@ -181,3 +181,28 @@ for (const hasRestarted of [false, true]) {
     assert.deepEqual([await old.isReady(), changes], [true, [{ path: 'a' }]]);
   });
 }
+
+const IN_TWO = { db: { ...BEFORE.db, namespaces: ['shop', 'jobs'] } };
+
+test('an old writer does not warn of a namespace that an upgrade has taken from its entry', async () => {
+  using world = worldWithTwoSecrets();
+  const old = await world.start(IN_TWO);
+  world.upgrade(BEFORE);
+  world.api.forbidden.add('jobs');
+  await world.passes(600);
+  assert.deepEqual([await old.isReady(), await old.problems()], [true, []]);
+  assert.doesNotMatch(old.log, /could not update/);
+});
+
+test('a Role that is missing although the entry names its namespace is reported, also after an upgrade', async () => {
+  using world = worldWithTwoSecrets();
+  const old = await world.start(IN_TWO);
+  world.api.forbidden.add('jobs');
+  await world.passes(120);
+  assert.deepEqual(await old.problems(), ['secret-not-written jobs/db']);
+  world.upgrade({ ...IN_TWO, other: { from: ['secret/b'] } });
+  await world.passes(60);
+  old.syncVolume();
+  await world.passes(30);
+  assert.deepEqual(await old.problems(), ['secret-not-written jobs/db']);
+});
