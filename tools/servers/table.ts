@@ -301,6 +301,10 @@ export const servers = {
     name: 'guest-kernel',
     file: 'guest-kernel',
   },
+  /** In no group: a long test runs the arm64 images with it. It is linked statically, so it runs in an image's root. */
+  'qemu-aarch64-static': ofDebian('QEMU_AARCH64_STATIC', 'usr/bin/qemu-aarch64-static', {
+    package: 'qemu-user-static',
+  }),
   prometheus: ofDebian('PROMETHEUS', 'usr/bin/prometheus', { package: 'prometheus' }),
   promtool: ofDebian('PROMTOOL', 'usr/bin/promtool', { package: 'prometheus' }),
   /** In no group: the long tests of `make push` obtain it. Many shells have another use for DOCKER_REGISTRY. */

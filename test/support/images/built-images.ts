@@ -29,6 +29,7 @@ export interface BuiltImage extends UnpackedImage {
 /** The part of an image's configuration that says how to run it (OCI image-spec, config.md). */
 export interface ImageConfig {
   readonly Entrypoint: readonly string[];
+  readonly Env?: readonly string[];
   readonly User: string;
   readonly Labels: Readonly<Record<string, string>>;
 }

@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Program } from '../program.ts';
 import type { UnpackedImage } from './built-images.ts';
@@ -16,7 +16,12 @@ export interface Container {
   readonly args?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly mounts?: readonly Mount[];
+  /** A statically linked QEMU on this machine, which runs the entrypoint of another architecture's image. */
+  readonly emulator?: string;
 }
+
+/** The emulator's path in the container. */
+const EMULATOR = '/emulator';
 
 /** Arguments: the root, then pairs of a mount's two ends, `--`, a Node of this machine, the command. */
 const ENTER = `
@@ -38,10 +43,11 @@ const BY_ANOTHER = `unshare --user --map-user=${uid} --map-group=${gid} --root=`
  * capabilities. It shares this machine's network.
  */
 export function contained(image: UnpackedImage, container: Container = {}): Program {
-  const { args = [], environment = {}, mounts = [] } = container;
+  const { args = [], environment = {}, mounts = [], emulator } = container;
   const { name, root, config } = image;
   for (const { at } of mounts) mkdirSync(join(root, at), { recursive: true });
-  const [file = '', ...rest] = config.Entrypoint;
+  if (emulator) copyFileSync(emulator, join(root, EMULATOR));
+  const [file = '', ...rest] = [...(emulator ? [EMULATOR] : []), ...config.Entrypoint];
   const isRoot = process.getuid?.() === 0;
   const own = isRoot ? [] : ['--user', '--map-root-user'];
   const ends = mounts.flatMap(({ from, at }) => [from, at]);
