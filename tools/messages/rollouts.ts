@@ -8,7 +8,7 @@ import type {
 } from '../../src/controller/rollouts/decide/workload-status.ts';
 import { EventReporter } from '../../src/controller/rollouts/report/event-reporter.ts';
 import { certificateChange } from '../../src/controller/rollouts/versions-annotation.ts';
-import { GUARD_DENIAL_PREFIX } from '../../src/controller/rollouts/workloads-api.ts';
+import { GUARD_DENIAL_PREFIX } from '../../src/shared/kube/guard.ts';
 import { type Names, type Situation, sampleRevision, sampleWorkload } from './sample-workload.ts';
 import { keysOf, type Message, type Section, sampleName, writtenBy } from './section.ts';
 

@@ -7,6 +7,7 @@ import type { WatchedNamespaces } from '../../shared/base/pattern.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listEach } from '../../shared/kube/collections.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
+import { isDeniedByGuard } from '../../shared/kube/guard.ts';
 import type { ConfigMap, ObjectMeta, Sent } from '../../shared/wire/kubernetes.ts';
 import {
   parseRecord,
@@ -14,7 +15,7 @@ import {
   RECORD_KEY,
   type RevisionRecord,
 } from '../../shared/wire/revision-record.ts';
-import { DRY_RUN, FIELD_MANAGER, isDeniedByGuard, type Kube } from './workloads-api.ts';
+import { DRY_RUN, FIELD_MANAGER, type Kube } from './workloads-api.ts';
 
 export interface RecordsDeps {
   readonly kube: Pick<KubeClient, 'json' | 'stream'>;

@@ -8,7 +8,7 @@ import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { isDeniedByGuard } from '../../shared/kube/guard.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type {
@@ -71,8 +71,6 @@ interface Workload {
 
 const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
 export const FIELD_MANAGER = 'kubernetes-vault';
-/** Every denial by the guard begins with this text. */
-export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
 /** The annotation that `kubectl rollout restart` sets. */
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 /** The field managers of the GitOps tools. */
@@ -111,17 +109,6 @@ export async function getWorkload(
 export async function isGuarded(kube: Kube, owner: Owner, signal?: AbortSignal): Promise<boolean> {
   const change = templateAnnotationsPatch({ 'pod.boostport.com/guard-check': 'dry run' });
   return await isDeniedByGuard(patch(kube, owner, change, DRY_RUN, signal));
-}
-
-/** @throws any other error of the request */
-export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolean> {
-  try {
-    await request;
-    return false;
-  } catch (error) {
-    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
-    throw error;
-  }
 }
 
 /**

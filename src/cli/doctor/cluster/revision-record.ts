@@ -7,13 +7,13 @@ import {
 } from '../../../controller/rollouts/records-api.ts';
 import {
   GUARD_GUIDE,
-  isRbacRefusal,
   remedyForRefusedRecord,
 } from '../../../controller/rollouts/report/refusal-remedies.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, isNamespaceTerminating } from '../../../shared/kube/api/kube-error.ts';
+import { isRbacRefusal } from '../../../shared/kube/guard.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { about, type Finding } from '../finding.ts';
 import { examineRight } from './kubernetes.ts';

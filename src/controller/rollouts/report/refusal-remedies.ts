@@ -1,14 +1,10 @@
 /** Says what to do when the API server refuses a write of the controllers, for Events and the doctor. */
+
+import { GUARD_DENIAL_PREFIX, isRbacRefusal } from '../../../shared/kube/guard.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from '../records-api.ts';
-import { GUARD_DENIAL_PREFIX } from '../workloads-api.ts';
 
 export const GUARD_GUIDE = 'docs/explanation/rollouts.md#the-guard';
-
-/** @param error the `detail` of a KubeError, which is cut at 200 characters, so long names can push out the verb */
-export function isRbacRefusal(error: string): boolean {
-  return /is forbidden: User "|cannot \w+ resource/.test(error);
-}
 
 /** The API server's text for a missing permission is long, and adds nothing to the rule in the remedy. */
 export function describeRefusal(error: string): string {

@@ -1,6 +1,7 @@
 /** Whether NetworkPolicies allow a connection, by the rules of `networking.k8s.io/v1`. */
 import { BlockList, isIP } from 'node:net';
 import { count, text } from '../../../../shared/base/json.ts';
+import { checkRequirements } from '../../../../shared/kube/label-selector.ts';
 import type {
   ContainerPort,
   LabelSelector,
@@ -171,23 +172,10 @@ export function selects(
   selector: LabelSelector | undefined,
   { known, isComplete }: Labels,
 ): Answer {
-  const requirements = [
-    ...Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => ({
-      key,
-      operator: 'In',
-      values: [value],
-    })),
-    ...(selector?.matchExpressions ?? []),
-  ];
   return all(
-    requirements.map(({ key, operator, values }) => {
-      const name = text(key) ?? '';
-      const exists = Object.hasOwn(known, name);
-      if (!exists && !isComplete) return 'maybe';
-      const isIn = exists && (values ?? []).some((value) => value === known[name]);
-      if (operator === 'In' || operator === 'NotIn') return answer(isIn === (operator === 'In'));
-      return answer(exists === (operator === 'Exists'));
-    }),
+    checkRequirements(selector, known).map(({ key, isMet }) =>
+      isComplete || Object.hasOwn(known, key) ? answer(isMet) : 'maybe',
+    ),
   );
 }
 

@@ -1,0 +1,21 @@
+/** A guard is a ValidatingAdmissionPolicy that limits a right of the controllers further than RBAC can. */
+import { asKubeError } from './api/kube-error.ts';
+
+/** Every denial by a guard begins with this text. */
+export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
+
+/** @throws any other error of the request */
+export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolean> {
+  try {
+    await request;
+    return false;
+  } catch (error) {
+    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
+    throw error;
+  }
+}
+
+/** @param error the `detail` of a KubeError, which is cut at 200 characters, so long names can push out the verb */
+export function isRbacRefusal(error: string): boolean {
+  return /is forbidden: User "|cannot \w+ resource/.test(error);
+}
