@@ -153,7 +153,10 @@ export class DeliveryController {
   }
 
   #cancelAndForget(uid: string): void {
-    this.#pods.get(uid)?.delivery?.finish('cancelled');
+    const pod = this.#pods.get(uid);
+    if (pod === undefined) return;
+    pod.delivery?.finish('cancelled');
+    pod.isForgotten = true;
     this.#pods.delete(uid);
   }
 

@@ -38,6 +38,8 @@ export interface KnownPod {
   lastSetback?: DelayReason;
   /** Whether `followWait` is running for this pod. */
   isFollowed?: boolean;
+  /** The pod needs no credential any more, or is gone. */
+  isForgotten?: boolean;
 }
 
 /**

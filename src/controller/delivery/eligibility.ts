@@ -1,4 +1,5 @@
 /** Decides from a pod's manifest and status whether the controller may push a credential to it, and if not, why. */
+import type { Remedy } from '../../shared/base/advice.ts';
 import { unfitPodIp } from '../../shared/base/ip.ts';
 import type { AuthorizationRule, Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
@@ -74,6 +75,8 @@ export interface Ineligible {
   readonly cause?: MissingCause;
   /** A Secret from Vault that the pod without our init container names. It is already sanitised. */
   readonly secret?: string;
+  /** What healing does about the pod, if that replaces the usual advice for the cause `serves`. */
+  readonly healing?: Remedy | undefined;
 }
 
 /**

@@ -25,7 +25,7 @@ export async function withCause(
   return { ...ineligible, cause: await findCause(namespace, unserved, policy) };
 }
 
-async function findCause(
+export async function findCause(
   namespace: string,
   { annotations, reference }: UnservedRequest,
   policy: PolicyStates,

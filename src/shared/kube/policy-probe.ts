@@ -75,9 +75,11 @@ export class PolicyProbe {
       // the annotation defines, and any other for a Secret from-vault.NAME.
       ...(reference && { [ANNOTATION.asSecret]: reference === 'defined' ? '' : reference }),
     };
+    // The age of an answer counts from here, so a long queue sends each question only once.
+    const askedAt = clock.now();
     const answer = this.#last.then(async () => {
       const known = this.#answers.get(key);
-      if (known !== undefined && clock.now() < known.at + REMEMBER_MS) return known.state;
+      if (known !== undefined && askedAt < known.at + REMEMBER_MS) return known.state;
       const state = await this.#find(namespace, annotations).catch(asKubeError);
       this.#answers.set(key, { at: clock.now(), state });
       return state;

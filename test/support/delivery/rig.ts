@@ -15,6 +15,7 @@ import type {
   VaultProblem,
 } from '../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../src/controller/delivery/reporters/event-reporter.ts';
+import type { ReportDeps } from '../../../src/controller/delivery/reporters/pod-reports.ts';
 import type { Role } from '../../../src/controller/delivery/role.ts';
 import type { AuthorizationRule } from '../../../src/shared/base/pattern.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
@@ -62,6 +63,8 @@ interface RigOptions extends Pick<EligibilityOptions, 'namespaceRoles'> {
   /** The TTL of every wrapping token. */
   readonly ttlMs?: number;
   readonly onCall?: { readonly [Kind in keyof Requests]?: (call: Call<Kind>) => void };
+  readonly policy?: ReportDeps['policy'];
+  readonly healingRemedy?: ReportDeps['healingRemedy'];
   readonly onReport?: (report: DeliveryReport) => void;
 }
 
@@ -115,11 +118,15 @@ export class Rig {
       this.reported.push(one);
       onReport?.(one);
     };
-    const policy = { stateFor: async () => 'not-installed' as const };
+    const { policy = { stateFor: async () => 'not-installed' as const }, healingRemedy } = options;
     const kubeletVersionOf = async () => undefined;
     const deps = { vault, pusher, kubeletVersionOf, policy, report, random, clock: this.clock };
     const eligibility = { authorization, namespaceRoles, allowLoopback: false };
-    this.controller = new DeliveryController({ ...deps, ...eligibility });
+    this.controller = new DeliveryController({
+      ...deps,
+      ...eligibility,
+      ...(healingRemedy && { healingRemedy }),
+    });
   }
 
   #call<Kind extends keyof Requests>(

@@ -8,7 +8,7 @@ import { MISSING_CAUSES, MISSING_CAUSES_OF_REFERENCE } from '../missing-containe
 
 /** If `secret` is empty, the message fits any Secret from Vault. */
 export function explainIneligible(
-  { reason, detail, mismatch, cause, secret }: Omit<Ineligible, 'kind'>,
+  { reason, detail, mismatch, cause, secret, healing }: Omit<Ineligible, 'kind'>,
   setup?: KnownSetup,
 ): Explanation {
   const named = secret ? `the Secret ${secret}` : 'a Secret';
@@ -16,14 +16,14 @@ export function explainIneligible(
     const [why, remedy] = MISSING_CAUSES_OF_REFERENCE[cause];
     return {
       message: `the pod asks for ${named} from Vault, but has no init container to fetch it, ${why}`,
-      remedy,
+      remedy: healing ?? remedy,
     };
   }
   if (cause !== undefined) {
     const [why, remedy] = MISSING_CAUSES[cause];
     return {
       message: `the pod asks for secrets with ${detail}, but has no init container to fetch them, ${why}`,
-      remedy,
+      remedy: healing ?? remedy,
     };
   }
   const { message, remedy } = INELIGIBLE_EXPLANATIONS[reason];

@@ -29,7 +29,8 @@ export type Certainty = (typeof CERTAINTIES)[number];
  * contains no secrets, and any text from pods or from Vault is already sanitised.
  */
 export type DeliveryReport =
-  | (Ineligible & { readonly pod: PodRef })
+  /** `isUpdate` means that this leader has reported the same pod before. */
+  | (Ineligible & { readonly pod: PodRef; readonly isUpdate?: true })
   | (PodAndRole & { readonly kind: 'waiting'; readonly reason: DelayReason })
   | (PodAndRole & { readonly kind: 'minted'; readonly accessor: string | undefined })
   /** `role` is set only if Vault has accepted the role before, so that made-up names do not become metric labels. */

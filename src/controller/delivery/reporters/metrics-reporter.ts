@@ -61,7 +61,9 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
     case 'delivered':
       return observeDurations(metrics, clock, report);
     case 'ineligible':
-      return report.lacksContainer ? metrics.missingContainers.inc() : undefined;
+      return report.lacksContainer && !report.isUpdate
+        ? metrics.missingContainers.inc()
+        : undefined;
     case 'init-failed':
       return metrics.initFailures.inc({ reason: report.failure.reason });
     case 'interception':

@@ -1,10 +1,11 @@
-import type { Clock } from '../../../shared/base/clock.ts';
+import type { Remedy } from '../../../shared/base/advice.ts';
+import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
 import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
-import { isNormalAtStart } from '../eligibility.ts';
+import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
 import { explain, type ProblemReport } from '../explain/explain.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
 import {
@@ -21,6 +22,8 @@ export interface ReportDeps {
   readonly report: (report: DeliveryReport) => void;
   readonly clock: Clock;
   readonly policy: PolicyStates;
+  /** If healing is on, this says what it does about a pod that the admission policy has missed. */
+  readonly healingRemedy?: (uid: string) => Remedy | undefined;
 }
 
 /**
@@ -38,6 +41,7 @@ const FAILING_MS_BEFORE_REPORT = 5_000;
 const DOUBTFUL_MS_BEFORE_REPORT = 30_000;
 /** The kubelet has stopped the container, as it does when a startup probe gives up. */
 const EXIT_BY_SIGTERM = 143;
+const RECHECK_CAUSE_MS = 20_000;
 /** A change of leader takes less time than this. */
 const MAX_TAKEOVER_MS = 15_000;
 /** The leader writes one Event in this interval, and queues at most `EVENT_QUEUE_LENGTH` of them (docs/adr/0007). */
@@ -51,7 +55,7 @@ const EVENT_QUEUE_LENGTH = 1_000;
 export class PodReports {
   readonly #report: (report: DeliveryReport) => void;
   readonly #clock: Clock;
-  readonly #policy: PolicyStates;
+  readonly #deps: ReportDeps;
   readonly #confirmLead: () => boolean;
   #leadingSince = 0;
   /**
@@ -63,7 +67,7 @@ export class PodReports {
   constructor(deps: ReportDeps & LeadershipGuard) {
     this.#report = deps.report;
     this.#clock = deps.clock;
-    this.#policy = deps.policy;
+    this.#deps = deps;
     this.#confirmLead = deps.confirmLead;
   }
 
@@ -96,12 +100,31 @@ export class PodReports {
       return this.#report({ ...ineligible, pod: podRef(facts) });
     if (ineligible.cause === undefined)
       return this.#warn(pod, { ...ineligible, pod: podRef(facts) });
-    // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
-    void withCause(ineligible, facts, this.#policy).then((explained) => {
-      if (pod.ineligible !== ineligible || !this.#confirmLead()) return;
-      pod.ineligible = explained;
-      this.#report({ ...explained, pod: podRef(facts) });
-    });
+    void this.#followCause(pod, ineligible);
+  }
+
+  /** Keeps the warning about a pod without our init container true, while policies are installed and removed. */
+  async #followCause(pod: KnownPod, first: Ineligible): Promise<void> {
+    const leadingSince = this.#leadingSince;
+    let current = first;
+    const isMine = () =>
+      pod.ineligible === current && this.#confirmLead() && this.#leadingSince === leadingSince;
+    do {
+      const found = await withCause(first, pod.facts, this.#deps.policy);
+      // A short Job may have ended by the time the cause is known. Its pod still gets the Event.
+      if (!isMine()) return;
+      const isFirst = current === first;
+      const healing =
+        found.cause === 'serves' ? this.#deps.healingRemedy?.(pod.facts.uid) : undefined;
+      const isNews = found.cause !== current.cause || `${healing}` !== `${current.healing}`;
+      if (isFirst || (isNews && found.cause !== 'unknown')) {
+        current = { ...found, healing };
+        pod.ineligible = current;
+        this.#warn(pod, { ...current, pod: podRef(pod.facts) }, !isFirst);
+      }
+      this.repeatIfDue(pod);
+      await pause(this.#clock, RECHECK_CAUSE_MS);
+    } while (isMine() && !pod.isForgotten);
   }
 
   /**
@@ -140,12 +163,12 @@ export class PodReports {
   repeatIfDue(pod: KnownPod): void {
     const { warning } = pod;
     if (warning && this.#clock.now() >= warning.at + REPEAT_MS && this.#confirmLead())
-      this.#warn(pod, warning.report);
+      this.#warn(pod, warning.report, true);
   }
 
-  #warn(pod: KnownPod, report: ProblemReport): void {
+  #warn(pod: KnownPod, report: ProblemReport, isUpdate = false): void {
     pod.warning = { report, at: this.#clock.now() };
-    this.#report(report);
+    this.#report(isUpdate && report.kind === 'ineligible' ? { ...report, isUpdate } : report);
   }
 
   /**

@@ -7,9 +7,12 @@ import {
 import { explainIneligible } from '../../../../src/controller/delivery/explain/ineligible.ts';
 import { withCause } from '../../../../src/controller/delivery/missing-container.ts';
 import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { pause } from '../../../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
+import { type KubeError, RetryableKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { PolicyProbe, type PolicyState } from '../../../../src/shared/kube/policy-probe.ts';
+import { Rig } from '../../../support/delivery/rig.ts';
 import { DB, keyRef, mounting } from '../../../support/inject/references.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
 import { adviceFor, messageFor } from '../../../support/messages.ts';
@@ -184,6 +187,7 @@ function probeOf({
   isInstalled = true,
   effectiveAt = Infinity,
   kinds = ['mutatingadmissionpolicies'],
+  latencyMs = 0,
 }) {
   const clock = virtualClock();
   const dryRuns: KubeRequest[] = [];
@@ -191,6 +195,7 @@ function probeOf({
   const json = async (request: KubeRequest) => {
     if (request.method !== 'POST') return { resources: kinds.map((name) => ({ name })) };
     dryRuns.push(request);
+    await pause(clock, latencyMs);
     return clock.now() - start >= effectiveAt ? { message: 'served' } : {};
   };
   const probe = new PolicyProbe({
@@ -223,4 +228,36 @@ test('the pods of a namespace share one dry run, and a later pod gets a new answ
   const states = await ask(...Array.from({ length: 500 }, () => 'shop'));
   assert.deepEqual([...new Set(states), dryRuns.length], ['not-installed', 1]);
   assert.deepEqual(await ask('shop'), ['serves']);
+});
+
+test('on a slow API server, pods that ask together still share one dry run for each namespace', async () => {
+  const { ask, dryRuns } = probeOf({ effectiveAt: 0, latencyMs: 6_000 });
+  await ask('a', 'b', 'c', 'a', 'b', 'c');
+  assert.equal(dryRuns.length, 3);
+});
+
+test('the warning of a missed pod follows the policy and healing, is repeated, and ends with the pod', async () => {
+  let state: PolicyState | KubeError = 'not-in-effect';
+  let healing: string | undefined;
+  const rig = new Rig({ policy: { stateFor: async () => state }, healingRemedy: () => healing });
+  const newWarnings = async (ms: number) => {
+    await rig.advance(ms);
+    return rig.reported
+      .splice(0)
+      .flatMap((one) =>
+        one.kind === 'ineligible' ? [[one.cause, one.healing, one.isUpdate]] : [],
+      );
+  };
+  await rig.leads();
+  await rig.watchSays({ kind: 'pod', facts: podOf({}, ENV) });
+  assert.deepEqual(await newWarnings(600_000), [['not-in-effect', undefined, undefined]]);
+  state = new RetryableKubeError('unreachable', '', 'timed out');
+  assert.deepEqual(await newWarnings(60_000), []);
+  state = 'serves';
+  assert.deepEqual(await newWarnings(30_000), [['serves', undefined, true]]);
+  healing = 'wait';
+  assert.deepEqual(await newWarnings(30_000), [['serves', 'wait', true]]);
+  assert.deepEqual(await newWarnings(1_800_000), [['serves', 'wait', true]]);
+  await rig.watchSays({ kind: 'gone', uid: podOf({}, ENV).uid });
+  assert.deepEqual([await newWarnings(3_600_000), rig.clock.pending()], [[], 0]);
 });
