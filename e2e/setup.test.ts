@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { commandsIn } from '../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../test/support/inject/pods.ts';
-import { adviceFor, messageFor } from '../test/support/messages.ts';
+import { messageFor } from '../test/support/messages.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { createTestCa } from '../test/support/real/test-ca.ts';
 import { CONTROLLERS } from './support/controllers.ts';
@@ -55,7 +55,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
   });
 
-  test('a pod that the policy has missed is reported, helm test fails, and their advice repairs both', async () => {
+  test('a pod that the policy has missed is reported, helm test fails, and its advice repairs both', async () => {
     const helmTest = `helm test kubernetes-vault -n ${CONTROLLERS} 2>&1`;
     await kubectl('delete', 'mutatingadmissionpolicybinding/kubernetes-vault');
     await eventually('helm test fails', async () =>
@@ -72,10 +72,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await warningOf(missed, 'VaultSecretFailed', messageFor('VaultSecretFailed', 'not-in-effect'));
 
     await reader.typed(UPGRADE);
-    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
-    assert.match(await reader.typed(`! ${doctor}`), adviceFor('VaultSecretFailed', 'serves'));
-    await restart('shop', 'deployment/missed');
-    await kubectl('wait', SHOP, '--for=delete', `pod/${missed.metadata.name}`);
+    await kubectl('wait', SHOP, '--for=delete', `pod/${missed.metadata.name}`, '--timeout=2m');
     assert.equal((await environmentOf(await onlyPod())).DB_PASSWORD, 'example');
     await reader.typed(helmTest);
     await kubectl('delete', SHOP, 'deployment/missed');

@@ -11,6 +11,7 @@ const TYPE_OF_DEFAULT: Readonly<Record<string, string>> = {
 /** `helm upgrade --reuse-values` keeps the defaults of the old chart, which lack these. A value that can be empty needs no entry. */
 const ADDED_LATER: readonly string[] = [
   'controllers',
+  'healing',
   'injection',
   'injection.agentAnnotations',
   'injection.matchingLimits',

@@ -1,4 +1,5 @@
 import { CONTROLLERS } from './controllers.ts';
+import { HEALING } from './healing.ts';
 import { POD_REPORTS } from './pod-reports.ts';
 import { rollouts } from './rollouts.ts';
 import { runningPods } from './running-pods.ts';
@@ -10,6 +11,7 @@ import { WRITERS } from './writers.ts';
 export const SECTIONS: readonly Section[] = [
   ...POD_REPORTS,
   ...STARTING_PODS,
+  HEALING,
   ...runningPods(),
   ...WRITERS,
   ...rollouts(),

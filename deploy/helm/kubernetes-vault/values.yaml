@@ -144,6 +144,11 @@ rollouts:
   # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
 
+# Replaces pods that were created before the admission policy took effect: docs/reference/healing.md.
+healing:
+  # Let the controllers delete such pods, and no others. It has no effect without injection.enabled.
+  enabled: false
+
 # Which pods can get which named AppRoles: docs/reference/configuration.md#authorization.
 authorization:
   # A pod gets a credential only if a rule allows it. Without rules, no pod does.

@@ -31,7 +31,8 @@ export function watchPods(
   const { settings, kube, clock, random, logger } = context;
   const { watch, podSelector } = settings.kubernetes;
   const options = eligibilityOptions(settings, context.variables);
-  const decode = (json: Pod) => decodeWatchedPod(json, options, settings.rollouts.enabled);
+  const decode = (json: Pod) =>
+    decodeWatchedPod(json, options, settings.rollouts.enabled, settings.healing.enabled);
   const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
   const onUnreadable = (pod: string, error: TypeError) =>
     logger.error(

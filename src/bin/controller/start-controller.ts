@@ -4,11 +4,13 @@ import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
+import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
 import { type ControllerContext, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
 import { monitorFreshness } from './freshness.ts';
+import { startHealing } from './healing.ts';
 import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
@@ -48,12 +50,16 @@ export async function startController(
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
   const reverse = starting.use(new ReverseConnections(context.clock));
-  const delivery = createDelivery(context, vault, reporting.report, kubeletVersionOf, reverse);
+  const policy = new PolicyProbe({ ...context, client: context.kube });
+  const healer = starting.use(startHealing(context, vault, policy, reporting.write));
+  const healingRemedy = (uid: string) => healer?.remedyFor(uid);
+  const reports = { report: reporting.report, policy, healingRemedy };
+  const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const tokens = starting.use(keepTokensAlive(context, vault));
   const freshness = starting.use(monitorFreshness(context, tokens, reporting.write, reverse));
   const rollouts = starting.use(startRollouts(context, vault, reporting.write));
   const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
-  const workers = [delivery, tokens, freshness, oldKubelets, rollouts];
+  const workers = [healer, delivery, tokens, freshness, oldKubelets, rollouts];
   const onTerm = (term: Term) => {
     for (const worker of workers) worker?.lead(term);
   };

@@ -1,5 +1,6 @@
 import type { EligibilityOptions } from '../../controller/delivery/eligibility.ts';
 import { decodeRunningPod } from '../../controller/freshness/running-pod.ts';
+import { decodeReplica } from '../../controller/healing/replica.ts';
 import { decodeRolloutPod } from '../../controller/rollouts/rollout-pod.ts';
 import { decodePodWithTokenClaim } from '../../controller/tokens/claim.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
@@ -7,16 +8,23 @@ import type { Pod } from '../../shared/wire/kubernetes.ts';
 /**
  * Reduces a `v1` Pod from the watch to what the controller needs, so that the large JSON can be dropped. All parts of
  * the controller get the same object, and each stores only its own field: src/controller/tokens stores `claim`, src/controller/freshness
- * `running`, and src/controller/rollouts `rollout`.
+ * `running`, src/controller/rollouts `rollout`, and src/controller/healing `replica`.
  */
 export function decodeWatchedPod(
   json: Pod,
   eligibility: EligibilityOptions,
   rolloutsEnabled = false,
+  healingEnabled = false,
 ) {
   const facts = decodePodWithTokenClaim(json);
   if (facts === undefined) return undefined;
   const running = decodeRunningPod(facts, json, eligibility);
   const rollout = rolloutsEnabled ? decodeRolloutPod(facts, json) : undefined;
-  return { ...facts, ...(running && { running }), ...(rollout && { rollout }) };
+  const replica = healingEnabled ? decodeReplica(facts, json) : undefined;
+  return {
+    ...facts,
+    ...(running && { running }),
+    ...(rollout && { rollout }),
+    ...(replica && { replica }),
+  };
 }

@@ -16,6 +16,7 @@ import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { examineKubelets } from './cluster/api-server.ts';
 import { examineElection, examineRaftDir } from './cluster/election.ts';
+import { examineHealing } from './cluster/healing.ts';
 import { examineInjection } from './cluster/injection.ts';
 import { examineKubernetes } from './cluster/kubernetes.ts';
 import { examineRollouts } from './cluster/rollouts.ts';
@@ -136,6 +137,7 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
     ...kubernetes.findings,
     ...(await examineKubelets(kubernetes.clients?.own)),
     ...(await examineRollouts(client, deps)),
+    ...(await examineHealing(client, deps)),
     ...leader,
     ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
     ...raftDir,

@@ -37,6 +37,7 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
       ...(managedBy !== 'script' && { managedBy }),
     },
     injection: { ...injectionSwitches(plan), fromVault: true },
+    healing: { enabled: true },
     tokens: { keepAlive: true },
   };
 }

@@ -26,6 +26,7 @@ export interface ControllerSettings {
     readonly intervalMs: number;
     readonly paths: Readonly<ValidConfiguration['rollouts']['paths']>;
   };
+  readonly healing: { readonly enabled: boolean };
   readonly tokens: { readonly keepAlive: boolean };
   readonly prometheus: Readonly<ReturnType<typeof prometheusSettings>>;
   readonly health: { readonly port: number };
@@ -60,6 +61,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
     authorization: config.authorization?.rules,
     namespaceRoles,
     rollouts: { ...rollouts, intervalMs },
+    healing: config.healing,
     tokens,
     prometheus: prometheusSettings(config.prometheus),
     health,

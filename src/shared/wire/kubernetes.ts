@@ -11,6 +11,7 @@ import type * as authorization from 'kubernetes-models/authorization.k8s.io/v1';
 import type * as coordination from 'kubernetes-models/coordination.k8s.io/v1';
 import type * as discovery from 'kubernetes-models/discovery.k8s.io/v1';
 import type * as networking from 'kubernetes-models/networking.k8s.io/v1';
+import type * as policy from 'kubernetes-models/policy/v1';
 import type * as core from 'kubernetes-models/v1';
 
 /** The items of a list have no `apiVersion` and no `kind`. */
@@ -74,6 +75,7 @@ export type NetworkPolicyRule = networking.INetworkPolicyIngressRule &
   networking.INetworkPolicyEgressRule;
 export type NetworkPolicyPeer = networking.INetworkPolicyPeer;
 export type NetworkPolicyPort = networking.INetworkPolicyPort;
+export type PodDisruptionBudget = Item<policy.IPodDisruptionBudget>;
 export type LabelSelector = NonNullable<networking.INetworkPolicySpec['podSelector']>;
 export type AccessReview = authorization.ISelfSubjectAccessReview;
 export type SelfSubjectReview = authentication.ISelfSubjectReview;

@@ -234,7 +234,7 @@ for (const values of VALUES_FILES.keys()) {
     test('a real API server accepts all objects and their pods under Pod Security restricted', async () => {
       const objects = await renderedObjects(values);
       const installed = (await objectsOfReleases(kube)).filter(
-        (name) => !/-rollouts(-record)?-first$/.test(name),
+        (name) => !/-(rollouts(-record)?|healing)-first$/.test(name),
       ).length;
       assert.equal(installed, objects.filter(({ kind }) => kind !== 'Pod').length);
       if (values === 'policies-alone') return assert.match(notes, /without controllers/);
@@ -246,7 +246,7 @@ for (const values of VALUES_FILES.keys()) {
 
     WHILE_INSTALLED[values]?.();
 
-    test('an uninstall leaves nothing behind but the guard of rollouts', async () => {
+    test('an uninstall leaves nothing behind but the guards', async () => {
       await helm.uninstall();
       await removeGuards(kube);
       assert.deepEqual(await objectsOfReleases(kube), []);

@@ -23,6 +23,7 @@ const BASE: Readonly<Record<string, string>> = {
     cluster: { existingSecret: a }
     namespaceRoles: { enabled: true }
     rollouts: { enabled: true }
+    healing: { enabled: true }
     injection: { enabled: true, agentAnnotations: false }
     metrics: { serviceMonitor: { enabled: true }, prometheusRule: { enabled: true }, dashboard: { enabled: true } }`,
   [WRITER]: `

@@ -95,9 +95,9 @@ export async function objectsOfReleases(kube: Plane): Promise<string[]> {
   return found.toSorted();
 }
 
-/** Deletes the guards of rollouts, which Helm keeps. */
+/** Deletes the guards of rollouts and healing, which Helm keeps. */
 export async function removeGuards(kube: Plane): Promise<void> {
-  const label = '?labelSelector=app.kubernetes.io/component=rollouts-guard';
+  const label = '?labelSelector=app.kubernetes.io/component+in+(rollouts-guard,healing-guard)';
   for (const name of ['policybindings', 'policies']) {
     await kube.request(
       'DELETE',

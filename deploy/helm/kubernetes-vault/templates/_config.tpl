@@ -35,6 +35,9 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- if (.Values.rollouts).enabled -}}
 {{- $_ := set $config "rollouts" .Values.rollouts -}}
 {{- end -}}
+{{- if include "kubernetes-vault.heals" . -}}
+{{- $_ := set $config "healing" (dict "enabled" true) -}}
+{{- end -}}
 {{- if eq .Values.election "raft" -}}
 {{- $_ := set $config "election" "raft" -}}
 {{- $_ := set $config "cluster" (include "kubernetes-vault.config.cluster" . | fromYaml) -}}
@@ -45,6 +48,11 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- /* Not empty if the release has controllers. After `helm upgrade --reuse-values`, the value can be missing. */ -}}
 {{- define "kubernetes-vault.hasControllers" -}}
 {{- if ne (toString (.Values.controllers).enabled) "false" }}yes{{ end -}}
+{{- end -}}
+
+{{- /* Not empty if the controllers replace missed pods. Without the admission policy, a replacement would not help. */ -}}
+{{- define "kubernetes-vault.heals" -}}
+{{- if and (.Values.healing).enabled (.Values.injection).enabled (include "kubernetes-vault.hasControllers" .) }}yes{{ end -}}
 {{- end -}}
 
 {{- /* The port for the pods' reverse connections, or empty. After `helm upgrade --reuse-values`, the value can be missing. */ -}}

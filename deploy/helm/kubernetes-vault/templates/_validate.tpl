@@ -47,6 +47,7 @@
   "authorization" "set authorization.rules"
   "namespaceRoles" "set namespaceRoles"
   "rollouts" "set rollouts"
+  "healing" "set healing"
   "prometheus.port" "set metrics.port"
   "health.port" "set health.port"
   "status.port" "set status.port"

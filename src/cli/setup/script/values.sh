@@ -41,7 +41,7 @@ check_own_limits() {
 # Prints the limits in a text of values that the script's values widen, and that values.own.yaml doesn't set again.
 lifted_limits() {
   for name in watchNamespace namespaceRoles.enabled namespaceRoles.namespaces injection.enabled injection.fromVault \
-    rollouts.enabled tokens.keepAlive; do
+    rollouts.enabled healing.enabled tokens.keepAlive; do
     yours=$(value_in "$1" "$name")
     if [ -z "$yours" ] || has_line "$yours" '*' || [ -n "$(value_in "$(plain_yaml values.own.yaml)" "$name")" ]; then
       continue

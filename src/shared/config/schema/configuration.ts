@@ -378,6 +378,12 @@ const STATUS = section('', {
   }),
 });
 
+const HEALING = section('', {
+  enabled: toggle(
+    'Replaces pods that the admission policy has missed. Needs the right and the guard that the chart installs.',
+  ),
+});
+
 const TOKENS = section('', {
   keepAlive: toggle(
     'Renews and revokes the tokens of pods without a sidecar. Needs three more rules in the Vault policy.',
@@ -391,6 +397,7 @@ export const SCHEMA = section('', {
   authorization: z.optional(AUTHORIZATION),
   namespaceRoles: z.optional(NAMESPACE_ROLES),
   rollouts: ROLLOUTS,
+  healing: HEALING,
   tokens: TOKENS,
   prometheus: PROMETHEUS,
   health: HEALTH,

@@ -13,7 +13,7 @@ export interface PodNotice {
     readonly uid: string;
     readonly namespace: string;
     readonly name: string;
-    /** For an Event on a workload of `apps/v1` instead, such as `Deployment`. */
+    /** For an Event on a workload instead, such as `Deployment` or `Job`. */
     readonly kind?: string;
   };
   readonly reason: EventReason;
@@ -144,7 +144,7 @@ export async function writeEvent(
   const value: Sent<KubeEvent> = {
     metadata: { namespace, name: event.name },
     involvedObject: {
-      apiVersion: kind ? 'apps/v1' : 'v1',
+      apiVersion: kind ? `${kind === 'Job' ? 'batch' : 'apps'}/v1` : 'v1',
       kind: kind ?? 'Pod',
       namespace,
       name,

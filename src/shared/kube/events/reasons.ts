@@ -38,6 +38,12 @@ const TABLE = {
       "Part of the pod's manifest has no effect. The pod starts anyway, unless it is a Windows pod",
     advice: 'Correct the manifest. See the [warnings](annotations.md#warnings)',
   },
+  VaultPodReplaced: {
+    type: 'Normal',
+    object: 'workload',
+    meaning:
+      'The leader has [deleted a pod](healing.md) that the admission policy had missed, so that a new one gets the secrets',
+  },
   VaultSecretStale: {
     type: 'Warning',
     object: 'pod',

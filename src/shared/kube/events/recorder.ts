@@ -134,7 +134,7 @@ export class EventRecorder {
   }
 
   #rankOf({ pod, type, urgency }: CompactNotice): number {
-    if (type === 'Warning') return EVENT_RANK[urgency];
+    if (type === 'Warning' || urgency === 'urgent') return EVENT_RANK[urgency];
     const willWarn = this.#queue.entriesOf(pod.uid).some(({ notice }) => notice.type === 'Warning');
     return willWarn || this.#warned.has(pod.uid) ? EVENT_RANK.correction : EVENT_RANK.normal;
   }

@@ -84,6 +84,10 @@ function deliveryCounts() {
       'missing_init_containers_total',
       'Pods that were found to ask for secrets without an init container of ours. Each new leader counts them again',
     ),
+    replacedPods: counter(
+      'missed_pods_replaced_total',
+      'Pods that this controller has deleted because the admission policy had missed them',
+    ),
     interceptions: counter(
       'interceptions_total',
       'Wrapping tokens that someone else may have used',

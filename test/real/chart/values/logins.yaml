@@ -17,6 +17,7 @@ namespaceRoles:
   reversePort: 28201
   loginMount: prod-accounts
   audience: pods
+healing: { enabled: true }
 rollouts: { enabled: true, interval: 30s, paths: [{ namespaces: [shop], prefixes: [secret/shop] }] }
 injection:
   enabled: true

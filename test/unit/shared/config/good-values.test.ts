@@ -41,6 +41,7 @@ test('the smallest configuration gets the defaults of everything else', () => {
     authorization: undefined,
     namespaceRoles: undefined,
     rollouts: { enabled: false, intervalMs: 60_000, paths: [] },
+    healing: { enabled: false },
     tokens: { keepAlive: false },
     prometheus: {
       address: undefined,

@@ -1,0 +1,8 @@
+{{- include "kubernetes-vault.fillValues" . -}}
+{{- if include "kubernetes-vault.heals" . -}}
+{{- $rules := list
+  (dict "apiGroups" (list "") "resources" (list "pods") "verbs" (list "delete"))
+  (dict "apiGroups" (list "policy") "resources" (list "poddisruptionbudgets") "verbs" (list "list"))
+  (dict "apiGroups" (list "apps") "resources" (list "deployments") "verbs" (list "get")) -}}
+{{ include "kubernetes-vault.guardedRight" (list . "healing" (dict "" $rules)) }}
+{{- end }}

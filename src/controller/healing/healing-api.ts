@@ -1,0 +1,107 @@
+/**
+ * The requests of healing. RBAC cannot limit a deletion to some pods, so a ValidatingAdmissionPolicy, called the guard,
+ * lets the controllers delete only pods that lack our init container. An eviction would not show it the pod.
+ */
+import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { isDeniedByGuard } from '../../shared/kube/guard.ts';
+import { checkRequirements } from '../../shared/kube/label-selector.ts';
+import type { KubeObject, List, PodDisruptionBudget } from '../../shared/wire/kubernetes.ts';
+import type { MissedReplica } from './next-step.ts';
+import { JOB } from './replica.ts';
+
+export type Kube = Pick<KubeClient, 'json'>;
+
+export interface PodName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** A PodDisruptionBudget that covers a pod. */
+export interface Budget {
+  readonly name: string;
+  /** Differs for each budget, and changes whenever its status does. */
+  readonly state: string;
+  readonly allowsDisruption: boolean;
+}
+
+/**
+ * Checks that the guard is in force for this pod. It denies a deletion that doesn't name the pod's UID, even in a dry run.
+ * @throws KubeError if the dry run fails for another reason; the signal's reason
+ */
+export async function isGuarded(kube: Kube, pod: PodName, signal?: AbortSignal): Promise<boolean> {
+  return await isDeniedByGuard(requestDeletion(kube, pod, { dryRun: ['All'] }, signal));
+}
+
+/** @throws KubeError, of kind `conflict` if the pod has changed since the watch reported it; the signal's reason */
+export async function deletePod(
+  kube: Kube,
+  { uid, name, owner, missed }: MissedReplica,
+  signal: AbortSignal,
+): Promise<void> {
+  const preconditions = { uid, resourceVersion: missed.resourceVersion };
+  await requestDeletion(kube, { namespace: owner.namespace, name }, { preconditions }, signal);
+}
+
+function requestDeletion(
+  kube: Kube,
+  { namespace, name }: PodName,
+  options: { readonly dryRun?: ['All']; readonly preconditions?: object },
+  signal: AbortSignal | undefined,
+): Promise<unknown> {
+  return kube.json({
+    name: 'delete a pod',
+    method: 'DELETE',
+    path: `/api/v1/namespaces/${namespace}/pods/${name}`,
+    // The API server reads the options in the body. This is in case a proxy drops that.
+    query: options.dryRun ? { dryRun: 'All' } : {},
+    body: { contentType: 'application/json', value: options },
+    parse: parseTenantJson,
+    signal,
+  });
+}
+
+/** @throws KubeError; the signal's reason */
+export async function budgetsOf(
+  kube: Kube,
+  { owner, missed }: MissedReplica,
+  signal: AbortSignal,
+): Promise<Budget[]> {
+  const { items } = await kube.json<List<PodDisruptionBudget>>({
+    name: 'list PodDisruptionBudgets',
+    path: `/apis/policy/v1/namespaces/${owner.namespace}/poddisruptionbudgets`,
+    parse: parseTenantJson,
+    signal,
+  });
+  const labels = Object.fromEntries(missed.labels);
+  // A budget without a selector covers no pod, and one with an empty selector covers all.
+  const covers = ({ spec }: PodDisruptionBudget) =>
+    spec?.selector && checkRequirements(spec.selector, labels).every(({ isMet }) => isMet);
+  return (items ?? []).filter(covers).map(({ metadata = {}, status }) => ({
+    name: metadata.name ?? '',
+    state: `${metadata.uid} ${metadata.resourceVersion}`,
+    allowsDisruption:
+      status?.observedGeneration === metadata.generation && (status?.disruptionsAllowed ?? 0) > 0,
+  }));
+}
+
+/** Returns the object for an Event about the pod's workload. That is its ReplicaSet if the Deployment can't be read. */
+export async function workloadOf(
+  kube: Kube,
+  { owner, missed }: MissedReplica,
+  signal: AbortSignal,
+): Promise<PodName & { readonly kind: string; readonly uid: string }> {
+  const { namespace, kind, name } = owner;
+  const direct = { namespace, name: missed.ownerName, uid: missed.ownerUid };
+  if (kind !== 'Deployment') return { ...direct, kind: kind === JOB ? 'Job' : kind };
+  const deployment = await kube
+    .json<KubeObject>({
+      name: 'get a Deployment',
+      path: `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`,
+      parse: parseTenantJson,
+      signal,
+    })
+    .catch(() => undefined);
+  const uid = deployment?.metadata?.uid;
+  return uid ? { ...owner, uid } : { ...direct, kind: 'ReplicaSet' };
+}

@@ -1,0 +1,93 @@
+/** Decides which pod of a workload may be deleted next, from its pods alone. So a new leader decides the same. */
+import type { Miss, Replica } from './replica.ts';
+
+export type MissedReplica = Replica & { readonly missed: Miss };
+
+/** The last pod that this controller has deleted in a workload. */
+export interface Deletion {
+  readonly uid: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly at: number;
+  readonly wasReady: boolean;
+  /** The UID of the first pod that has appeared since. */
+  replacedBy?: string;
+}
+
+/** Why no pod of a workload is deleted now. */
+export type Hold =
+  /** The last pod's replacement is on its way. */
+  | { readonly kind: 'in-progress' }
+  | { readonly kind: 'not-ready'; readonly pod: string }
+  | { readonly kind: 'no-replacement' | 'missed-again' | 'last-replica' | 'no-vault' | 'unguarded' }
+  | { readonly kind: 'budget'; readonly budget: string }
+  | { readonly kind: 'refused'; readonly error: string };
+
+/** An app that has run for this long without its secrets may well work without them. */
+export const ESTABLISHED_MS = 3_600_000;
+/** A wait for a pod is reported after this long. */
+const PATIENCE_MS = 300_000;
+/** A pod on a lost node never ends, and its StatefulSet or DaemonSet doesn't replace it. */
+const LOST_AFTER_MS = 60_000;
+
+const byName = new Intl.Collator('en', { numeric: true }).compare;
+
+/**
+ * Pods that are down go first, because they cost nothing. Then the order is that of a StatefulSet, which recreates no
+ * pod until those before it are ready.
+ */
+export function nextToReplace(pods: readonly Replica[]): MissedReplica | undefined {
+  return pods
+    .filter(isReplaceable)
+    .sort((a, b) => Number(isReady(a)) - Number(isReady(b)) || byName(a.name, b.name))[0];
+}
+
+export function isReplaceable(pod: Replica): pod is MissedReplica {
+  return pod.missed !== undefined && pod.missed.exempt === undefined && pod.endsAt === undefined;
+}
+
+/** @param now milliseconds since the Unix epoch */
+export function findHold(
+  next: MissedReplica,
+  pods: readonly Replica[],
+  last: Deletion | undefined,
+  now: number,
+): Hold | undefined {
+  const waitFor = (since: number, hold: Hold): Hold =>
+    now - since < PATIENCE_MS ? { kind: 'in-progress' } : hold;
+  const others = pods.filter((pod) => pod !== next);
+
+  // If the same pod is still there, the request may have been lost, and repeating it does no harm.
+  if (last && !last.replacedBy && last.uid !== next.uid) {
+    if (last.wasReady || now - last.at < LOST_AFTER_MS)
+      return waitFor(last.at, { kind: 'no-replacement' });
+  }
+  // An earlier leader may have deleted such a pod.
+  const isEnding = ({ missed, endsAt }: Replica) => missed && now - (endsAt ?? 0) < LOST_AFTER_MS;
+  if (!last && others.some(isEnding)) return { kind: 'in-progress' };
+
+  const awaited = others.find((pod) => mustWaitFor(pod, next, now));
+  if (awaited) return waitFor(awaited.createdAt, { kind: 'not-ready', pod: awaited.name });
+
+  const isLastUp = isUp(next, now) && !others.some((pod) => isReady(pod) && !pod.endsAt);
+  const isEstablished = pods.some(({ createdAt }) => now - createdAt >= ESTABLISHED_MS);
+  return isLastUp && isEstablished ? { kind: 'last-replica' } : undefined;
+}
+
+function mustWaitFor(pod: Replica, next: Replica, now: number): boolean {
+  const mayBeReplacement = !pod.missed && !pod.endsAt && pod.createdAt >= next.createdAt;
+  // The members of a cluster may become ready only together, so a pod that is down doesn't wait for readiness.
+  if (!isUp(next, now)) return mayBeReplacement && !pod.hasSecrets;
+  // A StatefulSet may not recreate a pod while another one is not ready.
+  if (next.owner.kind === 'StatefulSet') return !isReady(pod) || pod.endsAt !== undefined;
+  return mayBeReplacement && !isReady(pod);
+}
+
+/** An established pod that has failed its readiness probe only lately is likely to recover, so it counts too. */
+export function isUp({ createdAt, downSince }: Replica, now: number): boolean {
+  if (downSince === undefined) return true;
+  return now - createdAt >= ESTABLISHED_MS && now - downSince < ESTABLISHED_MS;
+}
+
+export function isReady({ downSince }: Replica): boolean {
+  return downSince === undefined;
+}

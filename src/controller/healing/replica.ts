@@ -1,0 +1,109 @@
+/** Decodes what a controller stores, for healing, about a pod that asks for secrets. */
+import { time } from '../../shared/base/json.ts';
+import { allStatuses } from '../../shared/kube/containers.ts';
+import { successfulStart } from '../../shared/kube/init-facts.ts';
+import { type Owner, ownerOf } from '../../shared/kube/owner.ts';
+import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type { ObjectMeta, Pod, PodStatus } from '../../shared/wire/kubernetes.ts';
+import { ownsField } from '../../shared/wire/managed-fields.ts';
+import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
+
+/** A pod of a workload. Times are in milliseconds since the Unix epoch. */
+export interface Replica {
+  readonly uid: string;
+  readonly name: string;
+  readonly owner: Owner;
+  readonly createdAt: number;
+  /** Since when the pod has not been ready. It is undefined while the pod is ready. */
+  readonly downSince: number | undefined;
+  /** For a terminating pod, the end of its grace period. */
+  readonly endsAt: number | undefined;
+  readonly hasSecrets: boolean;
+  /** This is set if the pod lacks our init container. */
+  readonly missed?: Miss;
+}
+
+export interface Miss {
+  readonly request: UnservedRequest;
+  /** Why the pod is never deleted. `not-helped` means that the admission policy would miss its replacement too. */
+  readonly exempt: 'not-recreated' | 'job-started' | 'not-helped' | undefined;
+  readonly resourceVersion: string;
+  /** Disruption budgets select pods by these. */
+  readonly labels: readonly (readonly [string, string])[];
+  /** The UID of the pod's direct owner, which is a ReplicaSet if the workload is a Deployment. */
+  readonly ownerUid: string;
+  readonly ownerName: string;
+}
+
+export const JOB = 'batch/v1 Job';
+/** The kinds that create a new pod in place of a deleted one. An operator may do anything, so its kinds are not here. */
+const RECREATING_KINDS = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', JOB];
+/** An ownerReference can have any text as its name, which must not reach a URL or a command. */
+const WORKLOAD_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
+
+/** Returns undefined if the pod asks for no secrets, or has ended. */
+export function decodeReplica(
+  facts: PodFacts,
+  { metadata = {}, status = {} }: Pod,
+): Replica | undefined {
+  const { uid, name, unserved: request } = facts;
+  if (hasEnded(facts) || (!request && facts.initContainer === undefined)) return undefined;
+  const owner = ownerOf(facts, metadata);
+  const createdAt = time(metadata.creationTimestamp) ?? 0;
+  const replica = {
+    uid,
+    name,
+    owner,
+    createdAt,
+    downSince: downSince(status, createdAt),
+    endsAt: time(metadata.deletionTimestamp),
+    hasSecrets: successfulStart(facts) !== undefined,
+  };
+  if (!request) return replica;
+  const reference = metadata.ownerReferences?.find(({ controller }) => controller);
+  const isHelped =
+    ineligibleWithoutContainer(facts, request).cause !== undefined &&
+    !isAnnotatedAfterCreation(request, metadata);
+  const missed: Miss = {
+    request,
+    exempt: isHelped ? exemptionOf(owner, status) : 'not-helped',
+    resourceVersion: metadata.resourceVersion ?? '',
+    labels: Object.entries(metadata.labels ?? {}),
+    ownerUid: reference?.uid ?? '',
+    ownerName: reference?.name ?? '',
+  };
+  return { ...replica, missed };
+}
+
+function exemptionOf({ kind, name }: Owner, status: PodStatus): Miss['exempt'] {
+  if (!RECREATING_KINDS.includes(kind) || !WORKLOAD_NAME.test(name)) return 'not-recreated';
+  const hasStarted = allStatuses(status).some(
+    ({ state, lastState }) => state?.running || state?.terminated || lastState?.terminated,
+  );
+  return kind === JOB && hasStarted ? 'job-started' : undefined;
+}
+
+/**
+ * A container without a readiness probe is ready for a moment before each crash, which restarts the condition's time.
+ * So a pod with a container that waits to start counts as down since its creation.
+ */
+function downSince(status: PodStatus, createdAt: number): number | undefined {
+  const ready = status.conditions?.find(({ type }) => type === 'Ready');
+  if (ready?.status === 'True') return undefined;
+  const isWaiting = allStatuses(status).some(({ state }) => state?.waiting);
+  return isWaiting ? createdAt : (time(ready?.lastTransitionTime) ?? createdAt);
+}
+
+/** An annotation that the pod's creator has not written is not in the workload's template. */
+function isAnnotatedAfterCreation(
+  { annotations, reference }: UnservedRequest,
+  { managedFields }: ObjectMeta,
+): boolean {
+  const keys = reference?.kind === 'defined' ? [...annotations, ANNOTATION.asSecret] : annotations;
+  const creators = (managedFields ?? []).filter((one) => ownsField(one, 'spec', 'containers'));
+  const isInTemplate = (key: string) =>
+    creators.some((one) => ownsField(one, 'metadata', 'annotations', key));
+  return reference?.kind !== 'from-vault' && creators.length > 0 && !keys.some(isInTemplate);
+}

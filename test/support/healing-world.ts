@@ -1,0 +1,230 @@
+/** A cluster on virtual time, whose workloads recreate their pods, with a controller that heals. */
+import assert from 'node:assert/strict';
+import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
+import { Healer } from '../../src/controller/healing/healer.ts';
+import { pause } from '../../src/shared/base/clock.ts';
+import type { KubeClient, KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
+import { FinalKubeError, type KubeError } from '../../src/shared/kube/api/kube-error.ts';
+import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
+import { GUARD_DENIAL_PREFIX } from '../../src/shared/kube/guard.ts';
+import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
+import type { KubeObject } from './chart/rendered-chart.ts';
+import { virtualClock } from './virtual-clock.ts';
+
+export const START_MS = 20_000;
+const GRACE_MS = 5_000;
+const SILENT = { debug() {}, info() {}, warn() {}, error() {} };
+
+export interface App {
+  readonly name: string;
+  namespace?: string;
+  /** The owner's `apiVersion` and `kind`. Without one, it is a Deployment. `Pod` is a pod without an owner. */
+  kind?: string;
+  replicas?: number;
+  annotations?: Record<string, string>;
+  /** What becomes of a pod without our container. By default, it becomes ready. */
+  missed?: 'stuck' | 'unready';
+  /** What becomes of a pod with our container. By default, it becomes ready. */
+  served?: 'waiting' | 'unready';
+  /** Something keeps the admission policy from serving its pods. */
+  isAlwaysMissed?: boolean;
+  isOverQuota?: boolean;
+}
+
+export interface SimPod {
+  readonly app: App;
+  readonly uid: string;
+  readonly name: string;
+  readonly createdAt: number;
+  readonly isServed: boolean;
+  state: 'stuck' | 'waiting' | 'unready' | 'ready';
+  changedAt: number;
+  version: number;
+  endsAt?: number;
+  isOnLostNode?: boolean;
+  managedFields?: object[];
+}
+
+export class HealingWorld {
+  readonly clock = virtualClock();
+  readonly pods = new Map<string, SimPod>();
+  readonly deleted: { pod: SimPod; at: number }[] = [];
+  readonly notices: PodNotice[] = [];
+  readonly requests: KubeRequest[] = [];
+  budgets: KubeObject[] = [];
+  hasPolicy = false;
+  hasGuard = true;
+  hasVault = true;
+  latencyMs = 20;
+  counted = 0;
+  mostInFlight = 0;
+  /** Replaces the answer to a deletion, which takes effect only if the error is retryable. */
+  deletionError: KubeError | undefined;
+  /** Is called after each change of a pod. */
+  onChange = (_: SimPod) => {};
+  healer!: Healer;
+  #inFlight = 0;
+  #made = 0;
+  #term = new AbortController();
+
+  /** A controller with an empty memory becomes the leader. */
+  newLeader(): void {
+    this.#term.abort();
+    this.#term = new AbortController();
+    const { clock } = this;
+    const kube = { json: (request: KubeRequest) => this.#answer(request) } as KubeClient;
+    const settings = { kubernetes: { serviceNamespace: 'kubernetes-vault' } };
+    this.healer = new Healer({
+      kube,
+      clock,
+      policy: new PolicyProbe({ client: kube, clock, variables: {}, settings }),
+      logger: SILENT,
+      write: (notice) => this.notices.push(notice),
+      hasVault: () => this.hasVault,
+      onReplace: () => void this.counted++,
+    });
+    this.healer.take({ kind: 'sync-started' });
+    for (const pod of this.pods.values()) this.#report(pod);
+    this.healer.take({ kind: 'sync-finished' });
+    this.healer.lead({ signal: this.#term.signal, isValid: () => true });
+  }
+
+  deploy(app: App): App {
+    for (let at = 0; at < (app.replicas ?? 1); at++) this.#create(app, `${app.name}-${at}`);
+    return app;
+  }
+
+  podsOf(app: App): SimPod[] {
+    return [...this.pods.values()].filter((pod) => pod.app === app && !pod.endsAt);
+  }
+
+  readyOf(app: App): number {
+    return this.podsOf(app).filter(({ state }) => state === 'ready').length;
+  }
+
+  missedOf(app: App): SimPod[] {
+    return this.podsOf(app).filter(({ isServed }) => !isServed);
+  }
+
+  remedyOf(app: App): string {
+    return String(this.healer.remedyFor((this.missedOf(app)[0] ?? assert.fail()).uid));
+  }
+
+  change(pod: SimPod, change: Partial<SimPod>): void {
+    if (change.state && (change.state === 'ready') !== (pod.state === 'ready'))
+      pod.changedAt = this.clock.wallClock();
+    Object.assign(pod, change, { version: pod.version + 1 });
+    this.#report(pod);
+    this.onChange(pod);
+  }
+
+  #create(app: App, name: string): void {
+    const now = this.clock.wallClock();
+    const isServed = this.hasPolicy && !app.isAlwaysMissed;
+    const times = { createdAt: now, changedAt: now, version: 0 };
+    const pod: SimPod = {
+      app,
+      uid: `uid-${this.#made++}`,
+      name,
+      isServed,
+      state: 'stuck',
+      ...times,
+    };
+    this.pods.set(pod.uid, pod);
+    this.change(pod, { state: isServed ? 'waiting' : 'stuck' });
+    this.#after(START_MS, () => {
+      if (!pod.endsAt) this.change(pod, { state: (isServed ? app.served : app.missed) ?? 'ready' });
+    });
+  }
+
+  /** A ReplicaSet replaces a terminating pod at once. The others wait until it is gone. */
+  #delete(pod: SimPod): void {
+    const { app } = pod;
+    const replace = (name: string) => app.isOverQuota || this.#create(app, name);
+    this.deleted.push({ pod, at: this.clock.now() });
+    this.change(pod, { endsAt: this.clock.wallClock() + GRACE_MS });
+    if (app.kind === undefined) replace(`${app.name}-new-${this.#made}`);
+    if (pod.isOnLostNode) return;
+    this.#after(GRACE_MS, () => {
+      this.pods.delete(pod.uid);
+      this.healer.take({ kind: 'gone', uid: pod.uid });
+      if (app.kind !== undefined) this.#after(2_000, () => replace(pod.name));
+    });
+  }
+
+  #after(ms: number, then: () => void): void {
+    this.clock.callAt(this.clock.now() + ms, then);
+  }
+
+  #report(pod: SimPod): void {
+    const eligibility = { authorization: undefined, allowLoopback: false };
+    const facts = decodeWatchedPod(jsonOf(pod), eligibility, false, true) ?? assert.fail();
+    this.healer?.take({ kind: 'pod', facts });
+  }
+
+  async #answer(request: KubeRequest): Promise<unknown> {
+    const { method, path, body, signal } = request;
+    this.requests.push(request);
+    this.mostInFlight = Math.max(this.mostInFlight, ++this.#inFlight);
+    await pause(this.clock, this.latencyMs, signal).finally(() => this.#inFlight--);
+    if (method === 'POST') return { message: this.hasPolicy ? 'served' : undefined };
+    if (path.endsWith('/poddisruptionbudgets')) return { items: structuredClone(this.budgets) };
+    if (path.includes('/deployments/')) return { metadata: { uid: 'uid-of-deployment' } };
+    if (method !== 'DELETE') return { resources: [{ name: 'mutatingadmissionpolicies' }] };
+    const { dryRun, preconditions } = (body?.value ?? {}) as KubeObject;
+    if (dryRun && this.hasGuard) throw new FinalKubeError('rejected', '', GUARD_DENIAL_PREFIX);
+    if (dryRun) return {};
+    const pod = this.pods.get(preconditions.uid);
+    if (`${pod?.version}` !== preconditions.resourceVersion || !pod)
+      throw new FinalKubeError('conflict', '', '409');
+    if (this.deletionError?.retryable !== false) this.#delete(pod);
+    if (this.deletionError) throw this.deletionError;
+    return {};
+  }
+}
+
+function jsonOf(pod: SimPod): KubeObject {
+  const { app, uid, name, isServed, state, managedFields } = pod;
+  const iso = (time: number | undefined) => time && new Date(time).toISOString();
+  const [apiVersion, kind] = (app.kind ?? 'apps/v1 ReplicaSet').split(' ');
+  const ownerName = app.kind ? app.name : `${app.name}-hash`;
+  const running = { running: {} };
+  const isWaiting = state === 'stuck' || state === 'waiting';
+  const init = state === 'waiting' ? running : { terminated: { exitCode: 0 } };
+  return {
+    metadata: {
+      uid,
+      name,
+      namespace: app.namespace ?? 'shop',
+      resourceVersion: `${pod.version}`,
+      creationTimestamp: iso(pod.createdAt),
+      deletionTimestamp: iso(pod.endsAt),
+      labels: { app: app.name, 'pod-template-hash': 'hash' },
+      annotations: {
+        ...(app.annotations ?? { [ANNOTATION.env]: 'KEY = secret/apps/shop/api#key' }),
+        ...(isServed && { [ANNOTATION.initContainer]: 'kubernetes-vault' }),
+      },
+      ownerReferences: kind
+        ? [{ apiVersion, kind, name: ownerName, uid: 'o', controller: true }]
+        : [],
+      managedFields,
+    },
+    spec: {
+      containers: [{ name: 'app' }],
+      ...(isServed && { initContainers: [{ name: 'kubernetes-vault' }] }),
+    },
+    status: {
+      phase: isWaiting ? 'Pending' : 'Running',
+      conditions: [
+        {
+          type: 'Ready',
+          status: state === 'ready' ? 'True' : 'False',
+          lastTransitionTime: iso(pod.changedAt),
+        },
+      ],
+      initContainerStatuses: isServed ? [{ name: 'kubernetes-vault', state: init }] : [],
+      containerStatuses: [{ name: 'app', state: isWaiting ? { waiting: {} } : running }],
+    },
+  };
+}

@@ -1,0 +1,66 @@
+import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
+import type { Hold } from '../../src/controller/healing/next-step.ts';
+import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
+import { remedyFor, reportReplacement } from '../../src/controller/healing/report.ts';
+import { type Message, type Section, writtenBy } from './section.ts';
+
+const pod = {
+  uid: 'uid',
+  namespace: 'shop',
+  name: 'web-7d4b9c-x2x8q',
+  serviceAccount: 'web',
+  ips: [],
+};
+const owner = { namespace: 'shop', kind: 'Deployment', name: 'web' };
+
+const HOLDS: readonly Hold[] = [
+  { kind: 'in-progress' },
+  { kind: 'not-ready', pod: 'web-7d4b9c-k5m2p' },
+  { kind: 'no-replacement' },
+  { kind: 'no-vault' },
+  { kind: 'missed-again' },
+  { kind: 'last-replica' },
+  { kind: 'budget', budget: 'web' },
+  { kind: 'unguarded' },
+  { kind: 'refused', error: '403 pods "web" is forbidden: User "kubernetes-vault" cannot delete' },
+  { kind: 'refused', error: '400 admission webhook "freeze.example" denied the request' },
+];
+
+function replica(exempt?: Miss['exempt']): Replica {
+  const request = { annotations: [], isAnnotatedLate: false };
+  const missed = { request, exempt, resourceVersion: '', labels: [], ownerUid: '', ownerName: '' };
+  const times = { createdAt: 0, downSince: undefined, endsAt: undefined };
+  return { ...pod, ...times, owner, hasSecrets: false, missed };
+}
+
+function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
+  const notice = eventForReport({
+    kind: 'ineligible',
+    pod,
+    reason: 'no-init-container-annotation',
+    detail: 'vault-env',
+    cause: 'serves',
+    healing: remedyFor(missed, hold),
+  });
+  return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice));
+}
+
+export const HEALING: Section = {
+  title: 'A missed pod heals',
+  messages: [
+    ...writtenBy('replaced', (outputs) =>
+      reportReplacement(outputs, replica(), { ...owner, uid: 'uid' }),
+    ),
+    ...HOLDS.flatMap((hold) => warning(hold.kind, replica(), hold)),
+    ...(['missed-again', 'last-replica'] as const).flatMap((kind) =>
+      warning(
+        `${kind}, StatefulSet`,
+        { ...replica(), name: 'db-0', owner: { ...owner, kind: 'StatefulSet' } },
+        { kind },
+      ),
+    ),
+    ...(['not-recreated', 'job-started'] as const).flatMap((exempt) =>
+      warning(exempt, replica(exempt)),
+    ),
+  ],
+};
