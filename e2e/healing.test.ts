@@ -6,7 +6,7 @@ import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
 import { podAskingFor, workload } from '../test/support/inject/pods.ts';
 import { adviceFor, messageFor } from '../test/support/messages.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
-import { CONTROLLERS } from './support/controllers.ts';
+import { CONTROLLERS, readyControllers } from './support/controllers.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { imageOf } from './support/images.ts';
@@ -57,7 +57,9 @@ async function healed(name: string, count: number): Promise<void> {
     async () => {
       const all = await podsOf('shop', `app=${name}`);
       return (
-        all.length === count && all.every((pod) => isReady(pod) && pod.status.initContainerStatuses) && all
+        all.length === count &&
+        all.every((pod) => isReady(pod) && pod.status.initContainerStatuses) &&
+        all
       );
     },
     180_000,
@@ -107,6 +109,19 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
         messageFor('VaultPodReplaced', 'replaced').test(await kubectl('describe', SHOP, one)),
       );
     }
+  });
+
+  test('the metric counts each replaced pod', async () => {
+    const scrape = ({ status }: PodSeen) =>
+      fetch(`http://${status.podIP}:9102/metrics`).then((response) => response.text());
+    const texts = await Promise.all((await readyControllers(3)).map(scrape));
+    const counts = texts.map((text) =>
+      Number(/^kubernetesvault_missed_pods_replaced_total (\d+)/m.exec(text)?.[1] ?? 0),
+    );
+    assert.equal(
+      counts.reduce((sum, count) => sum + count),
+      7,
+    );
   });
 
   test('a disruption budget holds a pod back, and the command in its warning heals it', async () => {

@@ -107,7 +107,7 @@ test('a workload whose replacement is missed too loses one pod, and no more', as
 });
 
 test('that holds too if the answer to the deletion is lost', async () => {
-  const world = await missedFor(MINUTE, { name: 'web', replicas: 3, isAlwaysMissed: true });
+  const world = await missedFor(MINUTE, { name: 'db', kind: STATEFUL, isAlwaysMissed: true });
   world.deletionError = new RetryableKubeError('unreachable', '', 'timed out');
   await world.clock.advanceAsync(20 * MINUTE);
   assert.equal(world.deleted.length, 1);
@@ -200,6 +200,18 @@ test('a replacement that never becomes ready stops the healing, under every late
     assert.deepEqual([world.deleted.length, world.readyOf(app)], [1, 3]);
     assert.match(world.remedyOf(app), holdsBack('not-ready', 'describe pod web-'));
   }
+});
+
+test('so does a replacement that is ready only for a moment before each crash', async () => {
+  const app: App = { name: 'web', replicas: 2, served: 'unready' };
+  const world = await missedFor(DAY, app);
+  await world.clock.advanceAsync(2 * MINUTE);
+  const replacement = world.podsOf(app).find(({ isServed }) => isServed) ?? assert.fail();
+  for (const state of ['ready', 'stuck', 'ready', 'stuck'] as const) {
+    world.change(replacement, { state });
+    await world.clock.advanceAsync(5_000);
+  }
+  assert.equal(world.deleted.length, 1);
 });
 
 test('a new leader waits for a pod that its predecessor has deleted to end', async () => {

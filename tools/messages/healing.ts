@@ -28,9 +28,9 @@ const HOLDS: readonly Hold[] = [
 
 function replica(exempt?: Miss['exempt']): Replica {
   const request = { annotations: [], isAnnotatedLate: false };
-  const missed = { request, exempt, resourceVersion: '', labels: [], ownerUid: '', ownerName: '' };
-  const times = { createdAt: 0, downSince: undefined, endsAt: undefined };
-  return { ...pod, ...times, owner, hasSecrets: false, missed };
+  const missed = { request, exempt, resourceVersion: '', labels: [], directOwner: pod };
+  const times = { createdAt: 0, since: 0, endsAt: undefined };
+  return { ...pod, ...times, owner, isReady: true, hasSecrets: false, missed };
 }
 
 function warning(sample: string, missed: Replica, hold?: Hold): Message[] {

@@ -14,7 +14,6 @@ import {
   ESTABLISHED_MS,
   findHold,
   type Hold,
-  isReady,
   isReplaceable,
   isUp,
   type MissedReplica,
@@ -174,7 +173,7 @@ export class Healer extends PodKeeper<Replica, Disposable> {
 
     // This comes first, because the watch can report the replacement before the answer arrives, or the answer can be lost.
     const before = healing.last;
-    healing.last = { uid: pod.uid, at: clock.wallClock(), wasReady: isReady(pod) };
+    healing.last = { uid: pod.uid, at: clock.wallClock(), wasReady: pod.isReady };
     try {
       await deletePod(kube, pod, signal);
     } catch (error) {

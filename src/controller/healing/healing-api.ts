@@ -92,7 +92,7 @@ export async function workloadOf(
   signal: AbortSignal,
 ): Promise<PodName & { readonly kind: string; readonly uid: string }> {
   const { namespace, kind, name } = owner;
-  const direct = { namespace, name: missed.ownerName, uid: missed.ownerUid };
+  const direct = { namespace, ...missed.directOwner };
   if (kind !== 'Deployment') return { ...direct, kind: kind === JOB ? 'Job' : kind };
   const deployment = await kube
     .json<KubeObject>({

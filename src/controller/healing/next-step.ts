@@ -24,6 +24,8 @@ export type Hold =
 
 /** An app that has run for this long without its secrets may well work without them. */
 export const ESTABLISHED_MS = 3_600_000;
+/** An app without a readiness probe is ready until it crashes, so being ready for a moment proves nothing. */
+const STEADY_MS = 10_000;
 /** A wait for a pod is reported after this long. */
 const PATIENCE_MS = 300_000;
 /** A pod on a lost node never ends, and its StatefulSet or DaemonSet doesn't replace it. */
@@ -38,7 +40,7 @@ const byName = new Intl.Collator('en', { numeric: true }).compare;
 export function nextToReplace(pods: readonly Replica[]): MissedReplica | undefined {
   return pods
     .filter(isReplaceable)
-    .sort((a, b) => Number(isReady(a)) - Number(isReady(b)) || byName(a.name, b.name))[0];
+    .sort((a, b) => Number(a.isReady) - Number(b.isReady) || byName(a.name, b.name))[0];
 }
 
 export function isReplaceable(pod: Replica): pod is MissedReplica {
@@ -68,7 +70,7 @@ export function findHold(
   const awaited = others.find((pod) => mustWaitFor(pod, next, now));
   if (awaited) return waitFor(awaited.createdAt, { kind: 'not-ready', pod: awaited.name });
 
-  const isLastUp = isUp(next, now) && !others.some((pod) => isReady(pod) && !pod.endsAt);
+  const isLastUp = isUp(next, now) && !others.some((pod) => isSteady(pod, now));
   const isEstablished = pods.some(({ createdAt }) => now - createdAt >= ESTABLISHED_MS);
   return isLastUp && isEstablished ? { kind: 'last-replica' } : undefined;
 }
@@ -78,16 +80,15 @@ function mustWaitFor(pod: Replica, next: Replica, now: number): boolean {
   // The members of a cluster may become ready only together, so a pod that is down doesn't wait for readiness.
   if (!isUp(next, now)) return mayBeReplacement && !pod.hasSecrets;
   // A StatefulSet may not recreate a pod while another one is not ready.
-  if (next.owner.kind === 'StatefulSet') return !isReady(pod) || pod.endsAt !== undefined;
-  return mayBeReplacement && !isReady(pod);
+  if (next.owner.kind === 'StatefulSet') return !isSteady(pod, now);
+  return mayBeReplacement && !isSteady(pod, now);
 }
 
 /** An established pod that has failed its readiness probe only lately is likely to recover, so it counts too. */
-export function isUp({ createdAt, downSince }: Replica, now: number): boolean {
-  if (downSince === undefined) return true;
-  return now - createdAt >= ESTABLISHED_MS && now - downSince < ESTABLISHED_MS;
+export function isUp({ createdAt, isReady, since }: Replica, now: number): boolean {
+  return isReady || (now - createdAt >= ESTABLISHED_MS && now - since < ESTABLISHED_MS);
 }
 
-export function isReady({ downSince }: Replica): boolean {
-  return downSince === undefined;
+function isSteady({ isReady, since, endsAt }: Replica, now: number): boolean {
+  return isReady && now - since >= STEADY_MS && endsAt === undefined;
 }

@@ -1,8 +1,9 @@
 /** Decodes what a controller stores, for healing, about a pod that asks for secrets. */
+import { bounded } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { successfulStart } from '../../shared/kube/init-facts.ts';
-import { type Owner, ownerOf } from '../../shared/kube/owner.ts';
+import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -16,8 +17,9 @@ export interface Replica {
   readonly name: string;
   readonly owner: Owner;
   readonly createdAt: number;
-  /** Since when the pod has not been ready. It is undefined while the pod is ready. */
-  readonly downSince: number | undefined;
+  readonly isReady: boolean;
+  /** Since when the pod has been ready, or not ready. */
+  readonly since: number;
   /** For a terminating pod, the end of its grace period. */
   readonly endsAt: number | undefined;
   readonly hasSecrets: boolean;
@@ -32,16 +34,15 @@ export interface Miss {
   readonly resourceVersion: string;
   /** Disruption budgets select pods by these. */
   readonly labels: readonly (readonly [string, string])[];
-  /** The UID of the pod's direct owner, which is a ReplicaSet if the workload is a Deployment. */
-  readonly ownerUid: string;
-  readonly ownerName: string;
+  /** This is a ReplicaSet if the workload is a Deployment. */
+  readonly directOwner: { readonly uid: string; readonly name: string };
 }
 
 export const JOB = 'batch/v1 Job';
 /** The kinds that create a new pod in place of a deleted one. An operator may do anything, so its kinds are not here. */
 const RECREATING_KINDS = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', JOB];
 /** An ownerReference can have any text as its name, which must not reach a URL or a command. */
-const WORKLOAD_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/;
+const WORKLOAD_NAME = /^[a-z0-9][a-z0-9.-]*$/;
 
 /** Returns undefined if the pod asks for no secrets, or has ended. */
 export function decodeReplica(
@@ -50,14 +51,14 @@ export function decodeReplica(
 ): Replica | undefined {
   const { uid, name, unserved: request } = facts;
   if (hasEnded(facts) || (!request && facts.initContainer === undefined)) return undefined;
-  const owner = ownerOf(facts, metadata);
+  const owner = bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH);
   const createdAt = time(metadata.creationTimestamp) ?? 0;
   const replica = {
     uid,
     name,
     owner,
     createdAt,
-    downSince: downSince(status, createdAt),
+    ...readinessOf(status, createdAt),
     endsAt: time(metadata.deletionTimestamp),
     hasSecrets: successfulStart(facts) !== undefined,
   };
@@ -71,8 +72,10 @@ export function decodeReplica(
     exempt: isHelped ? exemptionOf(owner, status) : 'not-helped',
     resourceVersion: metadata.resourceVersion ?? '',
     labels: Object.entries(metadata.labels ?? {}),
-    ownerUid: reference?.uid ?? '',
-    ownerName: reference?.name ?? '',
+    directOwner: bounded(
+      { uid: reference?.uid ?? '', name: reference?.name ?? '' },
+      MAX_OWNER_NAME_LENGTH,
+    ),
   };
   return { ...replica, missed };
 }
@@ -89,11 +92,11 @@ function exemptionOf({ kind, name }: Owner, status: PodStatus): Miss['exempt'] {
  * A container without a readiness probe is ready for a moment before each crash, which restarts the condition's time.
  * So a pod with a container that waits to start counts as down since its creation.
  */
-function downSince(status: PodStatus, createdAt: number): number | undefined {
+function readinessOf(status: PodStatus, createdAt: number): Pick<Replica, 'isReady' | 'since'> {
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
-  if (ready?.status === 'True') return undefined;
-  const isWaiting = allStatuses(status).some(({ state }) => state?.waiting);
-  return isWaiting ? createdAt : (time(ready?.lastTransitionTime) ?? createdAt);
+  const isReady = ready?.status === 'True';
+  const isWaiting = !isReady && allStatuses(status).some(({ state }) => state?.waiting);
+  return { isReady, since: isWaiting ? createdAt : (time(ready?.lastTransitionTime) ?? createdAt) };
 }
 
 /** An annotation that the pod's creator has not written is not in the workload's template. */

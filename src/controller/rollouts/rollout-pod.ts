@@ -4,7 +4,7 @@ import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
-import { type Owner, ownerOf } from '../../shared/kube/owner.ts';
+import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type {
@@ -57,8 +57,6 @@ export interface RolloutPod {
 const CRASHING_AFTER_RESTARTS = 2;
 /** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
 const CRASH_LOOP_MS = 600_000;
-/** The longest valid name of a workload. The API server accepts any text in ownerReferences, so we cut longer ones. */
-const MAX_OWNER_NAME_LENGTH = 253;
 
 /**
  * Decodes the fields that come from the pod itself. The RolloutController adds `grantedVersions` and `reportSeenAt`

@@ -8,6 +8,9 @@ export interface Owner {
   readonly name: string;
 }
 
+/** The longest valid name of a workload. The API server accepts any text in ownerReferences, so cut longer ones. */
+export const MAX_OWNER_NAME_LENGTH = 253;
+
 /**
  * A Deployment names its ReplicaSets NAME-HASH, and labels their pods with the hash. We derive the Deployment's name
  * from that, so the controllers need no permission to read ReplicaSets.

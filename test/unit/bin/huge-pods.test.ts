@@ -29,7 +29,7 @@ const kube = inMemoryKube();
 const log = recordedLog();
 const context = {
   ...kube,
-  settings: settingsOf(atTheEnd('rollouts:\n  enabled: true')),
+  settings: settingsOf(atTheEnd('rollouts:\n  enabled: true\nhealing:\n  enabled: true')),
   variables: {},
   logger: log.logger,
   metrics: createMetrics({ version: '1', runtime: 'v24' }, USAGE),

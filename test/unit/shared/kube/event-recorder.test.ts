@@ -156,6 +156,17 @@ test('urgent notices overtake a retry and ignore the rate limit, one request at 
   assert.deepEqual([sent().length, sent().at(-1)], [101, 'pod-99 alarm']);
 });
 
+test('an urgent Normal notice overtakes the warnings of a thousand pods, and can be about a Job', async () => {
+  const { give, events } = recording();
+  const replaced = notice('VaultPodReplaced', 'urgent', 'replaced')('migrate');
+  await give(
+    [...many(1_000, failed), { ...replaced, pod: { ...replaced.pod, kind: 'Job' } }],
+    1_000,
+  );
+  const event = events().find(({ reason }) => reason === 'VaultPodReplaced');
+  assert.partialDeepStrictEqual(event, { involvedObject: { apiVersion: 'batch/v1', kind: 'Job' } });
+});
+
 test('memory is limited, even for urgent notices', async () => {
   const { give, faults, reports } = recording();
   faults.order({ fault: HANG });

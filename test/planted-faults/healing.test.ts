@@ -1,0 +1,26 @@
+import { noticedBy } from '../support/planted-fault/planted-fault.ts';
+
+const fault = (title: string, file: string, from: string, to: string) => ({
+  title,
+  file: `src/controller/healing/${file}.ts`,
+  from,
+  to,
+});
+
+noticedBy('simulation/healing', {}, [
+  fault('trusts the first answer of the policy', 'healer', 'SETTLE_MS = 10_000', 'SETTLE_MS = 0'),
+  fault('never gives up', 'healer', 'if (healing.isMissedAgain)', 'if (false)'),
+  fault('forgets a StatefulSet without pods', 'healer', 'return !!last &&', 'return false &&'),
+  fault('forgets a deletion without an answer', 'healer', '!asKubeError(error).retryable', 'true'),
+  fault('deletes without Vault', 'healer', 'hasVault() ?', 'true ?'),
+  fault('spends a budget twice', 'healer', 'this.#spentBudgets.has(one.state)', 'false'),
+  fault('acts on an old decision', 'healer', 'if (!isStillDue()) return undefined;', ''),
+  fault('takes the last replica', 'next-step', 'isLastUp && isEstablished', 'false'),
+  fault('ignores a missing replacement', 'next-step', 'last.wasReady ||', ''),
+  fault('waits for a lost node', 'next-step', 'last.wasReady ||', 'true ||'),
+  fault('ignores an earlier leader', 'next-step', 'others.some(isEnding)', 'false'),
+  fault('trusts a moment of readiness', 'next-step', 'STEADY_MS = 10_000', 'STEADY_MS = 0'),
+  fault('ignores the order of a StatefulSet', 'next-step', "=== 'StatefulSet'", "=== ''"),
+  fault('interrupts a Job', 'replica', 'kind === JOB && hasStarted', 'false'),
+  fault('deletes a pod that was annotated by hand', 'replica', 'creators.length > 0', 'false'),
+]);
