@@ -40,7 +40,10 @@ async function create(pod: KubeObject, owner = 'apps/v1 ReplicaSet', namespace =
 
 const keyRef = (name: string) =>
   withApp({ env: [{ name: 'A', valueFrom: { secretKeyRef: { name, key: 'a' } } }] });
-const volume = (source: object) => ({ volumes: [{ name: 'v', ...source }] });
+const volume = (source: object, volumeMounts = [{ name: 'v', mountPath: '/v' }]) => ({
+  volumes: [{ name: 'v', ...source }],
+  ...withApp({ volumeMounts }),
+});
 const DEFINES_DB = { 'as-secret': 'db/ = secret/shop/db' };
 const ASKING = podAskingFor({ env: ENV });
 const ON_NODE = podAskingFor({ env: ENV }, { nodeName: 'node-1' });
@@ -73,6 +76,9 @@ const others = {
   'a real Secret': await create(podAskingFor({}, keyRef('db'))),
   'a Secret that it defines and never names': await create(
     podAskingFor(DEFINES_DB, keyRef('mail')),
+  ),
+  'a volume that it never mounts': await create(
+    podAskingFor({}, volume({ secret: { secretName: 'from-vault.db' } }, [])),
   ),
   'blank lists': await create(podAskingFor({ env: ' \n', secrets: '' })),
   'left to the Injector': await create(agentPod()),
@@ -124,6 +130,9 @@ test('the controllers can delete a missed pod, in whichever way it asks for secr
   const { items } = await kube.request<KubeObject>('GET', PODS);
   const left = items.filter(({ metadata }: KubeObject) => !metadata.deletionTimestamp);
   assert.equal(left.length, Object.keys(others).length);
+  const terminating = items.find(({ metadata }: KubeObject) => metadata.deletionTimestamp);
+  assert.ok(await isGuarded(controller, terminating.metadata));
+  await assert.rejects(steal(terminating, { gracePeriodSeconds: 0 }), REFUSED);
 });
 
 test('they can delete no other pod', async () => {

@@ -30,7 +30,9 @@ export interface Budget {
  * @throws KubeError if the dry run fails for another reason; the signal's reason
  */
 export async function isGuarded(kube: Kube, pod: PodName, signal?: AbortSignal): Promise<boolean> {
-  return await isDeniedByGuard(requestDeletion(kube, pod, { dryRun: ['All'] }, signal));
+  // A deletion of a terminating pod reaches admission only if it shortens the grace period.
+  const options = { dryRun: ['All'], gracePeriodSeconds: 0 };
+  return await isDeniedByGuard(requestDeletion(kube, pod, options, signal));
 }
 
 /** @throws KubeError, of kind `conflict` if the pod has changed since the watch reported it; the signal's reason */
@@ -46,7 +48,7 @@ export async function deletePod(
 function requestDeletion(
   kube: Kube,
   { namespace, name }: PodName,
-  options: { readonly dryRun?: ['All']; readonly preconditions?: object },
+  options: { readonly dryRun?: readonly string[]; readonly preconditions?: object },
   signal: AbortSignal | undefined,
 ): Promise<unknown> {
   return kube.json({

@@ -23,13 +23,17 @@ spec:
   variables:
     - name: annotations
       expression: oldObject.metadata.?annotations.orValue({})
-    # The Secrets that the pod's variables and volumes name.
+    - name: containers
+      expression: oldObject.spec.?initContainers.orValue([]) + oldObject.spec.containers
+    - name: mounts
+      expression: variables.containers.map(c, c.?volumeMounts.orValue([]).map(m, m.name)).flatten()
+    # The Secrets that the pod's variables and mounted volumes name.
     - name: secrets
       expression: |-
-        (oldObject.spec.?initContainers.orValue([]) + oldObject.spec.containers).map(c,
+        variables.containers.map(c,
           c.?env.orValue([]).map(e, e.?valueFrom.?secretKeyRef.?name.orValue('')) +
           c.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
-        oldObject.spec.?volumes.orValue([]).map(v,
+        oldObject.spec.?volumes.orValue([]).filter(v, v.name in variables.mounts).map(v,
           [v.?secret.?secretName.orValue('')] + v.?projected.?sources.orValue([]).map(s, s.?secret.?name.orValue(''))).flatten()
     # Each line of vault-as-secret begins with the name of a Secret that comes from Vault.
     - name: definedSecrets
