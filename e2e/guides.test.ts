@@ -188,6 +188,8 @@ async function runFormerVersion(): Promise<void> {
   const former = {
     extraVolumes: [{ name: 'former', hostPath: { path } }],
     extraVolumeMounts: [{ name: 'former', mountPath: '/app' }],
+    // The chart is this version's, and 1.0.0-rc.2 refuses a configuration with the key `healing`.
+    healing: { enabled: false },
   };
   reader.writes('former.yaml', stringify(former));
   await kubectl('label', 'namespace', CONTROLLERS, 'pod-security.kubernetes.io/enforce-');
