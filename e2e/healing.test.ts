@@ -25,6 +25,7 @@ import {
   uninstall,
   warningOf,
 } from './support/shop.ts';
+import { deleteNamespaces } from './support/users.ts';
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -50,6 +51,22 @@ const BUDGET = {
   metadata: { name: 'held', namespace: 'shop' },
   spec: { minAvailable: 1, selector: { matchLabels: { app: 'held' } } },
 };
+
+const SMALL = { ...IDLE_APP, resources: { requests: { memory: '16Mi' } } };
+/** The quota has room for the app, but not for our container. */
+const TIGHT = [
+  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'tight' } },
+  {
+    apiVersion: 'v1',
+    kind: 'ResourceQuota',
+    metadata: { name: 'memory', namespace: 'tight' },
+    spec: { hard: { 'requests.memory': '48Mi' } },
+  },
+  app('small', 'Deployment', {
+    metadata: { ...ANNOTATED.metadata, namespace: 'tight' },
+    spec: { containers: [SMALL] },
+  }),
+];
 
 async function healed(name: string, count: number): Promise<void> {
   const pods = await eventually(
@@ -83,7 +100,9 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
         app('agent', 'DaemonSet', ANNOTATED),
         app('migrate', 'Job', STUCK),
         app('held', 'Deployment', ANNOTATED),
+        app('once', 'Job', STUCK, { backoffLimit: 0 }),
         BUDGET,
+        ...TIGHT,
       );
       [held] = (await readyPods('shop', 'app=held', 1)) as [PodSeen];
       await readyPods('shop', 'app in (web, agent)', 3);
@@ -92,7 +111,7 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
     }),
   );
   after(async () => {
-    await uninstall(reader);
+    await Promise.all([uninstall(reader), deleteNamespaces('tight')]);
     await vault[Symbol.asyncDispose]();
   });
 
@@ -111,13 +130,47 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
     }
   });
 
+  test('a replacement that a quota refuses is reported, and comes when the quota has room', async () => {
+    const command = 'kubectl -n tight get events --field-selector reason=FailedCreate';
+    const warning = adviceFor('VaultPodNotReplaced', 'no-replacement', command);
+    const events = () => kubectl('events', '--namespace=tight', '--for=deployment/small');
+    await eventually(
+      'the Deployment has a warning',
+      async () => warning.test(await events()),
+      120_000,
+    );
+    assert.match(await reader.typed(command), /exceeded quota: memory/);
+    await kubectl('delete', '--namespace=tight', 'resourcequota/memory');
+    await eventually(
+      'a new pod exists',
+      async () => (await podsOf('tight', 'app=small'))[0],
+      120_000,
+    );
+  });
+
+  test('a Job without another attempt is held back, and the advice in its warning heals it', async () => {
+    const [pod = assert.fail()] = await podsOf('shop', 'app=once');
+    const command = 'kubectl -n shop delete job once';
+    await warningOf(
+      pod,
+      'VaultSecretFailed',
+      adviceFor('VaultSecretFailed', 'healing-last-attempt', command),
+    );
+    await reader.typed(command);
+    await applyObjects(app('once', 'Job', STUCK, { backoffLimit: 0 }));
+    await healed('once', 1);
+  });
+
   test('the metric counts each replaced pod', async () => {
     const scrape = ({ status }: PodSeen) =>
       fetch(`http://${status.podIP}:9102/metrics`).then((response) => response.text());
-    const texts = await Promise.all((await readyControllers(3)).map(scrape));
+    const texts = await Promise.all(
+      (await readyControllers(3, 'app.kubernetes.io/name=kubernetes-vault')).map(scrape),
+    );
     const counts = texts.map((text) =>
       Number(/^kubernetesvault_missed_pods_replaced_total (\d+)/m.exec(text)?.[1] ?? 0),
     );
+    // Two pods of web, and one each of db, agent, migrate, small and the writer. db-1 never came before db-0 had healed.
     assert.equal(
       counts.reduce((sum, count) => sum + count),
       7,

@@ -52,8 +52,8 @@ test('the Event is on the workload, and names the pod', async () => {
   assert.deepEqual(
     world.notices.map(({ pod }) => pod),
     [
-      { namespace: 'shop', kind: 'Deployment', name: 'web', uid: 'uid-of-deployment' },
-      { namespace: 'shop', kind: 'StatefulSet', name: 'db', uid: 'o' },
+      { namespace: 'shop', kind: 'Deployment', name: 'web', uid: 'uid-of-web' },
+      { namespace: 'shop', kind: 'StatefulSet', name: 'db', uid: 'uid-of-db' },
     ],
   );
   assert.match(
@@ -223,12 +223,65 @@ test('a new leader waits for a pod that its predecessor has deleted to end', asy
   assert.deepEqual(world.deleted, []);
 });
 
-test('a replacement that a quota forbids stops the healing', async () => {
+test('a replacement that a quota forbids stops the healing, under every later leader too', async () => {
   const app: App = { name: 'web', replicas: 4, isOverQuota: true };
   const world = await missedFor(DAY, app);
-  await world.clock.advanceAsync(2 * HOUR);
+  for (let leader = 0; leader < 3; leader++) {
+    await world.clock.advanceAsync(2 * MINUTE);
+    assert.equal(world.readyOf(app), 3);
+    assert.match(world.remedyOf(app), holdsBack('no-replacement'));
+    world.newLeader();
+  }
+});
+
+test("a deleted pod is awaited even while its workload's status still counts it", async () => {
+  const app: App = { name: 'web', replicas: 4, isOverQuota: true, spec: { replicas: 0 } };
+  const world = await missedFor(DAY, app);
+  await world.clock.advanceAsync(10 * MINUTE);
   assert.equal(world.readyOf(app), 3);
-  assert.match(world.remedyOf(app), holdsBack('no-replacement'));
+});
+
+test('a workload whose only pod is not replaced gets a warning, and no other does', async () => {
+  const apps = [
+    { name: 'web', isOverQuota: true },
+    { name: 'db', kind: STATEFUL },
+  ];
+  const world = await missedFor(MINUTE, ...apps);
+  await world.clock.advanceAsync(10 * MINUTE);
+  const warnings = world.notices.filter(({ reason }) => reason === 'VaultPodNotReplaced');
+  assert.deepEqual(
+    warnings.map(({ pod }) => pod.name),
+    ['web'],
+  );
+});
+
+test('a replacement must have been ready for minReadySeconds', async () => {
+  const world = await missedFor(DAY, { name: 'web', replicas: 2, spec: { minReadySeconds: 600 } });
+  await world.clock.advanceAsync(15 * MINUTE);
+  const [first = 0, second = 0] = world.deleted.map(({ at }) => at);
+  assert.ok(second - first >= 10 * MINUTE);
+});
+
+test('a stuck Job without another attempt is not made to fail', async () => {
+  const app: App = { name: 'migrate', kind: JOB, missed: 'stuck', spec: { backoffLimit: 0 } };
+  const world = await missedFor(MINUTE, app);
+  await world.clock.advanceAsync(2 * MINUTE);
+  assert.deepEqual(world.deleted, []);
+  assert.match(world.remedyOf(app), holdsBack('last-attempt', 'delete job migrate'));
+});
+
+test('a restart is advised only if it keeps the app up', async () => {
+  const noSurge = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0 } };
+  for (const spec of [
+    { paused: true },
+    { strategy: { type: 'Recreate' } },
+    { strategy: noSurge },
+  ]) {
+    const app: App = { name: 'web', spec };
+    const world = await missedFor(DAY, app);
+    await world.clock.advanceAsync(MINUTE);
+    assert.match(world.remedyOf(app), /delete pod web-0$/);
+  }
 });
 
 test('stuck members that become ready only together follow each other, in the order of their numbers', async () => {

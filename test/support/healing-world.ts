@@ -30,6 +30,8 @@ export interface App {
   /** Something keeps the admission policy from serving its pods. */
   isAlwaysMissed?: boolean;
   isOverQuota?: boolean;
+  /** Further fields of the workload's spec. */
+  spec?: object;
 }
 
 export interface SimPod {
@@ -48,6 +50,7 @@ export interface SimPod {
 
 export class HealingWorld {
   readonly clock = virtualClock();
+  readonly #apps: App[] = [];
   readonly pods = new Map<string, SimPod>();
   readonly deleted: { pod: SimPod; at: number }[] = [];
   readonly notices: PodNotice[] = [];
@@ -91,6 +94,7 @@ export class HealingWorld {
   }
 
   deploy(app: App): App {
+    this.#apps.push(app);
     for (let at = 0; at < (app.replicas ?? 1); at++) this.#create(app, `${app.name}-${at}`);
     return app;
   }
@@ -163,6 +167,18 @@ export class HealingWorld {
     this.healer?.take({ kind: 'pod', facts });
   }
 
+  #workloadOf(app: App): KubeObject {
+    const strategy = app.kind ? {} : { strategy: { type: 'RollingUpdate' } };
+    const pods = [...this.pods.values()].filter(
+      (pod) => pod.app === app && (app.kind || !pod.endsAt),
+    );
+    return {
+      metadata: { uid: `uid-of-${app.name}` },
+      spec: { replicas: app.replicas ?? 1, ...strategy, ...app.spec },
+      status: { replicas: pods.length },
+    };
+  }
+
   async #answer(request: KubeRequest): Promise<unknown> {
     const { method, path, body, signal } = request;
     this.requests.push(request);
@@ -170,7 +186,8 @@ export class HealingWorld {
     await pause(this.clock, this.latencyMs, signal).finally(() => this.#inFlight--);
     if (method === 'POST') return { message: this.hasPolicy ? 'served' : undefined };
     if (path.endsWith('/poddisruptionbudgets')) return { items: structuredClone(this.budgets) };
-    if (path.includes('/deployments/')) return { metadata: { uid: 'uid-of-deployment' } };
+    const app = this.#apps.find(({ name }) => path.endsWith(`s/${name}`));
+    if (app && method === undefined) return this.#workloadOf(app);
     if (method !== 'DELETE') return { resources: [{ name: 'mutatingadmissionpolicies' }] };
     const { dryRun, preconditions } = (body?.value ?? {}) as KubeObject;
     if (dryRun && this.hasGuard) throw new FinalKubeError('rejected', '', GUARD_DENIAL_PREFIX);

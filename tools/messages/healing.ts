@@ -1,7 +1,11 @@
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
 import type { Hold } from '../../src/controller/healing/next-step.ts';
 import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
-import { remedyFor, reportReplacement } from '../../src/controller/healing/report.ts';
+import {
+  remedyFor,
+  reportDeletion,
+  reportNoReplacement,
+} from '../../src/controller/healing/report.ts';
 import { type Message, type Section, writtenBy } from './section.ts';
 
 const pod = {
@@ -20,6 +24,7 @@ const HOLDS: readonly Hold[] = [
   { kind: 'no-vault' },
   { kind: 'missed-again' },
   { kind: 'last-replica' },
+  { kind: 'last-attempt' },
   { kind: 'budget', budget: 'web' },
   { kind: 'unguarded' },
   { kind: 'refused', error: '403 pods "web" is forbidden: User "kubernetes-vault" cannot delete' },
@@ -28,7 +33,7 @@ const HOLDS: readonly Hold[] = [
 
 function replica(exempt?: Miss['exempt']): Replica {
   const request = { annotations: [], isAnnotatedLate: false };
-  const missed = { request, exempt, resourceVersion: '', labels: [], directOwner: pod };
+  const missed = { request, exempt, resourceVersion: '', labels: [] };
   const times = { createdAt: 0, since: 0, endsAt: undefined };
   return { ...pod, ...times, owner, isReady: true, hasSecrets: false, missed };
 }
@@ -40,7 +45,7 @@ function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
     reason: 'no-init-container-annotation',
     detail: 'vault-env',
     cause: 'serves',
-    healing: remedyFor(missed, hold),
+    healing: remedyFor(missed, { hold, state: { canSurge: missed.owner.kind === 'Deployment' } }),
   });
   return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice));
 }
@@ -49,7 +54,10 @@ export const HEALING: Section = {
   title: 'A missed pod heals',
   messages: [
     ...writtenBy('replaced', (outputs) =>
-      reportReplacement(outputs, replica(), { ...owner, uid: 'uid' }),
+      reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }),
+    ),
+    ...writtenBy('no-replacement', (outputs) =>
+      reportNoReplacement(outputs, { ...owner, uid: 'uid' }),
     ),
     ...HOLDS.flatMap((hold) => warning(hold.kind, replica(), hold)),
     ...(['missed-again', 'last-replica'] as const).flatMap((kind) =>

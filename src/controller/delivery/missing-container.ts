@@ -45,6 +45,7 @@ export async function findCause(
 }
 
 const RUN_INJECT_REMEDY = advise`pass its manifest through ${runnable('kubernetes-vault inject')}`;
+export const CREATED_TOO_EARLY = 'because it was created before the admission policy took effect';
 const BETA_COMPONENT = '(before Kubernetes 1.36, also v1beta1)';
 
 /** `why` completes the sentence "the pod has no init container, …", and `remedy` says what to do. */
@@ -52,7 +53,7 @@ type Wording = readonly [why: string, remedy: Remedy];
 
 export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   serves: [
-    'because it was created before the admission policy took effect, or annotated afterwards',
+    `${CREATED_TOO_EARLY}, or annotated afterwards`,
     advise`the policy is in effect now, so check that the pod template has the annotations, and replace the pod, for example with ${runnable('kubectl rollout restart')}`,
   ],
   'not-in-effect': [

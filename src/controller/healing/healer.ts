@@ -2,25 +2,28 @@ import type { Remedy } from '../../shared/base/advice.ts';
 import { inBackground } from '../../shared/base/background.ts';
 import { type Clock, pause } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
-import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
-import { budgetsOf, deletePod, isGuarded, type Kube, workloadOf } from './healing-api.ts';
+import { budgetsOf, deletePod, isGuarded, type Kube, readWorkload } from './healing-api.ts';
 import {
   type Deletion,
   ESTABLISHED_MS,
   findHold,
   type Hold,
+  isOverdue,
   isReplaceable,
   isUp,
   type MissedReplica,
   nextToReplace,
+  type WorkloadState,
 } from './next-step.ts';
 import type { Replica } from './replica.ts';
-import { remedyFor, reportReplacement } from './report.ts';
+import { remedyFor, reportDeletion, reportNoReplacement } from './report.ts';
 
 export interface HealerDeps extends EventReporterDeps {
   readonly kube: Kube;
@@ -31,6 +34,7 @@ export interface HealerDeps extends EventReporterDeps {
 }
 
 interface Workload {
+  readonly owner: Owner;
   /** The pods that ask for secrets, by UID. */
   readonly pods: Map<string, Replica>;
   /** This is set from the first pod that can be replaced until none is left. */
@@ -41,6 +45,9 @@ interface Healing {
   /** Since when the admission policy has been known to serve the workload (ms, monotonic). */
   servedSince?: number | undefined;
   last?: Deletion | undefined;
+  /** The deletion whose missing replacement has been looked into. */
+  overdue?: Deletion;
+  state?: WorkloadState;
   /** A replacement lacked our init container too. */
   isMissedAgain?: boolean;
   hold?: Hold | undefined;
@@ -72,14 +79,17 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   /** What the warning about a missed pod should advise, once the admission policy would serve a new one. */
   remedyFor(uid: string): Remedy | undefined {
     const pod = this.pods.get(uid);
-    return pod && remedyFor(pod, this.#workloads.get(keyOf(pod))?.healing?.hold);
+    return pod && remedyFor(pod, this.#workloads.get(keyOf(pod))?.healing ?? {});
   }
 
   protected see({ uid, replica: pod }: PodFacts & { replica?: Replica }): void {
     const isNew = !this.pods.has(uid);
     this.forget(uid, pod && keyOf(pod));
     if (pod === undefined) return;
-    const workload: Workload = this.#workloads.get(keyOf(pod)) ?? { pods: new Map() };
+    const workload: Workload = this.#workloads.get(keyOf(pod)) ?? {
+      owner: pod.owner,
+      pods: new Map(),
+    };
     this.#workloads.set(keyOf(pod), workload);
     this.pods.set(uid, pod);
     workload.pods.set(uid, pod);
@@ -98,6 +108,8 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     const workload = this.#workloads.get(keyOf(pod));
     this.pods.delete(uid);
     workload?.pods.delete(uid);
+    const last = workload?.healing?.last;
+    if (last?.uid === uid) last.goneAt = this.#deps.clock.wallClock();
     if (workload?.pods.size === 0 && !this.#awaitsReplacement(workload))
       this.#workloads.delete(keyOf(pod));
   }
@@ -123,7 +135,8 @@ export class Healer extends PodKeeper<Replica, Disposable> {
 
   /** Deletes the workload's next missed pod, or notes in `healing.hold` why not. */
   async #heal(workload: Workload, healing: Healing, term: Term, signal: AbortSignal) {
-    const { clock, policy, hasVault } = this.#deps;
+    const { kube, clock, policy, hasVault } = this.#deps;
+    await this.#reportIfOverdue(workload, healing, signal);
     const pod = nextToReplace([...workload.pods.values()]);
     if (pod === undefined) {
       if (!this.#awaitsReplacement(workload)) workload.healing = undefined;
@@ -143,17 +156,39 @@ export class Healer extends PodKeeper<Replica, Disposable> {
 
     const holdNow = (): Hold | undefined => {
       if (healing.isMissedAgain) return { kind: 'missed-again' };
-      const hold = findHold(pod, [...workload.pods.values()], healing.last, clock.wallClock());
+      const hold = findHold(pod, [...workload.pods.values()], healing, clock.wallClock());
       // Without Vault, the replacement could not start.
       return hold ?? (hasVault() ? undefined : { kind: 'no-vault' });
     };
-    healing.hold = holdNow();
-    if (healing.hold) return;
     // The pods can change while the API server answers.
     const isStillDue = () =>
       term.isValid(clock.now()) && workload.pods.get(pod.uid) === pod && !holdNow();
-    healing.hold = await this.#replace(pod, healing, isStillDue, signal).catch(holdAfter);
-    if (healing.hold) healing.retryAt = clock.now() + RETRY_MS;
+    try {
+      // The usual wait for a replacement costs no request.
+      if (holdNow()?.kind !== 'in-progress')
+        healing.state = await readWorkload(kube, pod.owner, signal);
+      healing.hold =
+        holdNow() ?? (await this.#replace(pod, healing, isStillDue, signal).catch(ignoreChange));
+    } catch (error) {
+      healing.hold = { kind: 'refused', error: asKubeError(error).detail };
+    }
+    if (healing.hold && healing.hold.kind !== 'in-progress')
+      healing.retryAt = clock.now() + RETRY_MS;
+  }
+
+  /** The deleted pod may have been the workload's only one, and then no pod is left to carry a warning. */
+  async #reportIfOverdue(
+    { owner }: Workload,
+    healing: Healing,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { kube, clock } = this.#deps;
+    const { last } = healing;
+    if (!last || last.replacedBy || healing.overdue === last || !isOverdue(last, clock.wallClock()))
+      return;
+    healing.overdue = last;
+    const state = await readWorkload(kube, owner, signal).catch(asKubeError);
+    if (!isKubeError(state) && state.lacksPods) reportNoReplacement(this.#deps, state.object);
   }
 
   /** @throws KubeError; the signal's reason */
@@ -182,17 +217,14 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     }
     for (const { state } of budgets) this.#spentBudgets.set(state, true);
     this.#deps.onReplace();
-    reportReplacement(this.#deps, pod, await workloadOf(kube, pod, signal));
+    if (healing.state) reportDeletion(this.#deps, pod, healing.state.object);
     return undefined;
   }
 }
 
 /** A pod that has changed or is gone needs no report, because the watch brings its new state. */
-function holdAfter(error: unknown): Hold | undefined {
-  const { kind, detail } = asKubeError(error);
-  return kind === 'conflict' || kind === 'notFound'
-    ? undefined
-    : { kind: 'refused', error: detail };
+function ignoreChange(error: unknown): undefined {
+  if (!['conflict', 'notFound'].includes(asKubeError(error).kind)) throw error;
 }
 
 function keyOf({ owner }: Replica): string {

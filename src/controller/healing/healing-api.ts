@@ -6,8 +6,16 @@ import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
 import { checkRequirements } from '../../shared/kube/label-selector.ts';
-import type { KubeObject, List, PodDisruptionBudget } from '../../shared/wire/kubernetes.ts';
-import type { MissedReplica } from './next-step.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
+import type {
+  DaemonSet,
+  Deployment,
+  Job,
+  List,
+  ObjectMeta,
+  PodDisruptionBudget,
+} from '../../shared/wire/kubernetes.ts';
+import type { MissedReplica, WorkloadState } from './next-step.ts';
 import { JOB } from './replica.ts';
 
 export type Kube = Pick<KubeClient, 'json'>;
@@ -87,23 +95,41 @@ export async function budgetsOf(
   }));
 }
 
-/** Returns the object for an Event about the pod's workload. That is its ReplicaSet if the Deployment can't be read. */
-export async function workloadOf(
+/** Has the fields of all kinds. */
+interface Workload {
+  readonly metadata?: ObjectMeta;
+  readonly spec?: Partial<Deployment['spec'] & Job['spec']>;
+  readonly status?: Partial<Deployment['status'] & DaemonSet['status'] & Job['status']>;
+}
+
+/** @throws KubeError; the signal's reason */
+export async function readWorkload(
   kube: Kube,
-  { owner, missed }: MissedReplica,
+  owner: Owner,
   signal: AbortSignal,
-): Promise<PodName & { readonly kind: string; readonly uid: string }> {
-  const { namespace, kind, name } = owner;
-  const direct = { namespace, ...missed.directOwner };
-  if (kind !== 'Deployment') return { ...direct, kind: kind === JOB ? 'Job' : kind };
-  const deployment = await kube
-    .json<KubeObject>({
-      name: 'get a Deployment',
-      path: `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`,
-      parse: parseTenantJson,
-      signal,
-    })
-    .catch(() => undefined);
-  const uid = deployment?.metadata?.uid;
-  return uid ? { ...owner, uid } : { ...direct, kind: 'ReplicaSet' };
+): Promise<WorkloadState> {
+  const { namespace, name } = owner;
+  const [group, kind] = owner.kind === JOB ? ['batch', 'Job'] : ['apps', owner.kind];
+  const {
+    metadata,
+    spec = {},
+    status = {},
+  } = await kube.json<Workload>({
+    name: `get a ${kind}`,
+    path: `/apis/${group}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`,
+    parse: parseTenantJson,
+    signal,
+  });
+  const desired = spec.replicas ?? status.desiredNumberScheduled ?? 0;
+  const retries = spec.backoffLimitPerIndex ?? spec.backoffLimit ?? Infinity;
+  return {
+    object: { namespace, kind, name, uid: metadata?.uid ?? '' },
+    lacksPods: (status.replicas ?? status.currentNumberScheduled ?? 0) < desired,
+    minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
+    isLastAttempt: (status.failed ?? 0) >= retries,
+    canSurge:
+      spec.strategy?.type === 'RollingUpdate' &&
+      !spec.paused &&
+      !/^0%?$/.test(`${spec.strategy.rollingUpdate?.maxSurge}`),
+  };
 }

@@ -1,7 +1,21 @@
-/** Decides which pod of a workload may be deleted next, from its pods alone. So a new leader decides the same. */
+/** Decides which pod of a workload may be deleted next, from what the cluster shows. So a new leader decides the same. */
+import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { Miss, Replica } from './replica.ts';
 
 export type MissedReplica = Replica & { readonly missed: Miss };
+
+/** What the Deployment, StatefulSet or other workload says about itself. */
+export interface WorkloadState {
+  /** For an Event on the workload. */
+  readonly object: PodNotice['pod'];
+  /** It has fewer pods than it wants, as when a quota refuses new ones. */
+  readonly lacksPods: boolean;
+  readonly minReadyMs: number;
+  /** It is a Job that would fail with the next deleted pod. */
+  readonly isLastAttempt: boolean;
+  /** A restart of the workload starts a new pod before it stops an old one. */
+  readonly canSurge: boolean;
+}
 
 /** The last pod that this controller has deleted in a workload. */
 export interface Deletion {
@@ -9,6 +23,7 @@ export interface Deletion {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly wasReady: boolean;
+  goneAt?: number;
   /** The UID of the first pod that has appeared since. */
   replacedBy?: string;
 }
@@ -18,7 +33,8 @@ export type Hold =
   /** The last pod's replacement is on its way. */
   | { readonly kind: 'in-progress' }
   | { readonly kind: 'not-ready'; readonly pod: string }
-  | { readonly kind: 'no-replacement' | 'missed-again' | 'last-replica' | 'no-vault' | 'unguarded' }
+  | { readonly kind: 'no-replacement' | 'missed-again' | 'last-replica' | 'last-attempt' }
+  | { readonly kind: 'no-vault' | 'unguarded' }
   | { readonly kind: 'budget'; readonly budget: string }
   | { readonly kind: 'refused'; readonly error: string };
 
@@ -28,6 +44,8 @@ export const ESTABLISHED_MS = 3_600_000;
 const STEADY_MS = 10_000;
 /** A wait for a pod is reported after this long. */
 const PATIENCE_MS = 300_000;
+/** A workload creates a pod within seconds after the old one is gone. */
+const RECREATED_WITHIN_MS = 30_000;
 /** A pod on a lost node never ends, and its StatefulSet or DaemonSet doesn't replace it. */
 const LOST_AFTER_MS = 60_000;
 
@@ -51,44 +69,49 @@ export function isReplaceable(pod: Replica): pod is MissedReplica {
 export function findHold(
   next: MissedReplica,
   pods: readonly Replica[],
-  last: Deletion | undefined,
+  { last, state }: { readonly last?: Deletion | undefined; readonly state?: WorkloadState },
   now: number,
 ): Hold | undefined {
-  const waitFor = (since: number, hold: Hold): Hold =>
-    now - since < PATIENCE_MS ? { kind: 'in-progress' } : hold;
   const others = pods.filter((pod) => pod !== next);
+  const steadyMs = Math.max(STEADY_MS, state?.minReadyMs ?? 0);
+  const isSteady = ({ isReady, since, endsAt }: Replica) =>
+    isReady && now - since >= steadyMs && endsAt === undefined;
 
   // If the same pod is still there, the request may have been lost, and repeating it does no harm.
   if (last && !last.replacedBy && last.uid !== next.uid) {
     if (last.wasReady || now - last.at < LOST_AFTER_MS)
-      return waitFor(last.at, { kind: 'no-replacement' });
+      return { kind: isOverdue(last, now) ? 'no-replacement' : 'in-progress' };
   }
   // An earlier leader may have deleted such a pod.
   const isEnding = ({ missed, endsAt }: Replica) => missed && now - (endsAt ?? 0) < LOST_AFTER_MS;
   if (!last && others.some(isEnding)) return { kind: 'in-progress' };
 
-  const awaited = others.find((pod) => mustWaitFor(pod, next, now));
-  if (awaited) return waitFor(awaited.createdAt, { kind: 'not-ready', pod: awaited.name });
+  const isNextUp = isUp(next, now);
+  const awaited = others.find((pod) => {
+    const mayBeReplacement = !pod.missed && !pod.endsAt && pod.createdAt >= next.createdAt;
+    // The members of a cluster may become ready only together, so a pod that is down doesn't wait for readiness.
+    if (!isNextUp) return mayBeReplacement && !pod.hasSecrets;
+    // A StatefulSet may not recreate a pod while another one is not ready.
+    return (mayBeReplacement || next.owner.kind === 'StatefulSet') && !isSteady(pod);
+  });
+  if (awaited) {
+    const isLate = !(awaited.isReady && !awaited.endsAt) && now - awaited.createdAt >= PATIENCE_MS;
+    return isLate ? { kind: 'not-ready', pod: awaited.name } : { kind: 'in-progress' };
+  }
 
-  const isLastUp = isUp(next, now) && !others.some((pod) => isSteady(pod, now));
+  if (state?.isLastAttempt) return { kind: 'last-attempt' };
+  if (!isNextUp) return undefined;
+  if (state?.lacksPods) return { kind: 'no-replacement' };
   const isEstablished = pods.some(({ createdAt }) => now - createdAt >= ESTABLISHED_MS);
-  return isLastUp && isEstablished ? { kind: 'last-replica' } : undefined;
+  return isEstablished && !others.some(isSteady) ? { kind: 'last-replica' } : undefined;
 }
 
-function mustWaitFor(pod: Replica, next: Replica, now: number): boolean {
-  const mayBeReplacement = !pod.missed && !pod.endsAt && pod.createdAt >= next.createdAt;
-  // The members of a cluster may become ready only together, so a pod that is down doesn't wait for readiness.
-  if (!isUp(next, now)) return mayBeReplacement && !pod.hasSecrets;
-  // A StatefulSet may not recreate a pod while another one is not ready.
-  if (next.owner.kind === 'StatefulSet') return !isSteady(pod, now);
-  return mayBeReplacement && !isSteady(pod, now);
+/** Whether the deleted pod should have a replacement by now. */
+export function isOverdue({ at, goneAt }: Deletion, now: number): boolean {
+  return now >= (goneAt === undefined ? at + PATIENCE_MS : goneAt + RECREATED_WITHIN_MS);
 }
 
 /** An established pod that has failed its readiness probe only lately is likely to recover, so it counts too. */
 export function isUp({ createdAt, isReady, since }: Replica, now: number): boolean {
   return isReady || (now - createdAt >= ESTABLISHED_MS && now - since < ESTABLISHED_MS);
-}
-
-function isSteady({ isReady, since, endsAt }: Replica, now: number): boolean {
-  return isReady && now - since >= STEADY_MS && endsAt === undefined;
 }

@@ -34,8 +34,6 @@ export interface Miss {
   readonly resourceVersion: string;
   /** Disruption budgets select pods by these. */
   readonly labels: readonly (readonly [string, string])[];
-  /** This is a ReplicaSet if the workload is a Deployment. */
-  readonly directOwner: { readonly uid: string; readonly name: string };
 }
 
 export const JOB = 'batch/v1 Job';
@@ -63,7 +61,6 @@ export function decodeReplica(
     hasSecrets: successfulStart(facts) !== undefined,
   };
   if (!request) return replica;
-  const reference = metadata.ownerReferences?.find(({ controller }) => controller);
   const isHelped =
     ineligibleWithoutContainer(facts, request).cause !== undefined &&
     !isAnnotatedAfterCreation(request, metadata);
@@ -72,10 +69,6 @@ export function decodeReplica(
     exempt: isHelped ? exemptionOf(owner, status) : 'not-helped',
     resourceVersion: metadata.resourceVersion ?? '',
     labels: Object.entries(metadata.labels ?? {}),
-    directOwner: bounded(
-      { uid: reference?.uid ?? '', name: reference?.name ?? '' },
-      MAX_OWNER_NAME_LENGTH,
-    ),
   };
   return { ...replica, missed };
 }

@@ -1,17 +1,21 @@
 /** Says what healing has done, and why it holds back. test/messages.md shows every result. */
 import { advise, type Remedy, runnable } from '../../shared/base/advice.ts';
-import { asHeadline, quoted } from '../../shared/base/explanation.ts';
-import type { EventReporterDeps, PodNotice } from '../../shared/kube/events/events-api.ts';
+import { asHeadline, inSentences, quoted } from '../../shared/base/explanation.ts';
+import {
+  type EventReporterDeps,
+  leadersNotice,
+  type PodNotice,
+} from '../../shared/kube/events/events-api.ts';
 import { isRbacRefusal } from '../../shared/kube/guard.ts';
-import type { Hold } from './next-step.ts';
+import type { Hold, WorkloadState } from './next-step.ts';
 import type { Replica } from './replica.ts';
 
-export function reportReplacement(
+export function reportDeletion(
   { logger, write }: EventReporterDeps,
   { uid, name, owner }: Replica,
   workload: PodNotice['pod'],
 ): void {
-  const message = `deleted the pod ${name}, because it was created before the admission policy took effect and so had no secrets; its replacement gets them`;
+  const message = `deleted the pod ${name}, because it was created before the admission policy took effect, and so had no secrets`;
   logger.info({ pod: `${owner.namespace}/${name}`, uid }, message);
   // Without the urgency, this Event would wait behind the warnings of all missed pods.
   write({
@@ -23,18 +27,41 @@ export function reportReplacement(
   });
 }
 
+export function reportNoReplacement(
+  { logger, write }: EventReporterDeps,
+  workload: PodNotice['pod'],
+): void {
+  const message = 'a pod that was deleted because it had no secrets has not been replaced';
+  const remedy = advise`a quota may have no room for the init container; ${findRefusal(workload.namespace)}`;
+  logger.warn(
+    { workload: `${workload.namespace}/${workload.name}`, remedy: String(remedy) },
+    message,
+  );
+  write(leadersNotice(workload, 'VaultPodNotReplaced', '', inSentences({ message, remedy })));
+}
+
+function findRefusal(namespace: string): Remedy {
+  return advise`to see what refuses the new pod, run: ${runnable(`kubectl -n ${namespace} get events --field-selector reason=FailedCreate`)}`;
+}
+
 /**
  * Completes the warning about a missed pod that the admission policy would serve now. Returns undefined if healing has
  * nothing to add to the usual advice.
  */
-export function remedyFor({ name, owner, missed }: Replica, hold?: Hold): Remedy | undefined {
+export function remedyFor(
+  { name, owner, missed }: Replica,
+  {
+    hold,
+    state,
+  }: { readonly hold?: Hold | undefined; readonly state?: Pick<WorkloadState, 'canSurge'> },
+): Remedy | undefined {
   const kubectl = (words: string) => runnable(`kubectl -n ${owner.namespace} ${words}`);
   const deletion = kubectl(`delete pod ${name}`);
-  // A Deployment starts the new pod first, so its app stays up.
-  const byHand =
-    owner.kind === 'Deployment' ? kubectl(`rollout restart deployment/${owner.name}`) : deletion;
-  const holdsBack = (why: Remedy, command = byHand) =>
-    advise`the controllers won't replace it, because ${why}; to do it yourself, run: ${command}`;
+  const byHand = state?.canSurge
+    ? advise`run: ${kubectl(`rollout restart deployment/${owner.name}`)}`
+    : advise`choose a time when this replica can be down, and run: ${deletion}`;
+  const holdsBack = (why: string) =>
+    advise`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
 
   if (missed === undefined || missed.exempt === 'not-helped') return undefined;
   if (missed.exempt === 'not-recreated')
@@ -46,20 +73,22 @@ export function remedyFor({ name, owner, missed }: Replica, hold?: Hold): Remedy
     case 'in-progress':
       return "wait for the controllers to replace it; if they can't, this warning will say why";
     case 'not-ready':
-      return advise`the controllers will replace it once the pod ${hold.pod} is ready; to see why that one isn't, run: ${kubectl(`describe pod ${hold.pod}`)}`;
+      return advise`the controllers will replace it once the pod ${hold.pod} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${hold.pod}`)}`;
     case 'no-replacement':
-      return advise`the controllers will replace it once the pod that they deleted last has a replacement; to see why it has none, run: ${kubectl('events --types=Warning')}`;
+      return advise`the controllers will replace it once the workload has all its replicas; ${findRefusal(owner.namespace)}`;
     case 'no-vault':
       return advise`the controllers will replace it once they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`;
     case 'missed-again':
-      return advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes the pod after the admission policy, and then run: ${byHand}`;
+      return advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`;
     case 'last-replica':
       return holdsBack("it is the app's last running replica");
+    case 'last-attempt':
+      return advise`the controllers won't replace it, because the Job has no attempt left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`;
     case 'budget':
       return holdsBack(`the PodDisruptionBudget ${hold.budget} allows no disruption now`);
     case 'unguarded':
       return holdsBack(
-        'the guard of their right to delete pods is missing, which an upgrade of the chart restores',
+        'the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)',
       );
     case 'refused':
       return holdsBack(

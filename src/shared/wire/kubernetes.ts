@@ -8,6 +8,7 @@
 import type * as apps from 'kubernetes-models/apps/v1';
 import type * as authentication from 'kubernetes-models/authentication.k8s.io/v1';
 import type * as authorization from 'kubernetes-models/authorization.k8s.io/v1';
+import type * as batch from 'kubernetes-models/batch/v1';
 import type * as coordination from 'kubernetes-models/coordination.k8s.io/v1';
 import type * as discovery from 'kubernetes-models/discovery.k8s.io/v1';
 import type * as networking from 'kubernetes-models/networking.k8s.io/v1';
@@ -67,6 +68,7 @@ export type KubeSecret = Item<core.ISecret>;
 export type DaemonSet = Item<apps.IDaemonSet>;
 export type Deployment = Item<apps.IDeployment>;
 export type StatefulSet = Item<apps.IStatefulSet>;
+export type Job = Item<batch.IJob>;
 export type EndpointSlice = Item<discovery.IEndpointSlice>;
 export type Endpoint = discovery.IEndpoint;
 export type Lease = Item<coordination.ILease>;

@@ -4,7 +4,11 @@ import type { Explanation } from '../../../shared/base/explanation.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import type { Ineligible, IneligibleReason, RuleMismatch } from '../eligibility.ts';
-import { MISSING_CAUSES, MISSING_CAUSES_OF_REFERENCE } from '../missing-container.ts';
+import {
+  CREATED_TOO_EARLY,
+  MISSING_CAUSES,
+  MISSING_CAUSES_OF_REFERENCE,
+} from '../missing-container.ts';
 
 /** If `secret` is empty, the message fits any Secret from Vault. */
 export function explainIneligible(
@@ -12,18 +16,20 @@ export function explainIneligible(
   setup?: KnownSetup,
 ): Explanation {
   const named = secret ? `the Secret ${secret}` : 'a Secret';
+  // Healing has ruled out that the pod was changed after its creation.
+  const healed = healing && ([CREATED_TOO_EARLY, healing] as const);
   if (cause !== undefined && secret !== undefined) {
-    const [why, remedy] = MISSING_CAUSES_OF_REFERENCE[cause];
+    const [why, remedy] = healed || MISSING_CAUSES_OF_REFERENCE[cause];
     return {
       message: `the pod asks for ${named} from Vault, but has no init container to fetch it, ${why}`,
-      remedy: healing ?? remedy,
+      remedy,
     };
   }
   if (cause !== undefined) {
-    const [why, remedy] = MISSING_CAUSES[cause];
+    const [why, remedy] = healed || MISSING_CAUSES[cause];
     return {
       message: `the pod asks for secrets with ${detail}, but has no init container to fetch them, ${why}`,
-      remedy: healing ?? remedy,
+      remedy,
     };
   }
   const { message, remedy } = INELIGIBLE_EXPLANATIONS[reason];

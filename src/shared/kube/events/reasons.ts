@@ -44,6 +44,13 @@ const TABLE = {
     meaning:
       'The leader has [deleted a pod](healing.md) that the admission policy had missed, so that a new one gets the secrets',
   },
+  VaultPodNotReplaced: {
+    type: 'Warning',
+    object: 'workload',
+    meaning: 'The workload has created no pod in place of one that the leader has deleted',
+    advice:
+      "Make room for [the init container's resources](annotations.md#resources) in the namespace's quota",
+  },
   VaultSecretStale: {
     type: 'Warning',
     object: 'pod',
