@@ -65,7 +65,7 @@ export class HealingWorld {
   /** Replaces the answer to a deletion, which takes effect only if the error is retryable. */
   deletionError: KubeError | undefined;
   /** Is called after each change of a pod. */
-  onChange = (_: SimPod) => {};
+  onChange: (pod: SimPod) => void = () => {};
   healer!: Healer;
   #inFlight = 0;
   #made = 0;

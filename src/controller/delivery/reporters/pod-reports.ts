@@ -116,7 +116,7 @@ export class PodReports {
       const isFirst = current === first;
       const healing =
         found.cause === 'serves' ? this.#deps.healingRemedy?.(pod.facts.uid) : undefined;
-      const isNews = found.cause !== current.cause || `${healing}` !== `${current.healing}`;
+      const isNews = found.cause !== current.cause || String(healing) !== String(current.healing);
       if (isFirst || (isNews && found.cause !== 'unknown')) {
         current = { ...found, healing };
         pod.ineligible = current;
