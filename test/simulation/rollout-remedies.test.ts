@@ -125,3 +125,40 @@ test('the remedy for halted lets one workload take the version anyway', async ()
   await passes(60);
   assert.deepEqual(web.serving(), ['second', 'second', 'second']);
 });
+
+/** A wrong value has stopped its rollout, and then a tool has returned to an earlier release, which keeps our annotation. */
+async function afterRollbackOfRelease() {
+  const running = await aRunningWorkload({ replicas: 2 }, 5);
+  const { world, web, kv, passes } = running;
+  web.isSyncedByFlux = true;
+  for (const step of [
+    () => web.deploy('earlier'),
+    () => web.deploy('latest'),
+    () => kv.put(API, 'bad'),
+    () => web.deploy('earlier'),
+  ]) {
+    step();
+    await passes(60);
+  }
+  assert.deepEqual(world.conditions(), ['stuck pod-unready']);
+  return { ...running, event: world.events().at(-1) ?? '' };
+}
+
+test('after the rollback of a release, the Event leads back to the last good revision', async () => {
+  const { world, web, passes, event } = await afterRollbackOfRelease();
+  web.deploy('latest');
+  await passes(60);
+  assert.deepEqual(world.conditions(), ['stuck pod-unready'], 'Git alone does not lead back');
+  web.undo(/\bGit\b.*kubectl rollout undo .*/.exec(event)?.[0] ?? assert.fail(event));
+  await passes(60);
+  assert.deepEqual(world.conditions(), ['outdated held-back']);
+});
+
+test('after the rollback of a release, the Event says how to correct the value', async () => {
+  const { world, web, kv, passes, event } = await afterRollbackOfRelease();
+  assert.match(event, /vault kv rollback -version=1 .*kubectl rollout restart/);
+  kv.put(API, 'second');
+  web.restart();
+  await passes(60);
+  assert.deepEqual([web.serving(), world.conditions()], [['second', 'second'], ['current']]);
+});

@@ -23,6 +23,11 @@ const FROM_GIT: Sample = {
   variant: 'new release, from Git',
   facts: { release: 'second', syncedBy: 'Flux' },
 };
+const ROLLED_BACK: Sample = {
+  variant: 'new release, after a Rollback',
+  facts: { release: 'second', syncedBy: 'Argo CD' },
+  hasFailedBefore: true,
+};
 const LOST: Sample = { inVault: { readable: [3] } };
 const DELETED: Sample = {
   inVault: { version: 2, createdAt: 2, isDeleted: true, canUndelete: true },
@@ -120,7 +125,13 @@ function normalEvents(names: Names): Message[] {
 function stuck({ workload }: Names): Samples<StuckReason> {
   const detail = `${workload}-7d4b9c6f5-x2k8p`;
   const newSecret = { detail, variant: 'new secret' };
-  const variants = [{ inVault: { hasExpiringVersions: true } }, LOST, NEW_RELEASE, FROM_GIT];
+  const variants = [
+    { inVault: { hasExpiringVersions: true } },
+    LOST,
+    NEW_RELEASE,
+    FROM_GIT,
+    ROLLED_BACK,
+  ];
   return {
     'pod-unready': [newSecret, ...variants.map((one) => ({ ...newSecret, ...one }))],
     'pod-not-running': [{ detail }],

@@ -18,6 +18,8 @@ export interface Situation extends Partial<Pick<TrackedWorkload, 'blocker' | 're
   readonly status?: Partial<WorkloadStatus>;
   readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy'>>;
   readonly inVault?: Partial<KvMetadata>;
+  /** The last good release has failed with version 3 too. */
+  readonly hasFailedBefore?: boolean;
 }
 
 const MOUNT = 'secret/';
@@ -35,7 +37,7 @@ const LATEST: KvMetadata = {
 /** A Deployment that has worked with version 2 of its secrets, and whose next revision has failed with version 3. */
 export function sampleWorkload(
   names: Names,
-  { status, facts, inVault, ...problems }: Situation = {},
+  { status, facts, inVault, hasFailedBefore, ...problems }: Situation = {},
 ): TrackedWorkload {
   const owner = { namespace: names.namespace, kind: 'Deployment', name: names.workload };
   const workload = Object.assign(new TrackedWorkload(owner, 0), problems);
@@ -43,7 +45,8 @@ export function sampleWorkload(
   const inUse = versionsOf(names, 2);
   const lastGood = sampleRevision(names, 2);
   const failed = { ...sampleRevision(names, 3), release, hasFailed: true };
-  workload.revisions = [lastGood, failed];
+  const between = hasFailedBefore ? [{ ...failed, hash: '6b7d9f4c8', release: 'first' }] : [];
+  workload.revisions = [lastGood, ...between, failed];
   // The messages depend on no other fields of the workload and its pods.
   workload.facts = { uid: 'uid', template: failed.template, release, syncedBy } as WorkloadFacts;
   workload.pods = [

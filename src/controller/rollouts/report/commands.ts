@@ -3,7 +3,11 @@
 import { type Advice, advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
-import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
+import {
+  includesVersion,
+  type RecordedVersion,
+  type Revision,
+} from '../../../shared/wire/revision-record.ts';
 import { displayPath } from '../../../shared/wire/versions.ts';
 import { currentRevision, differingVersions } from '../decide/revisions.ts';
 import { isLost } from '../kv-metadata.ts';
@@ -20,6 +24,8 @@ export interface Commands {
   /** Returns to the last good revision. Undefined if there is no way back. */
   readonly goBack: Remedy | undefined;
   readonly fixSecret: Remedy;
+  /** Like `fixSecret`, for a new release that fails. Undefined if nothing suggests that the secret is the cause. */
+  readonly fixSecretOfRelease: Remedy | undefined;
   readonly restoreSecret: (path: string) => Remedy;
 }
 
@@ -28,12 +34,18 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   // Flux would remove the annotation of a plain restart, which is another rollout.
   const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
   const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
+  const restart = runnable(`kubectl rollout restart ${target(owner)}${manager}`);
+  const fix = fixSecret(versionToRestore(workload), status.vault);
   return {
-    restart: runnable(`kubectl rollout restart ${target(owner)}${manager}`),
+    restart,
     deletePod: (name) => runnable(`kubectl delete pod ${name} -n ${owner.namespace}`),
     resume: advise`run ${runnable(`kubectl rollout resume ${target(owner)}`)}${inGit}`,
     goBack: goBack(workload),
-    fixSecret: fixSecret(versionToRestore(workload), status.vault),
+    fixSecret: fix,
+    // While a release is failing, a corrected value starts no rollout by itself.
+    fixSecretOfRelease: wasStuckBeforeRelease(workload)
+      ? advise`${fix}, and then run ${restart}`
+      : undefined,
     restoreSecret(path) {
       const inUse = pods
         .filter(isReady)
@@ -48,9 +60,24 @@ function goBack(workload: TrackedWorkload): Remedy | undefined {
   const lastGood = workload.status.comparison?.lastGood;
   if (lastGood === undefined) return undefined;
   const tool = toolThatReverts(workload, lastGood);
-  if (tool) return `revert the release in Git, because ${tool} would overwrite an undo`;
+  if (tool) {
+    // Argo CD's Rollback changes the release without a commit.
+    const revert = `revert the release in Git${tool === 'Argo CD' ? ' (after a Rollback, sync instead)' : ''}`;
+    // A sync keeps the annotation of a rollout, so Git would lead back only to the revision that got stuck.
+    return wasStuckBeforeRelease(workload)
+      ? advise`${revert}, wait until ${tool} has applied it, and run ${runnable(undoTo(workload.owner, lastGood))}`
+      : `${revert}, because ${tool} would overwrite an undo`;
+  }
   const command = undoCommand(workload, lastGood);
   return command && advise`run ${runnable(command)}`;
+}
+
+/** Whether the last good release has had the suspected versions too, and has not worked with them. */
+function wasStuckBeforeRelease({ revisions, status }: TrackedWorkload): boolean {
+  const { lastGood, secrets = [] } = status.comparison ?? {};
+  const hasSuspects = ({ release, versions }: Revision) =>
+    release === lastGood?.release && secrets.every((one) => includesVersion(versions, one));
+  return status.progress.state === 'stuck' && secrets.length > 0 && revisions.some(hasSuspects);
 }
 
 function toolThatReverts({ facts }: TrackedWorkload, { release }: Revision): string | undefined {

@@ -257,7 +257,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
 function withSuspect(
   stuck: Condition,
   comparison: Comparison | undefined,
-  { goBack, fixSecret }: Commands,
+  { goBack, fixSecret, fixSecretOfRelease }: Commands,
 ): Condition {
   if (comparison === undefined || comparison.secrets.length === 0) return stuck;
   const versions = listed(
@@ -266,9 +266,8 @@ function withSuspect(
   const suspect = comparison.isSameRelease
     ? `the only change is that ${versions}`
     : `there are two possible causes: the release is new, and ${versions}`;
-  const inspect = comparison.isSameRelease
-    ? advise`${stuck.remedy}, and ${fixSecret}`
-    : stuck.remedy;
+  const fix = comparison.isSameRelease ? fixSecret : fixSecretOfRelease;
+  const inspect = fix ? advise`${stuck.remedy}, and ${fix}` : stuck.remedy;
   const remedy = goBack ? advise`${inspect}; to go back, ${goBack}` : inspect;
   return {
     ...stuck,
