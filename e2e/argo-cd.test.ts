@@ -11,6 +11,7 @@ import { WRITER_CHART } from '../test/support/chart/writer-chart.ts';
 import { blocksIn } from '../test/support/docs/markdown.ts';
 import { workload } from '../test/support/inject/pods.ts';
 import { adviceFor, messageFor } from '../test/support/messages.ts';
+import { replaceFile } from '../test/support/real/scratch-folder.ts';
 import {
   patch,
   refresh,
@@ -21,6 +22,7 @@ import {
   untilHealthy,
 } from './support/argo-cd.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
+import { eventually } from './support/eventually.ts';
 import { type Files, type GitServer, startGitServer } from './support/git-server.ts';
 import { imageOf } from './support/images.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
@@ -51,6 +53,7 @@ import { TeamApp } from './support/team-app.ts';
 import { deleteNamespaces, rolledOut } from './support/users.ts';
 
 const SELF_HEAL = { automated: { selfHeal: true } };
+const EXITS = ['/usr/bin/node', '--version'];
 const reader = new Reader();
 afterEach(reportIfFailed);
 const running = new AsyncDisposableStack();
@@ -139,7 +142,11 @@ function types(event: string, command: RegExp): Promise<string> {
 }
 
 /** A chart with the subchart vault-secrets, and with an app and a Helm hook that both need one of its Secrets. */
-function parentChart(secret: string, [onJob, onApp]: readonly object[] = []): Files {
+function parentChart(
+  namespace: string,
+  secret: string,
+  [onJob, onApp]: readonly object[] = [],
+): Files {
   const envFrom = [{ secretRef: { name: secret } }];
   const using = (kind: string, name: string, container: object, annotations: object = {}) => {
     const pod = {
@@ -148,11 +155,13 @@ function parentChart(secret: string, [onJob, onApp]: readonly object[] = []): Fi
     };
     return stringify({ ...workload(kind, pod), metadata: { name, annotations } });
   };
-  const migration = { ...IDLE_APP, command: ['/usr/bin/node', '--version'] };
-  const dependencies = [{ name: 'vault-secrets', version: version() }];
+  const migration = { ...IDLE_APP, command: EXITS };
+  const dependencies = [
+    { name: 'vault-secrets', version: version(), condition: 'vault-secrets.enabled' },
+  ];
   const writer = {
     image: imageOf('kubernetes-vault-init'),
-    secrets: { [secret]: { from: `secret/apps/parent/${secret}` } },
+    secrets: { [secret]: { from: `secret/apps/${namespace}/${secret}` } },
   };
   const subchart = globSync('**/*.*', { cwd: WRITER_CHART }).map((path) => [
     `charts/vault-secrets/${path}`,
@@ -170,6 +179,29 @@ function parentChart(secret: string, [onJob, onApp]: readonly object[] = []): Fi
   };
 }
 
+/** Installs or upgrades such a chart with Helm, without Argo CD. */
+function helmUpgrade(namespace: string, chart: Files, flags = ''): Promise<string> {
+  for (const [path, text] of Object.entries(chart)) replaceFile(reader.path(namespace, path), text);
+  return reader.typed(
+    `helm upgrade --install parent ./${namespace} -n ${namespace} --create-namespace --reset-values --wait ${flags}`,
+  );
+}
+
+async function hookWaitsFor(namespace: string, secret: string): Promise<void> {
+  const reason = '-o=jsonpath={.items[*].status.containerStatuses[*].state.waiting.message}';
+  await eventually(`the Job waits for the Secret ${secret}`, async () =>
+    (await kubectl('get', 'pods', `-n=${namespace}`, '-l=name=migrate', reason)).includes(
+      `secret "${secret}" not found`,
+    ),
+  );
+}
+
+async function hookHasRunWith(namespace: string, secret: string): Promise<void> {
+  const { spec, status } = await kubectlJson<KubeObject>('get', 'job/migrate', `-n=${namespace}`);
+  assert.equal(spec.template.spec.containers[0].envFrom[0].secretRef.name, secret);
+  assert.equal(status.succeeded, 1);
+}
+
 describe('Argo CD', {
   concurrency: 4,
   skip: !isOwnCluster() && 'needs a Vault and Argo CD beside the node',
@@ -178,7 +210,10 @@ describe('Argo CD', {
     diagnosed(async () => {
       running.use(await existingVault(reader));
       running.defer(async () => {
-        await Promise.all([uninstall(reader), deleteNamespaces('shop', ...repositories.keys())]);
+        await Promise.all([
+          uninstall(reader),
+          deleteNamespaces('shop', 'pre-install', 'pre-upgrade', ...repositories.keys()),
+        ]);
       });
       await installBySetup(reader);
       await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
@@ -264,7 +299,7 @@ describe('Argo CD', {
     for (const secret of ['first', 'second'])
       await reader.typed(`vault kv put secret/apps/parent/${secret} KEY=${secret}`);
 
-    await createApplication(name, parentChart('first'), {});
+    await createApplication(name, parentChart(name, 'first'), {});
     await startSync(name);
     await untilApplication(name, 'waits for the Job', ({ status }) =>
       /hook batch\/Job\/migrate/.test(status.operationState.message),
@@ -274,7 +309,7 @@ describe('Argo CD', {
     await patch(name, { status: { operationState: { phase: 'Terminating' } } });
 
     for (const secret of ['first', 'second']) {
-      await commit(name, parentChart(secret, waves));
+      await commit(name, parentChart(name, secret, waves));
       await syncs(name);
       await untilHealthy(name);
       const [app = assert.fail('no pod')] = await podsOf(name, 'name=web');
@@ -285,40 +320,85 @@ describe('Argo CD', {
     }
   });
 
-  test("a bare Pod with a Secret from Vault is in sync only with the reference's settings", async () => {
-    const name = 'bare';
-    const secretName = 'from-vault.api';
-    const podWith = (variable: string): Files => {
-      const container = {
-        ...IDLE_APP,
-        env: [{ name: variable, valueFrom: { secretKeyRef: { name: secretName, key: 'key' } } }],
-        volumeMounts: [{ name: 'api', mountPath: '/etc/api', subPath: 'key' }],
-      };
-      const spec = { containers: [container], volumes: [{ name: 'api', secret: { secretName } }] };
-      const metadata = { name: 'web', labels: { app: 'web' } };
-      return { 'web.yaml': stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }) };
-    };
-    const environment = async () => {
-      const [pod = assert.fail('no pod')] = await readyPods(name, 'app=web', 1);
-      return await environmentOf(pod);
-    };
-    await kubectl('create', 'namespace', name);
-    await reader.typed('vault kv put secret/apps/bare/api key=first');
-    await createApplication(name, podWith('KEY'), {});
-    await syncs(name);
-    assert.equal((await environment()).KEY, 'first');
-    assert.equal((await refresh(name)).status.sync.status, 'OutOfSync');
-    assert.match((await sync(name)).message, /pod updates may not change fields/);
+  test("with Helm alone, a pre-upgrade hook gets a subchart's Secret only from an earlier upgrade", async () => {
+    const name = 'pre-upgrade';
+    const upgrade = (secret: string, flags?: string) =>
+      helmUpgrade(name, parentChart(name, secret), flags);
+    for (const secret of ['first', 'second'])
+      await reader.typed(`vault kv put secret/apps/${name}/${secret} KEY=${secret}`);
+    await upgrade('first');
+    await assert.rejects(upgrade('second', '--timeout=15s'), /pre-upgrade hooks failed/);
+    await hookWaitsFor(name, 'second');
 
-    await patch(name, shownIn(guide('reference/from-vault', 'A bare Pod under Argo CD')));
-    assert.equal((await refresh(name)).status.sync.status, 'Synced');
-    await syncs(name);
-
-    await commit(name, podWith('RENAMED'));
-    await kubectl('delete', 'pod/web', `-n=${name}`);
-    await untilApplication(name, 'misses its Pod', ({ status }) => status.sync.status !== 'Synced');
-    await syncs(name);
-    assert.equal((await environment()).RENAMED, 'first');
-    await untilHealthy(name);
+    await upgrade('first', `--set vault-secrets.secrets.second.from=secret/apps/${name}/second`);
+    await upgrade('second');
+    await hookHasRunWith(name, 'second');
   });
+
+  test('with Helm alone, a pre-install hook gets its Secret only from a separate release', async () => {
+    const name = 'pre-install';
+    const chart = parentChart(name, 'first', [{ 'helm.sh/hook': name }]);
+    await reader.typed(`vault kv put secret/apps/${name}/first KEY=first`);
+    await assert.rejects(helmUpgrade(name, chart, '--timeout=15s'), /failed pre-install/);
+    await hookWaitsFor(name, 'first');
+
+    await reader.typed(`helm uninstall parent -n ${name}
+      helm install secrets '${WRITER_CHART}' -n ${name} --wait \\
+        --set image=${imageOf('kubernetes-vault-init')},secrets.first.from=secret/apps/${name}/first`);
+    await helmUpgrade(name, chart, '--set vault-secrets.enabled=false');
+    await hookHasRunWith(name, 'first');
+  });
+
+  for (const [name, what, hasInitContainer] of [
+    ['bare', 'a bare Pod', false],
+    ['bare-init', 'a bare Pod with an init container', true],
+  ] as const) {
+    test(`${what} that names a Secret from Vault is in sync only with the reference's settings`, async () => {
+      const secretName = 'from-vault.api';
+      const podWith = (variable: string): Files => {
+        const container = {
+          ...IDLE_APP,
+          env: [{ name: variable, valueFrom: { secretKeyRef: { name: secretName, key: 'key' } } }],
+          volumeMounts: [{ name: 'api', mountPath: '/etc/api', subPath: 'key' }],
+        };
+        const initContainers = hasInitContainer
+          ? [{ ...container, name: 'migrate', command: EXITS }]
+          : undefined;
+        const spec = {
+          initContainers,
+          containers: [container],
+          volumes: [{ name: 'api', secret: { secretName } }],
+        };
+        const metadata = { name: 'web', labels: { app: 'web' } };
+        return { 'web.yaml': stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }) };
+      };
+      const environment = async () => {
+        const [pod = assert.fail('no pod')] = await readyPods(name, 'app=web', 1);
+        return await environmentOf(pod);
+      };
+      await kubectl('create', 'namespace', name);
+      await reader.typed(`vault kv put secret/apps/${name}/api key=first`);
+      await createApplication(name, podWith('KEY'), {});
+      await syncs(name);
+      assert.equal((await environment()).KEY, 'first');
+      assert.equal((await refresh(name)).status.sync.status, 'OutOfSync');
+      assert.match((await sync(name)).message, /pod updates may not change fields/);
+
+      await patch(name, shownIn(guide('reference/from-vault', 'A bare Pod under Argo CD')));
+      assert.equal((await refresh(name)).status.sync.status, 'Synced');
+      await syncs(name);
+
+      await commit(name, podWith('RENAMED'));
+      assert.equal((await refresh(name)).status.sync.status, 'Synced');
+      await kubectl('delete', 'pod/web', `-n=${name}`);
+      await untilApplication(
+        name,
+        'misses its Pod',
+        ({ status }) => status.sync.status !== 'Synced',
+      );
+      await syncs(name);
+      assert.equal((await environment()).RENAMED, 'first');
+      await untilHealthy(name);
+    });
+  }
 });
