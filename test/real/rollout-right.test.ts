@@ -210,7 +210,7 @@ function chartWithoutRecord(): string {
   cpSync(CHART, copy.path, { recursive: true });
   for (const [file, part] of [
     ['files/rollouts/guard.yaml', /---\n# The controllers record.*/s],
-    ['templates/rollouts.yaml', / \(printf "%s-record" \$name\) \$recordRule/],
+    ['templates/rollouts.yaml', / "-record" \(list \$recordRule\)/],
   ] as const) {
     copy.write(file, readFileSync(copy.file(file), 'utf8').replace(part, ''));
   }
