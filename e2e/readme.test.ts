@@ -15,7 +15,7 @@ import { reportIfFailed } from './support/diagnostics.ts';
 import { kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { passage, Reader } from './support/reader.ts';
-import { existingVault, guide, SHOP, shownIn, uninstall } from './support/shop.ts';
+import { existingVault, guide, SHOP, uninstall } from './support/shop.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const { architecture } = platformOf(undefined, process.arch);
@@ -84,10 +84,12 @@ describe('the README', { skip: !isOwnCluster() && 'runs a registry on the node' 
   });
 
   test('Helm installs the chart that the manifests for Flux and Argo CD name', async () => {
-    reader.saves(guide('how-to/gitops', 'Flux'));
-    const objects = parseAllDocuments(await type('kubectl kustomize')).map((one) => one.toJS());
-    const { url, ref } = objects.find(({ kind }) => kind === 'OCIRepository').spec;
-    const [argo] = shownIn(guide('how-to/gitops', 'Argo CD')).spec.sources;
+    const specOf = (heading: string, kind: string) =>
+      blocksIn(passage(guide('how-to/gitops', heading)), 'yaml')
+        .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
+        .find((object) => object.kind === kind).spec;
+    const { url, ref } = specOf('Flux', 'OCIRepository');
+    const [argo] = specOf('Argo CD', 'Application').sources;
     assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
     const chart = `${url.replace('registry.example', registry.host)} --version ${ref.tag}`;
     await type(`
