@@ -12,7 +12,7 @@ const CHARTS = join(import.meta.dirname, '..', '..', 'deploy', 'helm');
 export interface ChartRegistry extends Registry {
   /** What stands for the manual's `registry.example/team/charts`. */
   readonly charts: string;
-  /** Pushes a chart of deploy/helm. With another version, the chart still names the images of this one. */
+  /** Pushes a chart of deploy/helm. With another version, the chart names images with that tag. */
   push(chart: 'kubernetes-vault' | 'vault-secrets', chartVersion?: string): Promise<void>;
 }
 
@@ -32,7 +32,12 @@ export async function startChartRegistry(): Promise<ChartRegistry> {
     ...registry,
     charts,
     async push(chart, chartVersion = version()) {
-      await helm('package', join(CHARTS, chart), `--version=${chartVersion}`);
+      await helm(
+        'package',
+        join(CHARTS, chart),
+        `--version=${chartVersion}`,
+        `--app-version=${chartVersion}`,
+      );
       await helm('push', `${chart}-${chartVersion}.tgz`, `oci://${charts}`);
     },
   };

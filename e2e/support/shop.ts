@@ -88,9 +88,9 @@ export async function administer(reader: Reader, vault: OpenBao): Promise<void> 
 }
 
 /** The nodes reach no registry, so their images get the names that a push would give them. */
-export async function pushImages(reader: Reader): Promise<void> {
+export async function pushImages(reader: Reader, tag = version()): Promise<void> {
   for (const { name } of IMAGES) {
-    const names = ['docker.io/library', REGISTRY].map((from) => `${from}/${name}:${version()}`);
+    const names = [`docker.io/library/${name}:${version()}`, `${REGISTRY}/${name}:${tag}`];
     await onEachNode(['ctr', '--namespace=k8s.io', 'images', 'tag', '--force', ...names]);
   }
   reader.exports({ REGISTRY });
