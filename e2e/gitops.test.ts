@@ -54,6 +54,8 @@ async function prepare(reader: Reader): Promise<void> {
 /** Two apps beside that of the page: one with `vault-env` and rollouts, and one with a Secret from Vault. */
 function moreApps(reader: Reader): [api: TeamApp, reports: TeamApp] {
   const [api, reports] = [new TeamApp(reader, 'api'), new TeamApp(reader, 'reports')];
+  // By default it rejects an empty key, and these tests need an app that is ready without its secret.
+  api.manifest.spec.template.spec.containers[0].env = [{ name: 'REJECTS', value: 'typo' }];
   const { metadata, spec } = reports.manifest.spec.template;
   metadata.annotations = undefined;
   const secretKeyRef = { name: 'from-vault.api', key: 'key' };

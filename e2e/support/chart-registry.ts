@@ -6,6 +6,7 @@ import { execute } from '../../test/support/execute.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { type Registry, startRegistry } from '../../test/support/real/registry.ts';
 import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
+import { ADDRESSES } from '../cluster/layout.ts';
 
 const CHARTS = join(import.meta.dirname, '..', '..', 'deploy', 'helm');
 
@@ -16,9 +17,10 @@ export interface ChartRegistry extends Registry {
   push(chart: 'kubernetes-vault' | 'vault-secrets', chartVersion?: string): Promise<void>;
 }
 
-/** Starts it on the first node's loopback address, without any chart. Its clients need `caFile` in `SSL_CERT_FILE`. */
+/** Starts it on the first node's address, without any chart. Its clients need `caFile` in `SSL_CERT_FILE`. */
 export async function startChartRegistry(): Promise<ChartRegistry> {
-  const registry = await startRegistry();
+  // The Helm 3 of Argo CD uses no TLS with a loopback address.
+  const registry = await startRegistry({ address: ADDRESSES.node });
   const folder = new ScratchFolder('charts');
   const charts = `${registry.host}/team/charts`;
   const auths = { [registry.host]: { auth: btoa(`${registry.user}:${registry.password}`) } };

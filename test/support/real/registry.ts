@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { hostPort } from '../../../src/shared/base/ip.ts';
 import { execute } from '../execute.ts';
 import { AdminClient } from './admin-client.ts';
 import { freePort } from './process/free-port.ts';
@@ -6,7 +7,7 @@ import { ServerProcess } from './process/server-process.ts';
 import { ScratchFolder } from './scratch-folder.ts';
 import { createTestCa } from './test-ca.ts';
 
-/** A real container registry on the loopback address. */
+/** A real container registry, by default on the loopback address. */
 export interface Registry extends AsyncDisposable {
   readonly host: string;
   readonly user: string;
@@ -17,12 +18,15 @@ export interface Registry extends AsyncDisposable {
 }
 
 /** @param isOpen whether it does without TLS and a login, like the registry beside a developer's cluster */
-export async function startRegistry({ isOpen = false } = {}): Promise<Registry> {
+export async function startRegistry({
+  isOpen = false,
+  address = '127.0.0.1',
+} = {}): Promise<Registry> {
   const folder = new ScratchFolder('registry');
-  const host = `127.0.0.1:${await freePort('127.0.0.1')}`;
+  const host = hostPort(address, await freePort(address));
   const [user, password] = ['pusher', randomBytes(16).toString('hex')];
   const ca = await createTestCa('registry test CA');
-  const { certPem, keyPem } = await ca.issue('registry', ['127.0.0.1']);
+  const { certPem, keyPem } = await ca.issue('registry', [address]);
   const tls = {
     certificate: folder.write('tls.crt', certPem),
     key: folder.write('tls.key', keyPem),
