@@ -30,7 +30,7 @@ defaults:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 300
     container:
       # tools/servers unpacks packages of Debian 12.
       image: node:24-bookworm
