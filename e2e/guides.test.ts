@@ -17,7 +17,7 @@ import { CONTROLLERS, leader, readyControllers } from './support/controllers.ts'
 import { reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { imageOf } from './support/images.ts';
-import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
+import { applyObjects, established, kubectl, kubectlJson } from './support/kubectl.ts';
 import { nothingLeft, objectsOfCluster } from './support/leftovers.ts';
 import { threeMembers } from './support/members.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
@@ -109,7 +109,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('the operator gets the same alerts, and a ServiceMonitor for the controllers’ port', async () => {
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
-    await kubectl('wait', '--for=condition=Established', 'crd', '--all');
+    await established('crd', '--all');
     await reader.types(guide('start/production', 'With the Prometheus Operator'));
     const specOf = async (kind: string, labels = 'release=prometheus') =>
       (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;

@@ -11,7 +11,7 @@ import { ServerProcess } from '../../test/support/real/process/server-process.ts
 import { replaceFile, ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 import { inState } from '../cluster/layout.ts';
 import { eventually } from './eventually.ts';
-import { applyObjects, kubectl, kubectlJson } from './kubectl.ts';
+import { applyObjects, established, kubectl, kubectlJson } from './kubectl.ts';
 import { deleteNamespaces } from './users.ts';
 
 const NAMESPACE = 'argocd';
@@ -92,7 +92,7 @@ async function accepts(port: number): Promise<void> {
 
 async function install(crds: readonly string[]): Promise<void> {
   await kubectl('apply', '--server-side', ...crds);
-  await kubectl('wait', '--for=condition=Established', ...crds);
+  await established(...crds);
   const labels = { 'app.kubernetes.io/part-of': 'argocd' };
   const named = (name: string) => ({ metadata: { name, namespace: NAMESPACE, labels } });
   await applyObjects(

@@ -7,8 +7,7 @@ import { freePort } from '../../test/support/real/process/free-port.ts';
 import { ServerProcess } from '../../test/support/real/process/server-process.ts';
 import { replaceFile, ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 import { inState } from '../cluster/layout.ts';
-import { eventually } from './eventually.ts';
-import { kubectl } from './kubectl.ts';
+import { established, kubectl } from './kubectl.ts';
 import { deleteNamespaces } from './users.ts';
 
 const NAMESPACE = 'flux-system';
@@ -28,10 +27,7 @@ export async function startFlux(
   const crds = CONTROLLERS.map((name) => `--filename=${join(dirname(findBinary(name)), 'crds')}`);
   await kubectl('apply', '--server-side', ...crds);
   stack.defer(() => uninstall(crds));
-  // `kubectl wait` fails on a CRD that has no conditions yet.
-  await eventually('the CRDs are established', () =>
-    kubectl('wait', '--for=condition=Established', ...crds),
-  );
+  await established(...crds);
   await kubectl('create', 'namespace', NAMESPACE);
 
   const folder = new ScratchFolder('flux');

@@ -1,4 +1,5 @@
 import { execute } from '../../test/support/execute.ts';
+import { eventually } from './eventually.ts';
 import { isOwnCluster } from './own-cluster.ts';
 
 // A test file that is run by hand would otherwise install into the developer's current context.
@@ -30,4 +31,11 @@ export async function kubectlJson<T>(...args: readonly string[]): Promise<T> {
 export function applyObjects(...items: readonly object[]): Promise<string> {
   const list = { apiVersion: 'v1', kind: 'List', items };
   return kubectlWith(JSON.stringify(list), 'apply', '--filename=-');
+}
+
+/** Waits until these CRDs are served. `kubectl wait` alone fails on one that has no conditions yet. */
+export async function established(...crds: readonly string[]): Promise<void> {
+  await eventually('the CRDs are established', () =>
+    kubectl('wait', '--for=condition=Established', ...crds),
+  );
 }

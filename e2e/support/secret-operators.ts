@@ -5,7 +5,7 @@ import type { OpenBao } from '../../test/support/real/openbao.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { ServerProcess } from '../../test/support/real/process/server-process.ts';
 import { replaceFile, ScratchFolder } from '../../test/support/real/scratch-folder.ts';
-import { applyObjects, kubectl, kubectlJson } from './kubectl.ts';
+import { applyObjects, established, kubectl, kubectlJson } from './kubectl.ts';
 
 const VSO = 'secrets.hashicorp.com';
 const VSO_KINDS = ['VaultStaticSecret', 'VaultAuth', 'VaultConnection', 'SecretTransformation'];
@@ -17,7 +17,7 @@ export async function startOperator(): Promise<ServerProcess> {
   await applyObjects(...VSO_KINDS.map(definitionOf));
   const folder = new ScratchFolder('external-secrets');
   replaceFile(folder.file('.kube/config'), await kubectl('config', 'view', '--raw', '--flatten'));
-  await kubectl('wait', '--for=condition=Established', 'crd', '--all');
+  await established('crd', '--all');
   return ServerProcess.start('external-secrets', ['--metrics-addr=0'], folder, async () => true);
 }
 
