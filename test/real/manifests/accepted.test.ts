@@ -97,13 +97,17 @@ test('the API server accepts deploy/examples beside the quick start without a wa
 test('the API server accepts the complete objects in the documents, and knows all of their fields', async () => {
   const items = ['README.md', ...globSync('{docs,deploy}/**/*.md')]
     .flatMap((page) => blocksIn(readFileSync(page, 'utf8'), 'yaml'))
-    // The API server doesn't have the CRDs of Flux and Argo CD.
-    .filter((block) => /^apiVersion: (?!kustomize|\S*fluxcd|argoproj)/m.test(block))
+    .filter((block) => /^apiVersion:/m.test(block))
     // Helm's charts and plugins have an apiVersion too, but are no objects of Kubernetes, and its templates aren't yet.
     .filter((block) => /^kind:/m.test(block) && !block.includes('{{ .Values.'))
     .flatMap(objectsIn)
-    // The other objects need this namespace to exist, so it is created for real.
-    .filter(({ kind, metadata }) => kind !== 'Namespace' || metadata.name !== 'shop');
+    // A kustomization is no object either, and the API server doesn't have the CRDs of Flux and Argo CD.
+    .filter(({ apiVersion }) => !/kustomize|fluxcd|argoproj/.test(apiVersion))
+    // The other objects need these namespaces, so they exist for real.
+    .filter(
+      ({ kind, metadata }) =>
+        kind !== 'Namespace' || !['shop', 'kubernetes-vault'].includes(metadata.name),
+    );
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
