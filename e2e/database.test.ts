@@ -9,7 +9,8 @@ import { podAskingFor, workload } from '../test/support/inject/pods.ts';
 import { messageFor } from '../test/support/messages.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { type Postgres, startPostgres } from '../test/support/real/postgres.ts';
-import { kill } from './cluster/harm.ts';
+import { until } from '../test/support/until.ts';
+import { kill, loseSandbox } from './cluster/harm.ts';
 import { ADDRESSES } from './cluster/layout.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { applyObjects, kubectl } from './support/kubectl.ts';
@@ -35,6 +36,10 @@ import { endContainer } from './support/users.ts';
 
 const EACH_POD = guide('how-to/database', 'A user for each pod');
 
+const ROLE = 'database/roles/shop.web';
+const USER =
+  'DB_USER = database/creds/shop.web#username\nDB_PASSWORD = database/creds/shop.web#password';
+
 const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
@@ -42,6 +47,11 @@ let postgres: Postgres;
 
 const logIn = ({ DB_USER: username, DB_PASSWORD: password }: KubeObject) =>
   postgres.query({ username, password }, 'SELECT * FROM orders;', 1);
+
+async function leasesOfWeb(): Promise<string[]> {
+  const path = 'sys/leases/lookup/database/creds/shop.web';
+  return (await vault.request<KubeObject>('LIST', path)).data.keys;
+}
 
 describe('database users', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
   before(
@@ -77,9 +87,9 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
   test('a database user in variables is announced, outlives a killed sidecar, and is named when it has ended', async () => {
     await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
-    const env =
-      'DB_USER = database/creds/shop.web#username\nDB_PASSWORD = database/creds/shop.web#password';
-    await applyObjects(workload('Deployment', podAskingFor({ env }, { containers: [IDLE_APP] })));
+    await applyObjects(
+      workload('Deployment', podAskingFor({ env: USER }, { containers: [IDLE_APP] })),
+    );
     const pod = await readyPod();
     await warningOf(
       pod,
@@ -91,9 +101,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     await kill('shop', pod.metadata.name, 'kubernetes-vault', 'SIGKILL');
     await readyPod('1 0');
     await logIn(user);
-    type Leases = { data: { keys: string[] } };
-    const leases = await vault.request<Leases>('LIST', 'sys/leases/lookup/database/creds/shop.web');
-    assert.equal(leases.data.keys.length, 1);
+    assert.equal((await leasesOfWeb()).length, 1);
     assert.equal(await inApp(pod, "fs.existsSync('/var/run/kubernetes-vault/state')"), false);
 
     await vault.request('POST', 'sys/leases/revoke-prefix/database/creds/shop.web');
@@ -106,6 +114,36 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
       await kubectl('events', SHOP, `--for=pod/${pod.metadata.name}`),
       /VaultSecretFailed|Intercept/,
     );
+  });
+
+  test('after its sandbox is lost, the app starts with a user that can log in, although creating one takes 3 s', async () => {
+    const { data } = await vault.request<KubeObject>('GET', ROLE);
+    const slowly = ['SELECT pg_sleep(3);', ...data.creation_statements];
+    await vault.request('POST', ROLE, { creation_statements: slowly });
+    await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
+    await applyObjects(
+      workload('Deployment', podAskingFor({ env: USER }, { containers: [IDLE_APP] })),
+    );
+    const { metadata } = await readyPod();
+    for (const restarts of ['1 1', '2 2']) {
+      await loseSandbox('shop', metadata.name);
+      const user = await environmentOf(await readyPod(restarts));
+      await logIn(user);
+      await until('the pod has one lease', async () => (await leasesOfWeb()).length === 1);
+    }
+    await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
+  });
+
+  test('an app that crashes after its user was revoked waits for the next user', async () => {
+    const pod = await readyPod('2 2');
+    const { data } = await vault.request<KubeObject>('GET', ROLE);
+    await vault.request('POST', ROLE, { creation_statements: ['SELECT 1 / 0;'] });
+    await vault.request('POST', 'sys/leases/revoke-prefix/database/creds/shop.web');
+    await warningOf(pod, 'VaultSecretStale', messageFor('VaultSecretStale', 'revoked'));
+    await kill('shop', pod.metadata.name, 'web', 'SIGKILL');
+    await warningOf(pod, 'Failed', /env/);
+    await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
+    await logIn(await environmentOf(await readyPod('2 3')));
   });
 
   test('the app follows a new database user and a rotated password: it alone restarts, with its grace period', async () => {
@@ -135,5 +173,26 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     await logIn(await environmentOf(restarted));
     await assert.rejects(logIn(first), /password authentication failed/);
     assert.match(await logOf(pod, { container: 'web', previous: true }), /probed\nSIGTERM\n$/);
+  });
+
+  test('a rotated password with a quote is reported as broken, and the advice repairs it', async () => {
+    const pod = await readyPod('1 1');
+    const rotateWith = async (charset: string) => {
+      const policy = `length = 20\nrule "charset" { charset = "${charset}" }`;
+      await vault.request('POST', 'sys/policies/password/shop', { policy });
+      const { data } = await vault.request<KubeObject>('GET', 'database/static-roles/shop.fixed');
+      // Without hashing, the quote would break Vault's own statement.
+      const connection = { password_policy: 'shop', password_authentication: 'scram-sha-256' };
+      await vault.request('POST', `database/config/${data.db_name}`, connection);
+      await reader.typed('vault write -f database/rotate-role/shop.fixed');
+    };
+    await rotateWith("'");
+    await warningOf(
+      pod,
+      'VaultSecretStale',
+      messageFor('VaultSecretStale', 'replacement-has-quote', 'DB_PASSWORD'),
+    );
+    await rotateWith('abcdefgh');
+    await logIn(await environmentOf(await readyPod('1 2')));
   });
 });

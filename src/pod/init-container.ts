@@ -10,7 +10,6 @@ import {
   NO_TOKEN,
 } from '../shared/wire/termination.ts';
 import { currentProblems } from './base/problems.ts';
-import { revoke } from './base/retry.ts';
 import { BadSettingsError, listen, type Machine, type OwnPod, readOwnPod } from './context/pod.ts';
 import type { WrittenSecrets } from './context/pod-secrets.ts';
 import { writeCredential } from './credential/credential-files.ts';
@@ -19,15 +18,20 @@ import { logInByPush } from './login/push/log-in-by-push.ts';
 import { logInByServiceAccount } from './login/service-account.ts';
 import { ReverseConnector } from './server/reverse-connector.ts';
 import type { Server } from './server/server.ts';
+import { appHasToken } from './settings/settings.ts';
 import { EXIT } from './settings/usage.ts';
 import { serveProbes } from './sidecar/probes.ts';
-import { forgetToken, resumeOrLogIn } from './sidecar/resume.ts';
+import { resumeOrLogIn } from './sidecar/resume.ts';
 import { startSidecar } from './sidecar/sidecar.ts';
 import { claimState } from './sidecar/state-owner.ts';
+import { Tokens } from './sidecar/tokens.ts';
 import { Wait, type WaitDeps } from './waiting.ts';
 
 /** After a failure, the revocation of the token may delay the error report by at most this long. */
 const REVOKE_AFTER_FAILURE_MS = 2_000;
+
+const LEASES_NOT_REVOKED =
+  "Vault has not revoked the leases of this container's last run, and the pod takes no new ones until it has";
 
 /** Runs the init container and resolves with its exit code. Errors go to the log and to the termination message. */
 export function run(machine: Machine, logIn: LogIn = logInAsConfigured): Promise<number> {
@@ -49,11 +53,12 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 
   // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
   // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
-  using firstLogin = await resumeOrLogIn(pod, server, logIn);
+  const tokens = new Tokens(pod);
+  using firstLogin = await resumeOrLogIn(pod, server, logIn, tokens);
   const stopSignal = pod.catchStopSignal();
 
   // Write the secrets, after waiting for any that are missing, and then the token.
-  const written = await writeFiles({ pod, server, connector }, firstLogin, stopSignal);
+  const written = await writeFiles({ pod, server, connector, tokens }, firstLogin, stopSignal);
   if ('exitCode' in written) return written.exitCode;
   const { login, secrets } = written;
   const token = tokenOf(login);
@@ -63,7 +68,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   }
 
   // As a native sidecar, keep the token and the secrets fresh.
-  const sidecar = startSidecar(pod, login, token, secrets);
+  const sidecar = startSidecar(pod, tokens, login, token, secrets);
   probes.setSidecar(sidecar);
   pod.keepMemorySmall();
   const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.waitForOldKubelet()]);
@@ -81,7 +86,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   // The pod is terminating, or its kubelet is too old for variables (`cause` is then an InitError). Revoking the
   // token also revokes the leases of its secrets.
   const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
-  sidecar.stop(shouldRevoke ? 'revoked' : 'kept');
+  sidecar.stop('kept');
   const revocationFailed = shouldRevoke && !(await sidecar.revoke());
   if (cause instanceof InitError) throw cause;
   return revocationFailed ? EXIT.failed : EXIT.written;
@@ -106,12 +111,18 @@ async function writeFiles(
   firstLogin: Login,
   stopSignal: Promise<number>,
 ): Promise<{ login: Login; secrets: WrittenSecrets | undefined } | { exitCode: number }> {
-  const { pod } = deps;
+  const { pod, tokens } = deps;
   let login = firstLogin;
   const { vault, role, accessors } = login;
   const token = tokenOf(login);
+  const newToken = login.isResumed ? undefined : token;
   let secrets: WrittenSecrets | undefined;
   try {
+    if (newToken !== undefined) {
+      const areOldLeasesGone = await tokens.revokeUnused(vault);
+      tokens.setAside(newToken);
+      if (!areOldLeasesGone) throw new InitError('vault-unavailable', LEASES_NOT_REVOKED);
+    }
     // Any pod can send a push, so the version counts only now that the push has led to a login.
     const oldKubelet = pod.secrets?.kubeletProblem?.(login.kubeletVersion);
     if (oldKubelet !== undefined) throw oldKubelet;
@@ -126,7 +137,8 @@ async function writeFiles(
       );
       const result = await Promise.race([writing, stopSignal]);
       if (typeof result === 'number') {
-        if (pod.settings.revokeOnExit || !login.isResumed) await revoke(pod, vault, token);
+        if (pod.settings.revokeOnExit) await tokens.revokeAll(vault, token);
+        else await tokens.revokeUnused(vault);
         return { exitCode: result };
       }
       secrets = result;
@@ -134,14 +146,16 @@ async function writeFiles(
     }
     writeCredential(pod.files, pod.settings, login.credential, login);
   } catch (error) {
-    if (token && !login.isResumed) {
-      if (await revoke(pod, vault, token, accessors, REVOKE_AFTER_FAILURE_MS)) forgetToken(pod);
-    }
+    const areLeasesGone = await tokens.revokeUnused(vault, REVOKE_AFTER_FAILURE_MS);
     await login.reportFailure(
       error instanceof InitError ? error.diagnosis : { text: messageOf(error) },
     );
+    // Without STATE_PATH, the next run wouldn't know of these leases.
+    if (!areLeasesGone && pod.settings.statePath === undefined)
+      await Promise.race([tokens.revokeUnused(vault, pod.settings.timeoutMs), stopSignal]);
     throw error;
   }
+  if (token !== undefined) tokens.save(tokenOf(login) ?? token, role, login.loggedInAt);
   pod.log.info({ ...accessors, vaultAddr: sanitize(login.address) }, 'the credential is written');
   await login.reportSuccess();
   return { login, secrets };
@@ -158,7 +172,6 @@ function successMessage(
   if (settings.statePath !== undefined) return HANDED_OVER;
   const { token, accessor, leaseDurationSeconds: ttlSeconds } = clientToken;
   const { shortestTtlMs = Infinity, hasLeases = false, expiring, problems = [] } = secrets ?? {};
-  const appHasToken = settings.writeToken || settings.tokenFile !== undefined;
   const secretTtlSeconds =
     shortestTtlMs === Infinity ? undefined : Math.max(0, Math.round(shortestTtlMs / 1_000));
   return encodeToken(
@@ -168,7 +181,7 @@ function successMessage(
       secretTtlSeconds,
       expiring,
       // If the app does not get the token, `use` tells the controllers whether any leases depend on the token.
-      use: appHasToken ? undefined : hasLeases ? 'leases' : 'none',
+      use: appHasToken(settings) ? undefined : hasLeases ? 'leases' : 'none',
       problems: currentProblems(problems, clock),
     },
     secrets?.versions,

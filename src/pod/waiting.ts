@@ -9,7 +9,7 @@ import type { Login } from './login/login.ts';
 import type { ReverseConnector } from './server/reverse-connector.ts';
 import type { Server } from './server/server.ts';
 import { serveWaitReason } from './server/wait-reason.ts';
-import { forgetToken, saveToken } from './sidecar/resume.ts';
+import type { Tokens } from './sidecar/tokens.ts';
 
 /** No failure is reported before these retries, because a Vault standby may not know the token or the secret yet. */
 const QUICK_RETRIES_MS = [500, 1_500];
@@ -24,6 +24,7 @@ export interface WaitDeps {
   readonly pod: OwnPod;
   readonly server: Server;
   readonly connector: ReverseConnector;
+  readonly tokens: Tokens;
 }
 
 /** Paces the attempts to read a starting pod's secrets. In between, it says why the pod waits, and renews its token. */
@@ -82,7 +83,6 @@ export class Wait implements Disposable {
     );
     const token = { ...this.#token, leaseDurationSeconds };
     serveWaitReason(pod, server, undefined);
-    saveToken(pod, token, this.#login.role, loggedInAt);
     return { ...this.#login, credential: { kind: 'token', token }, loggedInAt };
   }
 
@@ -105,10 +105,8 @@ export class Wait implements Disposable {
   }
 
   #keepToken(): Renewal {
-    const { pod } = this.#deps;
-    const { vault, loggedInAt, isResumed } = this.#login;
-    // If this run is killed, the next one must not tell the controllers that it needs nothing.
-    if (!isResumed) forgetToken(pod);
+    const { pod, tokens } = this.#deps;
+    const { vault, role, loggedInAt, isResumed } = this.#login;
     return new Renewal({
       ...pod,
       settings: { refreshMs: TOKEN_CHECK_MS },
@@ -117,6 +115,7 @@ export class Wait implements Disposable {
       loggedInAt,
       onRenewal: (renewed) => {
         this.#token = renewed;
+        if (isResumed) tokens.save(renewed, role, pod.clock.now());
       },
       signal: this.#stop.signal,
     });

@@ -5,7 +5,7 @@ noticedBy('unit/pod/revocation', {}, [
   {
     title: "revokes a running app's token when a write fails",
     file: 'src/pod/init-container.ts',
-    from: 'token && !login.isResumed',
+    from: 'login.isResumed ? undefined : token',
     to: 'token',
   },
   {
@@ -23,26 +23,26 @@ noticedBy('unit/pod/revocation', {}, [
   {
     title: 'ignores REVOKE_ON_EXIT=false before the files are written',
     file: 'src/pod/init-container.ts',
-    from: 'pod.settings.revokeOnExit || !login.isResumed',
-    to: 'true',
+    from: 'if (pod.settings.revokeOnExit)',
+    to: 'if (true)',
   },
   {
     title: 'leaves a saved token valid when the pod ends early',
     file: 'src/pod/init-container.ts',
-    from: 'pod.settings.revokeOnExit || !login.isResumed',
-    to: '!login.isResumed',
+    from: 'if (pod.settings.revokeOnExit)',
+    to: 'if (false)',
   },
   {
     title: 'leaves a token valid that no app has used',
     file: 'src/pod/init-container.ts',
-    from: 'pod.settings.revokeOnExit || !login.isResumed',
-    to: 'pod.settings.revokeOnExit',
+    from: 'else await tokens.revokeUnused(vault);',
+    to: '',
   },
   {
     title: 'resumes a token that it has revoked',
-    file: 'src/pod/init-container.ts',
-    from: "shouldRevoke ? 'revoked' : 'kept'",
-    to: "'kept'",
+    file: 'src/pod/sidecar/tokens.ts',
+    from: 'saved && isUntouched',
+    to: 'saved',
   },
   {
     title: 'revokes the token in TOKEN_FILE when it gets a new one',
@@ -59,7 +59,7 @@ noticedBy('unit/pod/revocation', {}, [
   {
     title: 'resumes a token that Vault refuses',
     file: 'src/pod/sidecar/resume.ts',
-    from: 'failure !== undefined && !failure.retryable',
+    from: 'failure?.retryable === false',
     to: 'false',
   },
   {
@@ -74,8 +74,8 @@ noticedBy('unit/pod/secrets/jobs', {}, [
   {
     title: 'lets an ordinary init container resume a token',
     file: 'src/pod/sidecar/resume.ts',
-    from: 'pod.settings.keepRenewing ?',
-    to: 'true ?',
+    from: '!settings.keepRenewing || ',
+    to: '',
   },
   {
     title: 'tells the controllers that an app does not need its token',

@@ -97,6 +97,8 @@ async function play(seed: number): Promise<number> {
       );
       // While a sidecar waits for a token, its pod is unready, and the Warning is the leader's: why there is none.
       one.isTold ||= pod.isWaitingForToken;
+      // So it is for a sidecar that can't start, because it can't replace a dead secret.
+      one.isTold ||= !pod.isReady && pod.runs.slice(-2).some((run) => run.end() === 1);
       if (now - one.since <= (REFRESH_S + 60) * 1_000) continue;
       tooLong.add(`${name} ${one.since}`);
       const span = `from ${one.since / 1_000} s to ${now / 1_000} s`;

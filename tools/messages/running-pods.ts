@@ -22,6 +22,7 @@ const TOKEN = { ttlSeconds: 3_600 };
 const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   expired: ['db.json'],
   revoked: ['db.json'],
+  'replacement-has-quote': ['DB_PASSWORD'],
   'variable-expired': ['DB_USER', 'DB_PASSWORD'],
   denied: ['api-key'],
   missing: ['DB_PASSWORD'],

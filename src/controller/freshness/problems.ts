@@ -48,6 +48,7 @@ export interface PodProblem extends Explanation {
 const IMPACT_BY_REASON: Readonly<Partial<Record<ProblemReason, Impact>>> = {
   expired: 'broken',
   revoked: 'broken',
+  'replacement-has-quote': 'broken',
   'variable-expired': 'broken',
   'restart-postponed': 'notice',
   'variable-outdated': 'notice',

@@ -83,8 +83,7 @@ export function readinessOf(
   startedAt: number,
   now: number,
 ): 'ready' | 'warn' | 'unready' {
-  // A restarted sidecar also begins with the warning, because it must pass its startup probe. Otherwise the kubelet
-  // would stop the sidecar, which would revoke the leases of all other secrets.
+  // A secret can have expired when it arrives. Its warning must not be over before the first probe.
   const ageOf = ({ reportFrom }: LocalProblem) => now - Math.max(reportFrom, startedAt);
   if (localProblems.some((problem) => problem.isFatal && ageOf(problem) >= WARNING_DURATION_MS)) {
     return 'unready';

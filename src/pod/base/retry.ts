@@ -1,6 +1,6 @@
 import { type Backoff, backoffDelay } from '../../shared/base/backoff.ts';
 import { pause, type Timing } from '../../shared/base/clock.ts';
-import type { LogFields, Logger } from '../../shared/base/logger.ts';
+import type { Logger } from '../../shared/base/logger.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Secret } from '../../shared/base/secret.ts';
 import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
@@ -26,7 +26,7 @@ const ATTEMPT_TIMEOUT_MS = 6_000;
 /** An attempt with less time can run out at a step that works, so its error says little about the cause. */
 const TELLING_ATTEMPT_MS = 1_000;
 /** The time allowed for a revocation. It is well within the pod's termination grace period, which defaults to 30 s. */
-const REVOKE_TIMEOUT_MS = 5_000;
+export const REVOKE_TIMEOUT_MS = 5_000;
 
 /**
  * Retries until an attempt succeeds or fails permanently, or until the next attempt would start after the deadline.
@@ -56,37 +56,47 @@ export async function retryUntilDeadline<T>(
 }
 
 /**
- * Revokes a token that is no longer used, and retries for up to `timeoutMs` while Vault is unavailable.
- * @param logFields identify the token in the log
- * @returns false if the revocation failed, in which case the reason is logged
+ * What has become of a request to revoke a token.
+ * - `impossible`: It is a batch token.
+ * - `refused`: The token has ended already, or may not revoke itself.
+ * - `not-received`: Vault was unavailable, and has certainly not carried out the request.
+ * - `unconfirmed`: Vault may or may not have carried it out.
  */
+export type Revocation = 'revoked' | 'impossible' | 'refused' | 'not-received' | 'unconfirmed';
+
+/** Revokes a token, retries for up to `timeoutMs` while Vault is unavailable, and logs the outcome. */
 export async function revoke(
   deps: RetryDeps,
   vault: VaultClient,
   { token, accessor }: ClientToken,
-  logFields: LogFields = {},
   timeoutMs = REVOKE_TIMEOUT_MS,
-): Promise<boolean> {
+): Promise<Revocation> {
   const { clock, log } = deps;
   if (accessor === '') {
     log.info(
-      logFields,
+      {},
       'the token is a batch token, which cannot be revoked: it stays valid until its TTL ends',
     );
-    return true;
+    return 'impossible';
   }
-  const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token] };
+  const tokenAccessor = sanitize(accessor, [token]);
+  let maybeDone = false;
+  const onResponseLost = () => {
+    maybeDone = true;
+    return true;
+  };
+  const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token], onResponseLost };
   try {
     await retryUntilDeadline(deps, retryOptions, (options) => revokeSelf(vault, token, options));
-    log.info(logFields, 'revoked the token');
-    return true;
+    log.info({ tokenAccessor }, 'revoked the token');
+    return 'revoked';
   } catch (error) {
     if (!isVaultError(error)) throw error;
-    const reason = error.message;
-    log.warn(
-      { ...logFields, reason },
-      'could not revoke the token: it stays valid until its TTL ends',
-    );
-    return false;
+    const warning = error.retryable
+      ? 'could not revoke the token: it stays valid until its TTL ends'
+      : 'could not revoke the token: it has ended already, or lacks the policy default';
+    log.warn({ tokenAccessor, reason: error.message }, warning);
+    if (maybeDone) return 'unconfirmed';
+    return error.retryable ? 'not-received' : 'refused';
   }
 }

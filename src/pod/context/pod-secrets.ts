@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage } from 'node:http';
+import type { Secret } from '../../shared/base/secret.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
@@ -36,6 +37,12 @@ export interface PodSecrets {
    * @throws InitError
    */
   write(access: VaultAccess, deadlineAt: number, waitAfter?: WaitAfter): Promise<WrittenSecrets>;
+  /**
+   * Call this if the token has ended, or before it is revoked. No app starts with its leases from then on, unless a later
+   * run resumes the token.
+   * @returns whether the token has leases
+   */
+  endLeasesOf?(token: Secret): boolean;
   /** Removes the secrets that another pod has left in the volumes. It throws if that fails. */
   discard?(): void;
   /**
@@ -113,7 +120,7 @@ export interface SecretRotation {
   /** Returns whether any secret would become invalid if the token expired or was revoked. */
   dependsOnToken?(): boolean;
   /** Saves the secrets for the next token, and for the next run of the sidecar. */
-  save?(tokenEndsAt: number): void;
+  save?(): void;
   /**
    * Considers the secrets that should have been renewed or replaced by now, and returns the time left until the first of
    * them expires. The result is negative if it has expired, and undefined if no secret is overdue.

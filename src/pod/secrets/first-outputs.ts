@@ -1,43 +1,64 @@
-/** Reads and renders the secrets of a pod that has none yet. Its app starts with all of them, or not at all. */
+/** Reads and renders the secrets that a pod doesn't have yet. Its app starts with all of them, or not at all. */
 import { isDeepStrictEqual } from 'node:util';
 import { InitError, mergeErrors } from '../../shared/wire/termination.ts';
 import type { PodSecretsDeps, WaitAfter } from '../context/pod-secrets.ts';
 import { planSecrets, requestedSecrets, type SecretPlan } from './plan/plan.ts';
 import { looksLikeAction, type RequestedSecret, requestFor, requestKey } from './read/request.ts';
+import { expiresAt } from './refresh/due-time.ts';
+import { ignoreVaultError, isRevocable, renewLease } from './refresh/leases.ts';
 import { type Output, type OutputDeps, renderOutputs } from './write/outputs.ts';
 
-type FirstDeps = PodSecretsDeps & OutputDeps & { readonly plan: SecretPlan };
+export type FirstDeps = PodSecretsDeps & OutputDeps & { readonly plan: SecretPlan };
 
 /** After a longer wait, the secrets that were read before it may have changed or expired. */
-const STALE_AFTER_MS = 5_000;
+export const STALE_AFTER_MS = 5_000;
 const POSTPONED = new InitError('secret-rejected', 'no lease is requested yet');
 
 /**
  * Tries again for as long as `waitAfter` says so. Each attempt asks Vault only for what has failed.
+ * @param plan the part of the pod's plan that is to be read
  * @throws InitError
  */
-export async function awaitOutputs(deps: FirstDeps, waitAfter: WaitAfter): Promise<Output[]> {
-  const { clock, reader, plan, environment, settings } = deps;
+export async function awaitOutputs(
+  deps: FirstDeps,
+  plan: SecretPlan,
+  waitAfter: WaitAfter,
+): Promise<Output[]> {
+  const { clock, reader, environment, settings } = deps;
   const startedAt = clock.now();
+  const saved = new Set(reader.answers.keys());
   for (;;) {
-    const stale = clock.now() - startedAt > STALE_AFTER_MS ? [...reader.answers.keys()] : [];
+    const hasWaited = clock.now() - startedAt > STALE_AFTER_MS;
+    const stale = hasWaited ? [...reader.answers.keys()].filter((key) => !saved.has(key)) : [];
     try {
-      const outputs = await readOutputs(deps);
-      for (const key of stale) reader.answers.delete(key);
-      return stale.length === 0 ? outputs : await readOutputs(deps);
+      const outputs = await readOutputs({ ...deps, plan });
+      await Promise.all(stale.map((key) => renewOrDrop(deps, key)));
+      return stale.length === 0 ? outputs : await readOutputs({ ...deps, plan });
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const mistakes = error.parts.flatMap(({ diagnosis }) => diagnosis.mistakes ?? []);
-      const faulty = mistakes.flatMap(({ path, field }) =>
-        path && field ? requestKey(requestFor(path)) : [],
+      const faulty = mistakes.flatMap(({ path, field, kind }) =>
+        path && field && kind !== 'unknown-field' ? requestKey(requestFor(path)) : [],
       );
-      // A secret that lacks a field has to be read again, and at once if that answer was an old one.
+      // A KV secret that lacks a field has to be read again, and at once if that answer was an old one.
       for (const key of faulty) reader.answers.delete(key);
       if (!faulty.some((key) => stale.includes(key))) await waitAfter(error);
       // Someone may have corrected a template or an annotation instead, which the next run will use.
-      if (!isDeepStrictEqual(planSecrets(environment, settings).files, plan.files)) throw error;
+      if (!isDeepStrictEqual(planSecrets(environment, settings).files, deps.plan.files))
+        throw error;
     }
   }
+}
+
+/** Drops an old answer, so that it is read again. But a pod keeps a lease for as long as it lives. */
+async function renewOrDrop({ clock, reader }: FirstDeps, key: string): Promise<void> {
+  const answer = reader.answers.get(key);
+  if (answer !== undefined && isRevocable(answer)) {
+    const renewal = await ignoreVaultError(renewLease(reader.access, answer));
+    if (renewal?.kind === 'renewed') answer.endsAt = clock.now() + renewal.ttlMs;
+    if (renewal?.kind !== 'gone' && expiresAt(answer) > clock.now()) return;
+  }
+  reader.answers.delete(key);
 }
 
 /**

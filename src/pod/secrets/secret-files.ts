@@ -10,16 +10,20 @@ import type {
 } from '../context/pod-secrets.ts';
 import { hasSidecar } from '../settings/settings.ts';
 import type { Problem } from '../settings/variables.ts';
-import { awaitOutputs, readOutputs } from './first-outputs.ts';
+import { awaitOutputs, readOutputs, STALE_AFTER_MS } from './first-outputs.ts';
 import { KUBELET_ENV_FILE } from './plan/annotations.ts';
 import { planSecrets, type SecretPlan } from './plan/plan.ts';
+import type { SecretAnswer } from './read/answer.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
+import { isRevocable } from './refresh/leases.ts';
 import { reportVersions } from './refresh/report-versions.ts';
 import { Restarts } from './refresh/restarts.ts';
 import { Rotation } from './refresh/rotation.ts';
 import { type SecretsStore, secretsStore } from './refresh/saved-secrets.ts';
+import { replaceDeadSecrets } from './restored-outputs.ts';
+import { AppGate } from './write/app-gate.ts';
 import { discardFiles } from './write/discard-files.ts';
 import {
   answersIn,
@@ -30,7 +34,7 @@ import {
   type Output,
   renderOutputs,
 } from './write/outputs.ts';
-import { holdAppsBack, writeFiles } from './write/write-files.ts';
+import { holdAppsBack } from './write/write-files.ts';
 
 /**
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
@@ -43,10 +47,13 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const envFile = plan.files.find(({ source }) => source.kind === 'variables');
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const kept = loadKeptVersions(deps);
-  const writeDeps = { ...deps, plan, kept, restarts, store: secretsStore(deps) };
+  const gate = new AppGate({ ...deps, plan });
+  const store = secretsStore(deps, gate);
+  const writeDeps = { ...deps, plan, kept, restarts, gate, store };
   holdAppsBack(writeDeps);
   return {
     write: (...args) => writeSecrets(writeDeps, ...args),
+    endLeasesOf: store.endLeasesOf,
     discard: () => discardFiles(writeDeps),
     answerProbe: (container, request) => restarts.answerProbe(container, request),
     kubeletProblem: (version) => {
@@ -63,12 +70,13 @@ interface WriteDeps extends PodSecretsDeps {
   readonly kept: KeptVersions;
   readonly restarts: Restarts;
   readonly store: SecretsStore;
+  readonly gate: AppGate;
 }
 
 /**
  * Reads the secrets and writes their files, once after each login. If the sidecar has restarted or logged in again, the
- * files already exist and the app is running. A secret that fails then keeps its last value and does not cause an
- * error.
+ * files already exist and the app may be running. A secret that fails then keeps its last value and does not cause an
+ * error, unless this run is starting and that value no longer works.
  */
 async function writeSecrets(
   deps: WriteDeps,
@@ -76,42 +84,57 @@ async function writeSecrets(
   deadlineAt: number,
   waitAfter?: WaitAfter,
 ): Promise<WrittenSecrets> {
-  const { clock, log, plan, restarts, store, environment, settings } = deps;
+  const { clock, log, plan, restarts, store, gate, environment, settings } = deps;
   const { token } = access.login;
   const { serviceAccountLogin } = settings;
   const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
+  const save = (outputs: readonly Output[]) => {
+    const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
+    store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
+  };
+
   const reading = { ...deps, reader };
-  const readFirst = () =>
-    waitAfter ? awaitOutputs(reading, waitAfter) : readOutputs(reading, deadlineAt);
-  const rendered = await (restored.outputs.length === 0 ? readFirst() : renderOutputs(reading));
-  const outputs = keepLastValues(rendered, restored.outputs);
+  const read = (part: SecretPlan) => {
+    // A lease is saved as it arrives, so that the next run knows of it even if this one fails.
+    reader.onLoad = (answer) => answer && isRevocable(answer) && save(restored.outputs);
+    if (restored.outputs.length > 0) save(restored.outputs);
+    return waitAfter
+      ? awaitOutputs(reading, part, waitAfter)
+      : readOutputs({ ...reading, plan: part }, deadlineAt);
+  };
+  const last = gate.hasWritten
+    ? restored.outputs
+    : await replaceDeadSecrets(reading, restored.outputs, read);
+  const rendered = await (restored.outputs.length === 0 ? read(plan) : renderOutputs(reading));
+  reader.onLoad = undefined;
+  const outputs = keepLastValues(rendered, last);
 
   const files = filesOf(plan, outputs);
   // The last run may have been killed after it replaced the files, and before it told the app.
   const isReplaced = (old: Output) => !hasSameContent(old, findOutput(outputs, old) ?? old);
-  const changed = writeFiles(deps, files) || restored.outputs.some(isReplaced);
+  const changed = gate.write(files) || restored.outputs.some(isReplaced);
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(
     changed,
     outputs.map(({ name }) => name),
   );
   if (!hasSidecar(settings)) warnAboutExpiry(deps, outputs);
-  else if (!settings.keepRenewing) {
-    // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
-    const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
-    store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
-  }
+  // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
+  else if (!settings.keepRenewing) save(outputs);
 
-  const lifetimes = answersIn(outputs).map(({ lifetime }) => lifetime);
+  const answers = answersIn(outputs);
   const reportFrom = clock.now();
+  // A lease from before a wait can have less than its TTL left.
+  const ttlOf = ({ lifetime: { ms }, endsAt }: SecretAnswer) =>
+    endsAt - reportFrom < ms - STALE_AFTER_MS ? endsAt - reportFrom : ms;
   return {
     summary: {
-      shortestTtlMs: Math.min(...lifetimes.map(({ ms }) => ms)),
+      shortestTtlMs: Math.min(...answers.map(ttlOf)),
       expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
-      hasLeases: lifetimes.some(({ kind }) => kind === 'leased'),
+      hasLeases: answers.some(({ lifetime }) => lifetime.kind === 'leased'),
       problems: emptyVariables(outputs, environment).map((name) => ({
         reason: 'variable-empty',
         name,

@@ -151,6 +151,10 @@ export function hasSidecar(settings: Pick<Settings, 'keepRenewing' | 'statePath'
   return settings.keepRenewing || settings.statePath !== undefined;
 }
 
+export function appHasToken({ writeToken, tokenFile }: Settings): boolean {
+  return writeToken || tokenFile !== undefined;
+}
+
 function readMode(reader: EnvironmentReader): Mode {
   const retrieveToken = isNotFalse(reader, 'RETRIEVE_TOKEN');
   const unwrapSecret = isNotFalse(reader, 'UNWRAP_SECRET');

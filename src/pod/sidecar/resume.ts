@@ -3,22 +3,20 @@
  * a credential that a controller sends to the pod.
  */
 
-import { Secret } from '../../shared/base/secret.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import type { ClientToken } from '../../shared/vault/token.ts';
-import type { Answer } from '../../shared/wire/push-answer.ts';
+import { type Answer, withReason } from '../../shared/wire/push-answer.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import type { OwnPod } from '../context/pod.ts';
 import { errorIfTokenInvalid } from '../credential/renewal.ts';
-import { fromUnixTime, type StateFile, stateFile, toUnixTime } from '../credential/state-file.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from '../login/login.ts';
 import { declinePushes } from '../login/push/push-endpoint.ts';
 import { DONE, refusal } from '../login/push/push-selector.ts';
 import { connectToPinnedVault } from '../login/vault-connection.ts';
 import type { Server } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
+import { appHasToken } from '../settings/settings.ts';
 import { keepIfBetter, type TokenUsage, takeSavedTokenUsage } from './denials.ts';
-import { FormerTokens } from './former-tokens.ts';
+import type { Tokens } from './tokens.ts';
 
 /**
  * If Vault takes longer to verify a saved token, the sidecar uses the token unverified. The app is already running, and
@@ -35,36 +33,32 @@ const PUSH_NOT_NEEDED = refusal(
   'VAULT_ROLE is set, so this container needs no push: remove the annotation vault-approle',
 );
 
-/** The token as it is stored in `token.json`. */
-interface SavedToken extends Omit<ClientToken, 'token'> {
-  readonly token: string;
-  readonly role: string;
-  /** The time from which the TTL counts, in milliseconds since the Unix epoch. */
-  readonly renewedAt: number;
-  /** Whether an ordinary init container saved the token for the sidecar that follows it, as in a Job. */
-  readonly isHandedOver?: boolean;
-}
-
 /**
  * Resumes with the token that the sidecar's previous run or a preceding init container saved, so that the app's leases
- * stay valid. If there is no valid saved token, it calls `logIn` and saves the new token.
+ * stay valid. If there is no valid saved token, it calls `logIn`.
  */
-export async function resumeOrLogIn(pod: OwnPod, server: Server, logIn: LogIn): Promise<Login> {
+export async function resumeOrLogIn(
+  pod: OwnPod,
+  server: Server,
+  logIn: LogIn,
+  tokens: Tokens,
+): Promise<Login> {
   const decline = (answer: Answer) =>
     declinePushes(server, logsInItself(pod.settings) ? PUSH_NOT_NEEDED : answer, pod.log);
   decline(CHECKING_SAVED_TOKEN);
   const tokenUsage = takeSavedTokenUsage(pod);
-  const resumed = pod.settings.keepRenewing ? await resume(pod) : undefined;
-  if (resumed !== undefined) {
-    // `tokenUsage` exists only if the previous run exited after Vault denied a request, in order to try a new token.
-    const better = tokenUsage && (await tryNewToken(pod, server, logIn, resumed, tokenUsage));
-    if (better === undefined) decline(DONE);
-    return better ?? resumed;
-  }
-  const login = await logIn(pod, server);
-  const { credential, role, loggedInAt } = login;
-  if (credential.kind === 'token') saveToken(pod, credential.token, role, loggedInAt);
-  return login;
+  const resumed = await resume(pod, tokens);
+  if (resumed === undefined) return await logIn(pod, server);
+  // `tokenUsage` exists only if the previous run exited after Vault denied a request, in order to try a new token.
+  const better = tokenUsage && (await tryNewToken(pod, server, logIn, tokens, resumed, tokenUsage));
+  if (better !== undefined) return better;
+  decline(DONE);
+  return {
+    ...resumed,
+    reportWait: (diagnosis) =>
+      decline({ result: 'write-failed', ...withReason(diagnosis), tokenUsed: false }),
+    reportSuccess: async () => decline(DONE),
+  };
 }
 
 /**
@@ -75,6 +69,7 @@ async function tryNewToken(
   pod: OwnPod,
   server: Server,
   logIn: LogIn,
+  tokens: Tokens,
   oldLogin: Login,
   { needs, isInUse }: TokenUsage,
 ): Promise<Login | undefined> {
@@ -95,54 +90,48 @@ async function tryNewToken(
     const { credential, accessors, loggedInAt } = oldLogin;
     return { ...newLogin, credential, accessors, loggedInAt, isResumed: true };
   }
-  const oldTokenEndsAt = oldLogin.loggedInAt + oldToken.leaseDurationSeconds * 1_000;
-  new FormerTokens(pod).add(oldToken, oldTokenEndsAt, isInUse);
-  saveToken(pod, newToken, newLogin.role, newLogin.loggedInAt);
+  const endsAt = oldLogin.loggedInAt + oldToken.leaseDurationSeconds * 1_000;
+  tokens.setAside(oldToken, { endsAt, isInUse });
   log.info(newLogin.accessors, 'logged in again, because the last token had lost its rights');
   return newLogin;
 }
 
-export function saveToken(pod: OwnPod, token: ClientToken, role: string, renewedAt: number): void {
-  tokenStateFile(pod).write(() => ({
-    ...token,
-    token: token.token.reveal(),
-    role,
-    renewedAt: toUnixTime(pod.clock, renewedAt),
-    isHandedOver: !pod.settings.keepRenewing,
-  }));
-}
-
-/** Deletes the saved token, so that the sidecar's next run logs in again. */
-export function forgetToken(pod: OwnPod): void {
-  tokenStateFile(pod).remove();
-}
-
-function tokenStateFile(pod: OwnPod): StateFile {
-  return stateFile(pod, 'token.json');
-}
-
-/** Returns a login with the saved token, or undefined if there is no such token or Vault no longer accepts it. */
-async function resume(pod: OwnPod): Promise<Login | undefined> {
+/** Returns a login with the saved token. A token that can't be resumed is set aside. */
+async function resume(pod: OwnPod, tokens: Tokens): Promise<Login | undefined> {
   const { clock, log, settings } = pod;
-  const saved = tokenStateFile(pod).read() as SavedToken | undefined;
-  // `pinnedVault` is the Vault that VAULT_ADDR names. Without it, only a push could tell the sidecar Vault's address.
-  if (saved === undefined || settings.pinnedVault === undefined) return undefined;
-  const { role, renewedAt, isHandedOver, ...rest } = saved;
-  const token = { ...rest, token: new Secret(saved.token) };
+  const saved = tokens.saved();
+  if (saved === undefined) return undefined;
+  const { token, role, renewedAt, isHandedOver } = saved;
+  const endsAt = renewedAt + token.leaseDurationSeconds * 1_000;
+  // An ordinary init container runs before the app, so nothing uses the token any more. `pinnedVault` is the Vault that
+  // VAULT_ADDR names. Without it, only a push could tell the sidecar Vault's address.
+  if (!settings.keepRenewing || settings.pinnedVault === undefined) {
+    tokens.setAside(token, { endsAt, isInUse: settings.keepRenewing });
+    return undefined;
+  }
   const connection = connectToPinnedVault(pod, settings.pinnedVault);
-  const login = loginWithToken(connection, token, role, fromUnixTime(clock, renewedAt));
+  const login = loginWithToken(connection, token, role, renewedAt);
   const failure = await errorIfTokenInvalid(login.vault, token.token, {
     deadlineMs: VERIFY_TIMEOUT_MS,
   }).catch(vaultFailure);
   const source = isHandedOver ? 'the init container' : 'its last run';
-  if (failure !== undefined && !failure.retryable) {
-    log.info(
-      login.accessors,
-      `Vault no longer accepts the token that the sidecar has from ${source}: getting a new one`,
-    );
-    login.vault.close();
-    return undefined;
+  const isRefused = failure?.retryable === false;
+  if (isRefused || (failure !== undefined && endsAt <= clock.now())) {
+    const hasLeases = pod.secrets?.endLeasesOf?.(token.token);
+    // While Vault is down, an app that needs nothing from an expired token can still start with its saved secrets.
+    if (isRefused || hasLeases || appHasToken(settings)) {
+      const message = isRefused
+        ? `Vault no longer accepts the token that the sidecar has from ${source}`
+        : `the token that the sidecar has from ${source} has expired`;
+      log.info(login.accessors, `${message}: getting a new one`);
+      // The answer to its last renewal may have been lost, so an expired token is revoked too.
+      tokens.setAside(token, isRefused ? { endsAt: clock.now() } : {});
+      login.vault.close();
+      return undefined;
+    }
   }
+  // The last run may have been killed while the token was in both files.
+  tokens.save(token, role, renewedAt);
   log.info(login.accessors, `the sidecar goes on with the token and leases of ${source}`);
   return { ...login, isResumed: true };
 }

@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { pause } from '../../shared/base/clock.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
-import { revoke } from '../base/retry.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { SecretRotation, WrittenSecrets } from '../context/pod-secrets.ts';
 import { rewriteOrWarn, writeCredential } from '../credential/credential-files.ts';
@@ -10,15 +9,14 @@ import { type Login, loginWithToken } from '../login/login.ts';
 import { requestTokenWithRetries } from '../login/service-account.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
 import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
-import { FormerTokens } from './former-tokens.ts';
 import type { SidecarHealth } from './probes.ts';
-import { forgetToken, saveToken } from './resume.ts';
+import type { Tokens } from './tokens.ts';
 
 /**
- * What happens to a token when the sidecar stops renewing it. A `spent` token is no longer usable or expires soon, a
- * `revoked` token is about to be revoked, and a `kept` token stays valid for the sidecar's next run.
+ * What happens to a token when the sidecar stops renewing it. A `spent` token is no longer usable or expires soon, and
+ * a `kept` token is resumed by the sidecar's next run, unless it is revoked.
  */
-type TokenOutcome = 'spent' | 'revoked' | 'kept';
+type TokenOutcome = 'spent' | 'kept';
 
 /** The init container after it has written its files, if it keeps running as a native sidecar. */
 export interface Sidecar extends SidecarHealth {
@@ -36,8 +34,7 @@ export interface Sidecar extends SidecarHealth {
 
 /** The dependencies that all successive tokens of the sidecar share. */
 interface SidecarDeps extends OwnPod {
-  /** The tokens that have been replaced, and may still have to be revoked. */
-  readonly formerTokens: FormerTokens;
+  readonly tokens: Tokens;
   /** Logs in again after a denial. It is undefined if the controller pushes the pod's credentials. */
   readonly tryNewLogin: TryNewLogin | undefined;
 }
@@ -51,6 +48,7 @@ const MAX_LOGIN_DELAY_MS = 5 * 60_000;
  */
 export function startSidecar(
   pod: OwnPod,
+  tokens: Tokens,
   firstLogin: Login,
   firstToken: ClientToken,
   secrets: WrittenSecrets | undefined,
@@ -61,10 +59,9 @@ export function startSidecar(
   const { signal } = controller;
   const serviceAccountLogin =
     settings.serviceAccountLogin?.gets === 'token' ? settings.serviceAccountLogin : undefined;
-  const formerTokens = new FormerTokens(pod);
   const deps = {
     ...pod,
-    formerTokens,
+    tokens,
     tryNewLogin: serviceAccountLogin && rateLimitedLogins(pod, vault, serviceAccountLogin),
   };
   let login = firstLogin;
@@ -80,7 +77,7 @@ export function startSidecar(
       token = cause === 'spent' ? await replaceSpent(login, token) : cause;
       login = loginWithToken(firstLogin, token, role, clock.now());
       current.stop('spent');
-      saveToken(pod, token, role, login.loggedInAt);
+      tokens.save(token, role, login.loggedInAt);
       const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
       signal.throwIfAborted();
       writeCredential(files, settings, login.credential, login);
@@ -105,13 +102,7 @@ export function startSidecar(
       controller.abort();
       current.stop(outcome);
     },
-    async revoke() {
-      const [isRevoked] = await Promise.all([
-        revoke(pod, vault, token),
-        formerTokens.revoke(vault, 'all'),
-      ]);
-      return isRevoked;
-    },
+    revoke: () => tokens.revokeAll(vault, token),
   };
 }
 
@@ -146,12 +137,14 @@ function keepTokenFresh(
   token: ClientToken,
   secrets?: WrittenSecrets,
 ) {
-  const { clock, files, settings, log, formerTokens } = pod;
+  const { clock, files, settings, log, tokens } = pod;
   const { vault, role, loggedInAt } = login;
   const controller = new AbortController();
   const { signal } = controller;
   const onRenewal = (renewed: ClientToken, hasChanged: boolean) => {
-    saveToken(pod, renewed, role, clock.now());
+    tokens.save(renewed, role, clock.now());
+    // The secrets' state says when their leases end, which depends on the token.
+    rotation?.save?.();
     if (!hasChanged) return;
     rewriteOrWarn(log, 'could not write the new TTL of the token to its file', () =>
       writeCredential(files, settings, { kind: 'token', token: renewed }, login),
@@ -178,9 +171,13 @@ function keepTokenFresh(
     signal,
   });
   const rotation: SecretRotation | undefined = secrets?.keepFresh(denials, signal);
-  void formerTokens.revoke(vault, 'unused');
+  void tokens.revokeUnused(vault);
   return {
-    spent: renewal.spent.then(() => 'spent' as const),
+    spent: renewal.spent.then(() => {
+      // A new login can take long, and until then no app may start with the leases of a revoked token.
+      if (!signal.aborted) rotation?.save?.();
+      return 'spent' as const;
+    }),
     denials,
     problems: () => [
       ...tokenFiles.flatMap((name) => renewal.problems(name)),
@@ -192,9 +189,9 @@ function keepTokenFresh(
     }),
     stop(outcome: TokenOutcome): void {
       controller.abort();
-      if (outcome === 'spent') formerTokens.add(token, renewal.endsAt, isInUse());
-      if (outcome !== 'kept') forgetToken(pod);
-      rotation?.save?.(outcome === 'revoked' ? clock.now() : renewal.endsAt);
+      if (outcome === 'spent')
+        tokens.setAside(token, { endsAt: renewal.endsAt, isInUse: isInUse() });
+      rotation?.save?.();
     },
   };
 }

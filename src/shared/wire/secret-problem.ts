@@ -14,6 +14,7 @@ import { A_REAL_SECRET } from './from-vault.ts';
 export const PROBLEM_REASONS = [
   'expired',
   'revoked',
+  'replacement-has-quote',
   'variable-expired',
   'denied',
   'missing',
@@ -73,6 +74,11 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   revoked: () => [
     'the lease was revoked, and the secret could not be replaced',
     `${FIND_CAUSE}, and check the role's access and the secrets engine`,
+  ],
+  // This tells any caller that the value has a quote somewhere. That is little, and the app is down until someone knows.
+  'replacement-has-quote': () => [
+    'the last value no longer works, and the new one has a single quote, which a variable cannot contain',
+    'take the quote out of the password policy in Vault and rotate the secret again, or put the value into a file',
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,

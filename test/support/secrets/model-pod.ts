@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, every, pause, stoppable } from '../../../src/shared/base/clock.ts';
-import type { VaultClient } from '../../../src/shared/vault/client/vault-client.ts';
+import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
 import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
 import type { SecretProblem } from '../../../src/shared/wire/secret-problem.ts';
 import { InitError } from '../../../src/shared/wire/termination.ts';
@@ -35,9 +35,12 @@ const RESTART_MS = 10_000;
 export class ModelPod implements Disposable {
   /** The kubelet's ProbeWarning Events. */
   readonly warnings: { readonly at: number; readonly text: string }[] = [];
-  /** The variables that the app read at its last start. Undefined before its first start. */
+  /** The variables that the app read at its start. Undefined while it doesn't run. */
   variables: Readonly<Record<string, string>> | undefined;
   appStarts = 0;
+  onAppStart?: () => void;
+  /** Sees each of Vault's answers and errors that reaches our container. */
+  onAnswer?: (request: VaultRequest, answer: unknown) => void;
   isReady = false;
   /** Whether the sidecar needs a new token, and Vault is away. */
   isWaitingForToken = false;
@@ -53,6 +56,10 @@ export class ModelPod implements Disposable {
   /** Ends the sidecar's process; undefined while it waits for its restart. */
   #end: (() => void) | undefined;
   #livenessFailures = 0;
+  /** Whether our container's startup probe has passed since all containers last stopped. */
+  #isInitialized = false;
+  /** The run during which all containers were last stopped. */
+  #stopping: ReturnType<typeof virtualPod> | undefined;
 
   constructor(clock: Clock, vault: ModelVault, spec: ModelPodSpec) {
     [this.#clock, this.#vault, this.#spec] = [clock, vault, spec];
@@ -72,6 +79,10 @@ export class ModelPod implements Disposable {
 
   get sidecar(): ReturnType<typeof virtualPod> {
     return this.runs.at(-1) as ReturnType<typeof virtualPod>;
+  }
+
+  get isSidecarRunning(): boolean {
+    return this.#end !== undefined;
   }
 
   path(name: string): string {
@@ -103,6 +114,40 @@ export class ModelPod implements Disposable {
     this.#clock.callAt(this.#clock.now() + RESTART_MS, () => this.#startSidecar());
   }
 
+  /** Sends SIGTERM to the sidecar, and SIGKILL after the grace period. */
+  stopSidecar(graceMs: number): void {
+    const run = this.sidecar;
+    run.stop();
+    this.#clock.callAt(this.#clock.now() + graceMs, () => {
+      if (run === this.sidecar) this.killSidecar();
+    });
+  }
+
+  /** The kubelet starts the app again without asking the sidecar. */
+  restartApp(): void {
+    const wasRunning = this.variables !== undefined;
+    this.variables = undefined;
+    if (wasRunning) void this.#startAppSoon();
+  }
+
+  /** As after the loss of the sandbox: the volumes stay, and the app waits for the startup probe of the next run. */
+  restartAll(graceMs: number): void {
+    this.#isInitialized = false;
+    this.#stopping = this.sidecar;
+    if (graceMs === 0) this.killSidecar();
+    else this.stopSidecar(graceMs);
+    this.restartApp();
+  }
+
+  /** The volumes are in memory, so a node's reboot empties them. */
+  reboot(): void {
+    this.restartAll(0);
+    for (const folder of [this.path('volume'), this.path('state')]) {
+      rmSync(folder, { recursive: true });
+      mkdirSync(folder);
+    }
+  }
+
   [Symbol.dispose](): void {
     this.#kubelet[Symbol.dispose]();
     this.#end?.();
@@ -113,7 +158,13 @@ export class ModelPod implements Disposable {
     const clock = processClock(this.#clock);
     let isAlive = true;
     const vault: VaultClient = {
-      send: (request) => (isAlive ? this.#vault.client.send(request) : new Promise(() => {})),
+      send: async (request) => {
+        const answer = isAlive && (await this.#vault.client.send(request).catch((error) => error));
+        if (!isAlive) return await new Promise(() => {});
+        this.onAnswer?.(request, answer);
+        if (answer instanceof Error) throw answer;
+        return answer;
+      },
       close() {},
     };
     const newToken = async (until: number) => {
@@ -150,18 +201,38 @@ export class ModelPod implements Disposable {
     if (this.#spec.restarts && this.variables !== undefined) {
       this.#livenessFailures =
         (await get('/livez/app')).status < 400 ? 0 : this.#livenessFailures + 1;
-      if (this.#livenessFailures >= 3) this.#startApp();
+      if (this.#livenessFailures >= 3 && !this.#startApp()) this.restartApp();
     }
     const { status, body: text } = await get('/readyz');
     this.isReady = status < 400;
     if (status === 300) this.warnings.push({ at: this.#clock.now(), text });
-    if (this.isReady && this.variables === undefined) this.#startApp();
+    if (this.appStarts > 0) return;
+    this.#isInitialized = this.isReady && this.sidecar !== this.#stopping;
+    this.#startApp();
   }
 
-  #startApp(): void {
+  /** The startup probe runs once a second. */
+  async #startAppSoon(): Promise<void> {
+    do {
+      await pause(this.#clock, 1_000);
+      if (this.#end && this.sidecar !== this.#stopping && !this.#isInitialized) {
+        const run = this.sidecar;
+        // A process that is killed never answers.
+        const reply = await Promise.race([run.get('/readyz'), pause(this.#clock, 1_000)]);
+        this.#isInitialized = !!reply && reply.status < 400 && run !== this.#stopping;
+      }
+    } while (!this.#startApp());
+  }
+
+  /** The kubelet can't create a container without its file of variables. */
+  #startApp(): boolean {
+    if (!this.#isInitialized || (this.#spec.env && this.file('.vault-env') === undefined))
+      return false;
     this.#livenessFailures = 0;
     this.variables = this.latestVariables();
     this.appStarts += 1;
+    this.onAppStart?.();
+    return true;
   }
 }
 

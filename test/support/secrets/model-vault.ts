@@ -1,4 +1,4 @@
-import type { Clock } from '../../../src/shared/base/clock.ts';
+import { type Clock, pause } from '../../../src/shared/base/clock.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
 import {
@@ -30,13 +30,19 @@ export class ModelVault {
   acceptedJwt = 'first-jwt';
   /** The paths that the policy denies. */
   readonly denied = new Set<string>();
+  /** The paths of database roles that don't exist. */
+  readonly missingRoles = new Set<string>();
+  /** The paths that get a 503, which doesn't tell the client whether the request was carried out. */
+  readonly failing = new Set<string>();
+  /** How long the database takes to create a user. */
+  createsUserInMs = 0;
   /** The path prefixes that are denied to tokens created from now on. Earlier tokens keep their own list. */
   roleLacks: readonly string[] = [];
   readonly #lacks = new Map<Life, readonly string[]>();
   readonly kv = new Map<string, Readonly<Record<string, string>>>();
   readonly tokens = new Map<string, Life>();
   /** The leases, keyed by the name of their database user. */
-  readonly leases = new Map<string, Life & { readonly token: Life }>();
+  readonly leases = new Map<string, Life & { readonly token: Life; readonly path: string }>();
   readonly requests: string[] = [];
   /** Gives each new user its password. */
   passwordOf = (user: string) => `password-of-${user}`;
@@ -55,7 +61,11 @@ export class ModelVault {
   }
 
   readonly client: VaultClient = {
-    send: async (request) => JSON.stringify(this.#answer(request)),
+    send: async (request) => {
+      if (this.createsUserInMs > 0 && request.path.startsWith('database/creds/'))
+        await pause(this.#clock, this.createsUserInMs);
+      return JSON.stringify(this.#answer(request));
+    },
     close() {},
   };
 
@@ -83,6 +93,10 @@ export class ModelVault {
     return this.#isAlive(lease) && this.#isAlive(lease?.token);
   }
 
+  users(): string[] {
+    return [...this.leases.keys()].filter((user) => this.hasUser(user));
+  }
+
   /** Deletes the policy that lets the existing tokens use a mount. */
   deletePolicyOf(mount: string): void {
     for (const [token, lacks] of this.#lacks) this.#lacks.set(token, [...lacks, mount]);
@@ -100,6 +114,8 @@ export class ModelVault {
     const { lease: leaseTtl, maxLease, token: tokenTtl, maxToken } = this.#lifetimes;
     this.requests.push(path);
     if (this.isAway) throw new RetryableVaultError('unreachable', name, 'no answer');
+    if (this.failing.has(path))
+      throw new RetryableVaultError('unavailable', name, 'HTTP 503', { maybeDone: true });
     if (path === 'auth/kubernetes/login') return this.#answerLogin(name, body);
     const token = this.tokens.get(sent instanceof Secret ? sent.reveal() : '');
     const lacks = (at: string) =>
@@ -140,9 +156,11 @@ export class ModelVault {
     if (path.startsWith('sys/internal/ui/mounts/')) {
       return { data: { type: 'kv', path: 'secret/', options: { version: '2' } } };
     }
+    if (this.missingRoles.has(path))
+      throw new FinalVaultError('rejected', name, 'HTTP 400: unknown role');
     if (path.startsWith('database/creds/')) {
       const username = `user-${this.leases.size + 1}`;
-      this.leases.set(username, { ...this.#life(leaseTtl, maxLease), token });
+      this.leases.set(username, { ...this.#life(leaseTtl, maxLease), token, path });
       const data = { username, password: this.passwordOf(username), host: 'db' };
       return { lease_id: `${path}/${username}`, lease_duration: leaseTtl, renewable: true, data };
     }

@@ -78,6 +78,15 @@ export function hasRotationSchedule(answer: SecretAnswer): boolean {
   return answer.lifetime.kind === 'rotated' && Boolean(fieldsOf(answer)['rotation_schedule']);
 }
 
+/** Whether Vault has rotated a static role's password between two reads, and not just changed when it will do so. */
+export function wasRotated(current: SecretAnswer, next: SecretAnswer): boolean {
+  const credentialOf = (answer: SecretAnswer) =>
+    JSON.stringify(
+      Object.entries(fieldsOf(answer)).filter(([name]) => /password|key|secret/.test(name)),
+    );
+  return current.lifetime.kind === 'rotated' && credentialOf(current) !== credentialOf(next);
+}
+
 /** Two readings of one `ttl` can be this far apart, because it is rounded to seconds and the answer takes time. */
 const TTL_TOLERANCE_MS = 5_000;
 

@@ -37,6 +37,8 @@ export class SecretReader {
   readonly answers = new Map<string, SecretAnswer | undefined>();
   readonly access: VaultAccess;
   readonly mounts: Mounts;
+  /** Called when `load` has stored an answer. */
+  onLoad: ((answer: SecretAnswer | undefined) => void) | undefined;
   readonly #deps: RetryDeps;
   readonly #kept: KeptVersions;
   readonly #sender: SecretSender;
@@ -73,6 +75,7 @@ export class SecretReader {
       try {
         const answer = await this.read(requested, deadlineAt && deadlineAt - clock.now());
         this.answers.set(requestKey(request), answer);
+        this.onLoad?.(answer);
         this.#loggedErrors.delete(request.path);
         return;
       } catch (error) {

@@ -11,6 +11,24 @@ export const ROTATION_GRACE_MS = 30_000;
 /** Vault checks at this interval which static roles are due for rotation. */
 const ROTATION_TICK_MS = 5_000;
 
+/**
+ * Returns when a secret stops working. A lease ends with its token at the latest. Vault may rotate a static role's
+ * password (`rotated`) a little late.
+ */
+export function expiresAt(
+  { lifetime: { kind }, endsAt }: SecretAnswer,
+  tokenEndsAt = Infinity,
+): number {
+  if (kind === 'leased') return Math.min(endsAt, tokenEndsAt);
+  return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
+}
+
+/** Records that a secret has stopped working, even if it wasn't due to. */
+export function endNow(answer: SecretAnswer, now: number): void {
+  const graceMs = answer.lifetime.kind === 'rotated' ? ROTATION_GRACE_MS : 0;
+  answer.endsAt = Math.min(answer.endsAt, now - graceMs);
+}
+
 /** Whether each request creates a new secret. Such a request is repeated only when its secret is about to expire. */
 export function createsSecret(request: SecretRequest, current: SecretAnswer | undefined): boolean {
   return current === undefined ? request.args !== undefined : isGenerated(current);

@@ -57,6 +57,16 @@ export async function renewLease(
   }
 }
 
+/**
+ * Gives up a lease, and returns whether that was possible. The default policy doesn't let a token revoke a lease, but
+ * it can renew the lease for one second.
+ * @throws RetryableVaultError
+ */
+export async function endLease(access: VaultAccess, answer: SecretAnswer): Promise<boolean> {
+  const { kind } = await renewLease(access, answer, 1_000);
+  return kind === 'renewed' || kind === 'gone';
+}
+
 /** Whether a secret has a lease, or is a token that was created for the app. */
 export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
   return lifetime.kind === 'leased' || isObject(json['auth']);
@@ -134,6 +144,6 @@ export async function maxTokenTtlMs({ vault, login }: VaultAccess): Promise<numb
   return (cappedRenewal?.ttlSeconds ?? Infinity) * 1_000;
 }
 
-function ignoreVaultError<T>(request: Promise<T>): Promise<T | undefined> {
+export function ignoreVaultError<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((error: unknown) => void vaultFailure(error));
 }

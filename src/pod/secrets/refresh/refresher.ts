@@ -8,12 +8,12 @@ import { type FailureReason, InitError } from '../../../shared/wire/termination.
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../../base/problems.ts';
 import type { PodSecretsDeps, TokenState } from '../../context/pod-secrets.ts';
 import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../../credential/renewal.ts';
-import { comparableValues, type SecretAnswer } from '../read/answer.ts';
+import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.ts';
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
-import { createsSecret, dueInMs } from './due-time.ts';
-import { isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
+import { createsSecret, dueInMs, endNow } from './due-time.ts';
+import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 
 export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 /** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
@@ -32,7 +32,7 @@ export interface RefresherDeps extends PodSecretsDeps {
    * because the next one may be usable.
    */
   readonly isInUse: (answer: SecretAnswer) => boolean;
-  /** Called after each refresh. `hasChanged` is false if at most the expiry time has changed. */
+  /** Called after each refresh, and when a lease has ended early. `hasChanged` is false if at most the expiry time has changed. */
   readonly onAnswer: (hasChanged: boolean) => void;
 }
 
@@ -122,7 +122,11 @@ export class SecretRefresher {
    */
   async #refresh(current: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
     if (current !== undefined && (await this.#renewForFullTtl(current))) return current;
-    const next = await this.#deps.reader.read(this.requested);
+    const { clock, reader, isInUse } = this.#deps;
+    if (current !== undefined && !isInUse(current)) await endLease(reader.access, current);
+    const next = await reader.read(this.requested);
+    // The old password stays in the files if the new one is unusable.
+    if (current && next && wasRotated(current, next)) endNow(current, clock.now());
     if (
       current === undefined ||
       next === undefined ||
@@ -156,11 +160,13 @@ export class SecretRefresher {
 
   /** Handles a lease that Vault no longer knows. If the lease has not expired yet, it must have been revoked. */
   #handleMissingLease(current: SecretAnswer): void {
-    const { clock, log, revoked } = this.#deps;
+    const { clock, log, revoked, onAnswer } = this.#deps;
+    this.#signal.throwIfAborted();
     if (current.endsAt <= clock.now()) return;
     log.warn(this.#logFields(), 'a lease was revoked: getting a new secret');
     current.endsAt = clock.now();
     revoked.add(current);
+    onAnswer(false);
   }
 
   /** Repeats an attempt until it succeeds, and logs each new reason for its failure. */

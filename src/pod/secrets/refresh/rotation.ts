@@ -14,6 +14,7 @@ import type { SecretPlan } from '../plan/plan.ts';
 import type { SecretAnswer } from '../read/answer.ts';
 import { pathsToRead } from '../read/engine.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from '../read/request.ts';
+import type { AppGate } from '../write/app-gate.ts';
 import {
   answersIn,
   filesOf,
@@ -24,9 +25,8 @@ import {
   type OutputDeps,
   renderOutputs,
 } from '../write/outputs.ts';
-import { writeFiles } from '../write/write-files.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
-import { ROTATION_GRACE_MS } from './due-time.ts';
+import { expiresAt, ROTATION_GRACE_MS } from './due-time.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
 import { problemReasonOf, SecretRefresher } from './refresher.ts';
@@ -39,6 +39,7 @@ interface RotationDeps extends PodSecretsDeps, OutputDeps {
   /** The state of the Vault token that reads the secrets. */
   readonly tokenState: TokenState;
   readonly store: SecretsStore;
+  readonly gate: AppGate;
   /** Aborts when the sidecar stops or switches to a new token. */
   readonly signal: AbortSignal;
 }
@@ -72,7 +73,7 @@ export class Rotation implements SecretRotation {
   /** The files and variables that are in the volume now. */
   #outputs: readonly Output[];
   /** One problem for each file or variable that could not be updated, and for each variable that is empty. */
-  #outputProblems: readonly (LocalProblem & { readonly message?: string })[] = [];
+  #outputProblems: readonly (LocalProblem & { readonly error?: InitError })[] = [];
   /** The most recently queued write. Each write is chained to it, so that writes never overlap. */
   #writing: Promise<unknown> = Promise.resolve();
   #cancelExpiryTimer: Cancel | undefined;
@@ -107,7 +108,24 @@ export class Rotation implements SecretRotation {
       this.#deps.restarts.problems(),
       this.#notifier?.problems() ?? [],
     ];
-    return [...secretProblems, ...this.#outputProblems, ...appProblems.flat()];
+    return [
+      ...this.#blameQuotes([...secretProblems, ...this.#outputProblems]),
+      ...appProblems.flat(),
+    ];
+  }
+
+  /** If a variable is dead only because its next value has a quote, that is reported instead of the two symptoms. */
+  #blameQuotes(problems: readonly LocalProblem[]): LocalProblem[] {
+    const now = this.#deps.clock.now();
+    const isDead = ({ isFatal, reportFrom }: LocalProblem) => isFatal && reportFrom <= now;
+    const names = this.#outputProblems
+      .filter(({ error }) => error?.diagnosis.mistakes?.[0]?.kind === 'value-with-quote')
+      .map(({ name }) => name)
+      .filter((name) => problems.some((problem) => problem.name === name && isDead(problem)));
+    return problems.flatMap((problem) => {
+      if (!names.includes(problem.name)) return problem;
+      return isDead(problem) ? { ...problem, reason: 'replacement-has-quote' } : [];
+    });
   }
 
   overdueExpiresInMs(): number | undefined {
@@ -137,8 +155,8 @@ export class Rotation implements SecretRotation {
     );
   }
 
-  save(tokenEndsAt = this.#deps.tokenState.endsAt): void {
-    const { store, reader } = this.#deps;
+  save(): void {
+    const { store, reader, tokenState } = this.#deps;
     const state = {
       latest: reader.answers,
       outputs: this.#outputs,
@@ -146,7 +164,7 @@ export class Rotation implements SecretRotation {
       pendingNotifications: this.#notifier?.pending ?? [],
       inherited: this.#inherited,
     };
-    store.save(state, reader.access.login.token, tokenEndsAt);
+    store.save(state, reader.access.login.token, tokenState.endsAt);
   }
 
   #notify(names: readonly string[]): void {
@@ -161,10 +179,8 @@ export class Rotation implements SecretRotation {
     return { reason, name, reportFrom: this.#expiresAt(answer), isFatal: true };
   }
 
-  /** A lease ends with its token at the latest. Vault may rotate a static role's password (`rotated`) a little late. */
-  #expiresAt({ lifetime: { kind }, endsAt }: SecretAnswer): number {
-    if (kind === 'leased') return Math.min(endsAt, this.#deps.tokenState.endsAt);
-    return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
+  #expiresAt(answer: SecretAnswer): number {
+    return expiresAt(answer, this.#deps.tokenState.endsAt);
   }
 
   /**
@@ -189,7 +205,7 @@ export class Rotation implements SecretRotation {
     const outputs = keepLastValues(rendered, this.#outputs);
     const replaced = this.#valuesReplacedBy(outputs);
     try {
-      writeFiles(this.#deps, filesOf(this.#deps.plan, outputs));
+      this.#deps.gate.write(filesOf(this.#deps.plan, outputs));
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);
@@ -260,24 +276,25 @@ export class Rotation implements SecretRotation {
   #recordOutputProblems(rendered: readonly Output[]): void {
     const { clock, log, environment } = this.#deps;
     const failed = rendered.flatMap(({ name, error }) =>
-      error ? { name, reason: problemReasonOf(error), message: error.message } : [],
+      error ? { name, reason: problemReasonOf(error), error } : [],
     );
     const empty = emptyVariables(this.#outputs, environment).map((name) => ({
       name,
       reason: 'variable-empty' as const,
-      message: '',
     }));
-    this.#outputProblems = [...failed, ...empty].map(({ name, reason, message }) => {
+    this.#outputProblems = [...failed, ...empty].map((found) => {
+      const { name, reason } = found;
+      const message = 'error' in found ? found.error.message : undefined;
       const previous = this.#outputProblems.find(
         (problem) => problem.name === name && problem.reason === reason,
       );
-      if (message !== '' && message !== previous?.message) {
+      if (message !== previous?.error?.message) {
         log.error(
           { name, reason: message },
           'could not update a file or variable: it keeps its last value',
         );
       }
-      return { name, reason, message, reportFrom: previous?.reportFrom ?? clock.now() };
+      return { ...found, reportFrom: previous?.reportFrom ?? clock.now() };
     });
   }
 
@@ -302,8 +319,8 @@ export class Rotation implements SecretRotation {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
+      this.save();
       if (hasChanged) this.#runInBackground(this.#writeUntilDone());
-      else this.save();
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
     const deps = {

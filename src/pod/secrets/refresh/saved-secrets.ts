@@ -5,8 +5,10 @@ import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
 import { fromUnixTime, stateFile, toUnixTime } from '../../credential/state-file.ts';
 import { keepDigits, type SecretAnswer } from '../read/answer.ts';
 import type { RequestedSecret } from '../read/request.ts';
+import type { AppGate } from '../write/app-gate.ts';
 import { answersIn, type Output } from '../write/outputs.ts';
 import type { ReplacedValue } from './app-variables.ts';
+import { expiresAt } from './due-time.ts';
 
 /** The state that a restarted sidecar needs to continue where its last run ended. */
 export interface SecretsState {
@@ -49,20 +51,42 @@ export interface SecretsStore {
    */
   restore(token: Secret): SecretsState;
   save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
+  /** Records that the token ends now, if the saved state is that token's. Returns whether it has leases. */
+  endLeasesOf(token: Secret): boolean;
 }
 
-export function secretsStore(deps: PodSecretsDeps): SecretsStore {
+/** @param gate is told, at once and with each change, how long the secrets in the files last */
+export function secretsStore(deps: PodSecretsDeps, gate: AppGate): SecretsStore {
   const { clock, settings } = deps;
   const file = stateFile(deps, 'secrets.json');
   const hashOf = (token: Secret) => hash('sha256', token.reveal());
-  // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
   // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
-  let load = () =>
-    settings.keepRenewing ? (file.read(keepDigits) as SavedState | undefined) : undefined;
+  let load = () => file.read(keepDigits) as SavedState | undefined;
+  /** Work that is still under way can save once more, which must not revive this token's leases. */
+  let endedHash: string | undefined;
+  const tellGate = ({ outputs }: SecretsState, tokenEndsAt?: number) =>
+    gate.keepOpenUntil(Math.min(...answersIn(outputs).map((one) => expiresAt(one, tokenEndsAt))));
+  const save: SecretsStore['save'] = (state, token, endsAt) => {
+    const tokenHash = hashOf(token);
+    const tokenEndsAt = tokenHash === endedHash ? Math.min(endsAt, clock.now()) : endsAt;
+    const content = () => ({
+      tokenHash,
+      tokenEndsAt: toUnixTime(clock, tokenEndsAt),
+      ...encode(clock, state),
+    });
+    // A later `restore` in this process uses the state in memory, so it works without STATE_PATH.
+    load = content;
+    file.write(content);
+    tellGate(state, tokenEndsAt);
+  };
+  const atStart = load();
+  if (atStart !== undefined) tellGate(decode(clock, atStart, false));
   return {
     restore(token) {
-      const saved = load();
-      if (saved !== undefined) return decode(clock, saved, saved.tokenHash === hashOf(token));
+      // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
+      const saved = settings.keepRenewing ? load() : undefined;
+      // A run that wrote no files has saved only leases, which were revoked with its token.
+      if (saved?.outputs.length) return decode(clock, saved, saved.tokenHash === hashOf(token));
       return {
         latest: new Map(),
         outputs: [],
@@ -71,15 +95,13 @@ export function secretsStore(deps: PodSecretsDeps): SecretsStore {
         inherited: new WeakSet(),
       };
     },
-    save(state, token, tokenEndsAt) {
-      const content = () => ({
-        tokenHash: hashOf(token),
-        tokenEndsAt: toUnixTime(clock, tokenEndsAt),
-        ...encode(clock, state),
-      });
-      // A later `restore` in this process uses the state in memory, so it works without STATE_PATH.
-      load = content;
-      file.write(content);
+    save,
+    endLeasesOf(token) {
+      const saved = load();
+      if (saved?.tokenHash !== hashOf(token)) return false;
+      endedHash = saved.tokenHash;
+      save(decode(clock, saved, true), token, clock.now());
+      return saved.answers.some(({ lifetime }) => lifetime.kind === 'leased');
     },
   };
 }

@@ -51,20 +51,31 @@ export interface OutputDeps {
   readonly environment: Environment;
 }
 
+type PlannedOutput = PlannedFile & Pick<Output, 'name' | 'isVariable'>;
+
 /** Flattens a plan into one list of files and variables. */
-function plannedOutputs(
-  plan: OutputDeps['plan'],
-): (PlannedFile & Pick<Output, 'name' | 'isVariable'>)[] {
-  const named = (file: PlannedFile, isVariable: boolean) => ({
-    ...file,
-    name: file.source.kind === 'volume' ? `volume ${file.source.name}` : file.path,
-    isVariable,
-  });
+function plannedOutputs(plan: OutputDeps['plan']): PlannedOutput[] {
   return plan.files.flatMap((file) =>
     file.source.kind === 'variables'
       ? file.source.variables.map((variable) => named(variable, true))
       : named(file, false),
   );
+}
+
+function named(file: PlannedFile, isVariable: boolean): PlannedOutput {
+  const name = file.source.kind === 'volume' ? `volume ${file.source.name}` : file.path;
+  return { ...file, name, isVariable };
+}
+
+/** Returns the part of the plan from which these outputs are made. */
+export function planOf(plan: SecretPlan, outputs: readonly Output[]): SecretPlan {
+  const files = plan.files.flatMap((file) => {
+    const { source } = file;
+    if (source.kind !== 'variables') return findOutput(outputs, named(file, false)) ? file : [];
+    const variables = source.variables.filter((one) => findOutput(outputs, named(one, true)));
+    return { ...file, source: { ...source, variables } };
+  });
+  return { ...plan, files };
 }
 
 /** Finds an output by its name and kind, because a file and a variable can have the same name. */

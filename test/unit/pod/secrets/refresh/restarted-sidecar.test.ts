@@ -91,17 +91,6 @@ test('a push is deferred while a restarted sidecar checks its token, and decline
   assert.equal(await it.pod.sidecar.push(), 'done');
 });
 
-test('a sidecar that restarts while a secret is no longer valid passes its startup probe with a warning', async () => {
-  using it = await aPod({ secrets: USER_FILE }, { lease: 100, maxLease: 100 });
-  it.vault.denied.add(CREDS);
-  await it.passes(200);
-  it.pod.killSidecar();
-  await it.passes(11);
-  assert.equal((await it.pod.sidecar.get('/readyz')).status, 300);
-  await it.passes(12);
-  assert.equal((await it.pod.sidecar.get('/readyz')).status, 503);
-});
-
 test("lines that were changed on a running pod cannot cost the app its user at the sidecar's restart", async () => {
   using it = await aPod({ secrets: `${USER_FILE}\nb [optional] = secret/data/none#b` });
   const lines = `${USER_FILE}\nb [optional] = secret/data/app#b\nnew = secret/data/none#a`;

@@ -1,0 +1,71 @@
+/** Rules about dead secrets, and about how many leases a pod holds. */
+import { noticedBy } from '../support/planted-fault/planted-fault.ts';
+
+noticedBy('simulation/leases', { SEEDS: '12' }, [
+  {
+    title: 'starts with a saved secret that is dead',
+    file: 'src/pod/secrets/secret-files.ts',
+    from: 'gate.hasWritten',
+    to: 'true',
+  },
+  {
+    title: 'lets an app restart with a dead variable',
+    file: 'src/pod/secrets/write/app-gate.ts',
+    from: 'rmSync(path, { force: true })',
+    to: '{}',
+  },
+  {
+    title: 'never lets the app start again',
+    file: 'src/pod/secrets/write/app-gate.ts',
+    from: '!this.#isClosed || files === undefined',
+    to: 'true',
+  },
+  {
+    title: 'forgets the token of a run that is killed',
+    file: 'src/pod/sidecar/tokens.ts',
+    from: 'this.#othersFile.write(() => ({ tokens }))',
+    to: '{}',
+  },
+]);
+
+noticedBy('unit/pod/dead-secrets', {}, [
+  {
+    title: "doesn't ask whether a saved lease was revoked",
+    file: 'src/pod/secrets/restored-outputs.ts',
+    from: 'isRevocable(answer)) return await',
+    to: 'false) return await',
+  },
+  {
+    title: "doesn't ask whether a saved password was rotated",
+    file: 'src/pod/secrets/restored-outputs.ts',
+    from: "answer.lifetime.kind !== 'rotated'",
+    to: 'true',
+  },
+  {
+    title: 'restores the dead variables when another secret changes',
+    file: 'src/pod/secrets/write/app-gate.ts',
+    from: 'files, this.#isClosed)',
+    to: 'files)',
+  },
+  {
+    title: 'gives up a token that Vault has certainly not revoked',
+    file: 'src/pod/sidecar/tokens.ts',
+    from: 'saved && isUntouched',
+    to: 'false',
+  },
+]);
+
+noticedBy('unit/pod/lease-owner', {}, [
+  {
+    title: 'takes new leases before the old ones are revoked',
+    file: 'src/pod/init-container.ts',
+    from: '!areOldLeasesGone',
+    to: 'false',
+  },
+  {
+    title: 'saves a lease only with the files',
+    file: 'src/pod/secrets/read/reader.ts',
+    from: 'this.onLoad?.(answer);',
+    to: '',
+  },
+]);

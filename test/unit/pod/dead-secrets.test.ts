@@ -1,0 +1,184 @@
+/** An app never starts with a secret that is known to be dead. test/simulation/leases.test.ts combines these cases. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { test } from 'node:test';
+import { pause } from '../../../src/shared/base/clock.ts';
+import { parseFailure } from '../../../src/shared/wire/termination.ts';
+import { aPod, CREDS, DATABASE, USER_FILE } from '../../support/secrets/started-pod.ts';
+
+const WAITS = { WAIT_FOR_SECRETS: 'true', POD_UID: 'uid' };
+
+test('after a restart of all containers, the app waits for its new user, even if it has no variables', async () => {
+  using it = await aPod({ secrets: USER_FILE });
+  const users: unknown[] = [];
+  it.pod.onAppStart = () => users.push(it.pod.file('user'));
+  it.vault.createsUserInMs = 3_000;
+  it.pod.restartAll(30_000);
+  await it.passes(20);
+  assert.deepEqual([users, it.vault.users()], [['user-2'], ['user-2']]);
+});
+
+test('a lease that was revoked while the containers were down is replaced before the app starts', async () => {
+  using it = await aPod({ env: DATABASE });
+  it.vault.createsUserInMs = 3_000;
+  it.pod.restartAll(0);
+  it.vault.revokeAll('leases');
+  await it.passes(20);
+  assert.deepEqual([it.pod.variables?.['DB_USER'], it.vault.tokens.size], ['user-2', 1]);
+});
+
+for (const [signal, graceMs] of [
+  ['SIGKILL', 0],
+  ['SIGTERM', 30_000],
+] as const) {
+  test(`after ${signal} while Vault is down, the app starts again with its valid user`, async () => {
+    using it = await aPod({ env: DATABASE });
+    it.vault.isAway = true;
+    it.pod.restartAll(graceMs);
+    await it.passes(30);
+    assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-1']);
+  });
+}
+
+for (const [what, spec, lifetimes] of [
+  ['its lease', { secrets: USER_FILE }, { lease: 100 }],
+  ['the token of its lease', { secrets: USER_FILE }, { token: 100 }],
+  [
+    'the token in its file',
+    { secrets: 'a = secret/app#a', environment: { WRITE_TOKEN: 'true' } },
+    { token: 100 },
+  ],
+] as const) {
+  test(`while Vault is down, the app doesn't start again once ${what} has expired`, async () => {
+    using it = await aPod(spec, lifetimes);
+    it.vault.isAway = true;
+    await it.passes(200);
+    it.pod.restartAll(0);
+    await it.passes(100);
+    assert.equal(it.pod.appStarts, 1);
+    it.vault.isAway = false;
+    await it.passes(30);
+    assert.equal(it.pod.appStarts, 2);
+  });
+}
+
+test("an app with only KV secrets starts while Vault is down, although the sidecar's token has expired", async () => {
+  using it = await aPod({ env: 'A = secret/app#a' }, { token: 100 });
+  it.vault.isAway = true;
+  await it.passes(200);
+  it.pod.restartAll(0);
+  await it.passes(20);
+  assert.deepEqual([it.pod.appStarts, it.pod.variables], [2, { A: 'one' }]);
+});
+
+test('an app that restarts alone waits until its revoked user is replaced', async () => {
+  using it = await aPod({ env: DATABASE });
+  it.vault.missingRoles.add(CREDS);
+  it.vault.revokeAll('leases');
+  await it.passes(60);
+  it.pod.restartApp();
+  await it.passes(60);
+  assert.equal(it.pod.appStarts, 1);
+  it.vault.missingRoles.clear();
+  await it.passes(35);
+  assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-2']);
+});
+
+test("the variables from a chart's Secret are held back too, from the second at which they expire", async () => {
+  const env = [{ container: 'app', secret: 'from-vault.db', key: 'username', optional: false }];
+  const environment = {
+    SECRET_REFERENCES: JSON.stringify({ folder: 'secret', env, volumes: [], readers: [] }),
+  };
+  using it = await aPod(
+    { asSecret: `from-vault.db/ = ${CREDS}`, volumes: [], environment },
+    { lease: 100 },
+  );
+  const isThere = () => existsSync(it.pod.path('volumes/kubernetes-vault-env/env'));
+  it.vault.isAway = true;
+  await it.passes(89);
+  assert.equal(isThere(), true);
+  await it.passes(1);
+  assert.equal(isThere(), false);
+  it.vault.isAway = false;
+  await it.passes(30);
+  assert.equal(isThere(), true);
+});
+
+test('while starts are held back, a running app keeps its files, and gets their changes', async () => {
+  using it = await aPod({ env: DATABASE, secrets: `${USER_FILE}\na = secret/app#a`, logsIn: true });
+  it.vault.missingRoles.add(CREDS);
+  it.vault.revokeAll('tokens');
+  it.vault.kv.set('app', { a: 'two' });
+  await it.passes(130);
+  assert.deepEqual(
+    ['user', 'a', '.vault-env'].map((name) => it.pod.file(name)),
+    ['user-1', 'two', undefined],
+  );
+});
+
+test('a sidecar that resumes its token and waits for a secret tells the controllers why', async () => {
+  using it = await aPod({ secrets: USER_FILE, environment: WAITS });
+  it.vault.missingRoles.add(CREDS);
+  it.vault.revokeAll('leases');
+  it.pod.killSidecar();
+  await it.passes(30);
+  const told = parseFailure((await it.pod.sidecar.get('/waiting/uid')).body);
+  assert.deepEqual(
+    [told?.diagnosis?.mistakes?.[0]?.kind, await it.pod.sidecar.push()],
+    ['missing-role', 'write-failed'],
+  );
+  it.vault.missingRoles.clear();
+  await it.passes(10);
+  assert.deepEqual([it.pod.file('user'), await it.pod.sidecar.push()], ['user-2', 'done']);
+});
+
+async function aPodWithStaticRole() {
+  const path = 'database/static-creds/shop';
+  const data = { username: 'shop', password: 'first', ttl: 86_400, rotation_period: 86_400 };
+  const role = { answersInMs: 0 };
+  const spec = { env: `U = ${path}#username\nP = ${path}#password` };
+  const it = await aPod(spec, {}, ({ client }) => {
+    const { send } = client;
+    client.send = async (request) => {
+      if (request.path !== path) return await send(request);
+      if (role.answersInMs > 0) await pause(it.clock, role.answersInMs);
+      return JSON.stringify({ data });
+    };
+  });
+  return { ...it, data, role };
+}
+
+for (const [password, problems] of [
+  ["it's", ['replacement-has-quote P']],
+  ['a\r\nb', ['expired P', 'unusable P']],
+] as const) {
+  test(`a static role's old password counts as dead at once if the new one is ${JSON.stringify(password)}`, async () => {
+    using it = await aPodWithStaticRole();
+    const failures = async () => (await it.problems()).filter((one) => !/^variable-/.test(one));
+    it.data.password = password;
+    await it.passes(80);
+    assert.deepEqual([await failures(), it.pod.isReady], [problems, false]);
+    it.data.password = 'third';
+    await it.passes(70);
+    assert.deepEqual([await failures(), it.pod.latestVariables()['P']], [[], 'third']);
+  });
+}
+
+test("a static role's password that was rotated while the containers were down is replaced before the app starts", async () => {
+  using it = await aPodWithStaticRole();
+  it.pod.restartAll(0);
+  it.data.password = 'second';
+  it.role.answersInMs = 1_500;
+  await it.passes(20);
+  assert.equal(it.pod.variables?.['P'], 'second');
+});
+
+test("a token that Vault no longer knows at the sidecar's stop is not resumed while Vault is down", async () => {
+  using it = await aPod({ env: DATABASE });
+  it.vault.revokeAll('tokens');
+  it.pod.restartAll(30_000);
+  await it.passes(1);
+  it.vault.isAway = true;
+  await it.passes(60);
+  assert.equal(it.pod.appStarts, 1);
+});
