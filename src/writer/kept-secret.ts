@@ -142,7 +142,8 @@ export class KeptSecret {
     const answer = await this.#send({ type: 'apply-patch+yaml', body });
     const applied = decodeSecret(accepted(answer, Object.values(data)));
     this.#remembered = { uid: applied.uid, data, note };
-    const pruned = await this.#removeOwners(await this.#removeOtherKeys(applied, data));
+    const withOwnKeys = await this.#removeOtherKeys(applied, data);
+    const pruned = await this.#removeOwners(await this.#removeStringDataRecords(withOwnKeys));
     this.#appliedVersion = pruned.resourceVersion;
     return pruned;
   }
@@ -185,6 +186,17 @@ export class KeptSecret {
       metadata: { resourceVersion: live.resourceVersion },
       data: Object.fromEntries(others.map((key) => [key, null])),
     };
+    return decodeSecret(accepted(await this.#send({ type: 'merge-patch+json', body })));
+  }
+
+  /**
+   * An apply leaves the record that another manager has set a key through `stringData`. The key would then count as
+   * edited for good, and each refresh would issue a new certificate.
+   */
+  async #removeStringDataRecords(live: LiveSecret): Promise<LiveSecret> {
+    const { resourceVersion, managersWithoutStringData: managedFields } = live;
+    if (managedFields === undefined) return live;
+    const body = { metadata: { resourceVersion, managedFields } };
     return decodeSecret(accepted(await this.#send({ type: 'merge-patch+json', body })));
   }
 

@@ -1,4 +1,5 @@
 /** A Secret as the API server has returned it, and who has set which of its keys. */
+import { fields } from '../shared/base/json.ts';
 import type { KubeSecret, ManagedFields } from '../shared/wire/kubernetes.ts';
 import { ownsField } from '../shared/wire/managed-fields.ts';
 import { FIELD_MANAGER } from './api.ts';
@@ -23,14 +24,21 @@ export interface LiveSecret {
   readonly uneditedKeys: ReadonlySet<string>;
   /** Returns the other field managers that have set one of these keys, such as `kubectl-edit`. */
   editorsOf(keys: readonly string[]): string[];
+  /** The managed fields without any record of `stringData`. Undefined if they have none. */
+  readonly managersWithoutStringData: readonly ManagedFields[] | undefined;
 }
 
 export function decodeSecret({ metadata = {}, type, data = {} }: KubeSecret): LiveSecret {
-  // The API server moves each field that someone changes or removes out of the writer's managed fields.
+  // The API server moves each field that someone changes or removes out of the writer's managed fields. The exception
+  // is a server-side apply of `stringData`: it is recorded under that name, and the writer still owns the key in `data`.
   const managers = metadata.managedFields ?? [];
   const applied = managers.find(
     (one) => isWriter(one) && ownsField(one, 'metadata', 'annotations', NOTE),
   );
+  const isInStringData = (key: string): boolean =>
+    managers.some((one) => ownsField(one, 'stringData', key));
+  const hasSet = (one: ManagedFields, key: string): boolean =>
+    ownsField(one, 'data', key) || ownsField(one, 'stringData', key);
   return {
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion,
@@ -40,13 +48,23 @@ export function decodeSecret({ metadata = {}, type, data = {} }: KubeSecret): Li
     note: parseNote(metadata.annotations),
     hasOwner: Boolean(metadata.ownerReferences?.length),
     uneditedKeys: new Set(
-      Object.keys(data).filter((key) => applied && ownsField(applied, 'data', key)),
+      Object.keys(data).filter(
+        (key) => applied && ownsField(applied, 'data', key) && !isInStringData(key),
+      ),
     ),
     editorsOf: (edited) =>
       managers
-        .filter((one) => !isWriter(one) && edited.some((key) => ownsField(one, 'data', key)))
+        .filter((one) => !isWriter(one) && edited.some((key) => hasSet(one, key)))
         .map(({ manager }) => manager ?? ''),
+    managersWithoutStringData: managers.some((one) => ownsField(one, 'stringData'))
+      ? managers.map(withoutStringData)
+      : undefined,
   };
+}
+
+function withoutStringData(manager: ManagedFields): ManagedFields {
+  const { 'f:stringData': _dropped, ...fieldsV1 } = fields(manager.fieldsV1);
+  return { ...manager, fieldsV1 };
 }
 
 function isWriter({ manager, operation }: ManagedFields): boolean {

@@ -334,6 +334,46 @@ test('a certificate outlasts a restart, unless it was replaced in between', asyn
   assert.equal(new X509Certificate((await afterStart())['tls.crt'] ?? '').issuer, 'CN=test');
 });
 
+test("another manager's server-side apply of stringData is repaired once, and the manager is named", async () => {
+  const source = (field: string): string => `pki/issue/web#${field} common_name=a.test`;
+  const keys = { 'tls.crt': source('certificate'), 'tls.key': source('private_key') };
+  const secrets = { 'applied-tls': { keys }, 'applied-db': FROM_DB };
+  const { certPem, keyPem } = await (await createTestCa()).issue('a.test', ['a.test']);
+  const foreign = { 'tls.crt': certPem, 'tls.key': keyPem };
+  const apply = (name: string, stringData: object): Promise<unknown> =>
+    kube.request(
+      'PATCH',
+      `${pathOf(name)}?fieldManager=helm`,
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData },
+      'application/apply-patch+yaml',
+    );
+  const issuer = async (): Promise<string> =>
+    new X509Certificate((await contentOf('applied-tls'))['tls.crt'] ?? '').issuer;
+  const afterStart = async (): Promise<Record<string, string>> => {
+    await using writer = await startWriter('applied', secrets);
+    await writer.ready();
+    return await contentOf('applied-tls');
+  };
+  {
+    await using writer = await startWriter('applied', secrets);
+    await writer.ready();
+    await apply('applied-db', { password: 'theirs' });
+    await apply('applied-tls', foreign);
+    for (const edited of ['password', 'tls.crt, tls.key']) {
+      await until(`the writer warns of ${edited}`, () =>
+        writer.printed.includes(`"keys":"${edited}","changedBy":"helm"`),
+      );
+    }
+    assert.deepEqual([await contentOf('applied-db'), await issuer()], [DB, 'CN=test']);
+  }
+  const repaired = await contentOf('applied-tls');
+  assert.deepEqual(await afterStart(), repaired);
+  // The second apply finds the manager's record of the first one.
+  await apply('applied-tls', foreign);
+  await afterStart();
+  assert.equal(await issuer(), 'CN=test');
+});
+
 test('a certificate is replaced with its key, and only when it is due', async () => {
   const tls = (ttl: string) => {
     const source = (field: string) => `pki/issue/web#${field} common_name=a.test ttl=${ttl}`;
