@@ -111,7 +111,10 @@ const DELAYS: {
     { address, detail: TIMEOUT_WORDS['response-timeout'], timeout: 'response-timeout' },
   ],
   'not-finished': [{}],
-  'keeps-running': [{}],
+  'keeps-running': [
+    { isNativeSidecar: false },
+    { variant: 'native sidecar', isNativeSidecar: true },
+  ],
   'mint-limit': [
     {},
     { after: { kind: 'answered', result: 'login-refused', detail: ANSWERS['login-refused'] } },

@@ -167,7 +167,7 @@ async function push(
   turn: Turn,
   deps: SharedDeliveryDeps,
 ): Promise<Wait> {
-  const { pusher, secretIds, report, clock } = deps;
+  const { pusher, secretIds, report, reports, clock } = deps;
   const { target, podAndRole, kubeletVersion, accessor: previousAccessor } = delivery;
   const onConnected = () => {
     // If this process was paused, it may have lost the leadership meanwhile. Stepping down then aborts the push.
@@ -193,6 +193,8 @@ async function push(
   // in afterwards.
   if (reply.kind === 'taken' || (reply.kind === 'answered' && reply.result === 'exchanged')) {
     report({ kind: 'pushed', ...podAndRole });
+    reports.answerContradicted(delivery);
+    if (reply.kind === 'answered') delivery.unconfirmedToken = token;
     return await confirm(delivery, token, reply.kind === 'taken' ? 'taken' : 'exchanged', deps);
   }
 
@@ -202,7 +204,8 @@ async function push(
   void secretIds.destroy(token);
   const isUsedByPod =
     reply.kind === 'answered' && reply.tokenUsed && FAILURES_AFTER_UNWRAP.includes(reply.result);
-  if (!isUsedByPod) void checkForInterception(delivery, token, 'suspected', deps);
+  if (isUsedByPod) reports.answerContradicted(delivery);
+  else void checkForInterception(delivery, token, 'suspected', deps);
   const reason = toDelayReason(reply);
   report({ kind: 'push-failed', ...podAndRole, reason });
   // `done` means that the init container already has a credential from an earlier push.
@@ -229,12 +232,14 @@ async function confirm(
   for (;;) {
     await delivery.pause(clock, CONFIRMATION_TIMEOUT_MS);
     if (delivery.isInterrupted) return undefined;
-    // If the user has left `restartPolicy: Always` off a sidecar by mistake, it has its credential but never exits, so
-    // the status never shows success. Another secret_id would not help, so report that and keep waiting.
+    // A sidecar can have its credential while the status shows no success: the kubelet is slow, its probe is blocked, or
+    // the user has left off `restartPolicy: Always`. Another secret_id would not help, so report that and keep waiting.
     const { kind } = await pusher.probe(delivery.target, delivery.newSignal());
     if (delivery.isInterrupted) return undefined;
     if (kind !== 'ready' || answer === 'taken') break;
-    reports.waiting(delivery, { kind: 'keeps-running' });
+    const { initState } = delivery.pod.facts;
+    const isNativeSidecar = initState.kind === 'running' && initState.isNativeSidecar === true;
+    reports.waiting(delivery, { kind: 'keeps-running', isNativeSidecar });
   }
   reports.notFinished(delivery);
   secretIds.forget(token, delivery.pod.facts.uid);

@@ -80,6 +80,8 @@ export class Delivery {
   step: Step = { kind: 'queued' };
   /** A token that was minted but has not left the controller, so it can still be pushed. */
   unsentToken: WrappingToken | undefined;
+  /** The token that was answered with `exchanged`, while the pod's status has neither confirmed nor contradicted that. */
+  unconfirmedToken: WrappingToken | undefined;
   /** Goes into each push, so that the init container can keep the app from starting with empty variables. */
   kubeletVersion: string | undefined;
   /** The accessor of the secret_id that the init container most likely uses. */

@@ -51,7 +51,9 @@ export interface RunningContainer {
   readonly start: ContainerStart;
   /** Milliseconds since the Unix epoch, by the node's clock. Undefined if unknown. */
   readonly startedAt: number | undefined;
-  /** A native sidecar (restartPolicy Always) that has started, and so has its credential. */
+  /** It has restartPolicy Always, as each sidecar that the admission policy or `inject` adds. */
+  readonly isNativeSidecar?: true;
+  /** A native sidecar that has started, and so has its credential. */
   readonly sidecarStarted: boolean;
   /**
    * `sidecarStarted` may be wrong, because the kubelet was restarted. Up to Kubernetes 1.34, it then forgets that
@@ -207,6 +209,7 @@ function containerFacts(
       startedAt: time(startedAt),
       previous: previous(status),
       declaredPorts,
+      ...(isSidecar && { isNativeSidecar: true }),
       sidecarStarted: isSidecar && status.started === true,
       isStartDoubtful: isSidecar && isStartDoubtful(status, podStatus),
     };

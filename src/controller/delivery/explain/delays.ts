@@ -46,11 +46,7 @@ export function explainDelay(
     case 'not-finished':
       return explainNotFinished(undefined);
     case 'keeps-running':
-      return {
-        message:
-          'the init container has its credential and keeps running, but the app has not started',
-        remedy: `${NATIVE_SIDECAR_REMEDY}; if it is a sidecar already, check its startupProbe, which Istio blocks unless the chart has injection.mesh=istio (docs/how-to/meshes.md)`,
-      };
+      return reason.isNativeSidecar ? SIDECAR_NOT_STARTED : SIDECAR_NOT_NATIVE;
     case 'mint-limit': {
       if (reason.after === undefined) return TOO_MANY_CREDENTIALS;
       const { message, remedy } = explainDelay(reason.after, pod, setup);
@@ -67,18 +63,34 @@ export function explainDelay(
   }
 }
 
+const SIDECAR_NOT_STARTED: Explanation = {
+  message:
+    'the sidecar has its credential, but the kubelet has not yet reported that its startup probe has passed',
+  remedy:
+    'wait if the node is busy; if the pod stays in Init, read its Event Unhealthy, and in Istio give the chart injection.mesh=istio (docs/how-to/meshes.md)',
+};
+
+const SIDECAR_NOT_NATIVE: Explanation = {
+  message: 'the init container has its credential and keeps running, but the app has not started',
+  remedy: NATIVE_SIDECAR_REMEDY,
+};
+
 const TOO_MANY_CREDENTIALS: Explanation = {
   message: 'the pod has needed so many credentials that its next one is delayed',
   remedy: "read the init container's log to see why it keeps restarting",
 };
 
-/** If `exitCode` is undefined, the init container did not exit in time. */
+/** If `exitCode` is undefined, the pod's status did not show success in time. */
 export function explainNotFinished(exitCode: number | undefined): Explanation {
+  if (exitCode === undefined) {
+    return {
+      message:
+        'the init container has received its credential, but the kubelet has not yet reported that it has succeeded',
+      remedy: "wait if the node is busy; if the pod stays in Init, read the init container's log",
+    };
+  }
   return {
-    message:
-      exitCode === undefined
-        ? 'the init container received its credential but did not exit in time'
-        : `the init container ended with exit code ${exitCode}`,
+    message: `the init container ended with exit code ${exitCode}`,
     remedy: "check the init container's log",
   };
 }

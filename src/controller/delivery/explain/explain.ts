@@ -48,5 +48,5 @@ const INTERCEPTIONS: Readonly<Record<Certainty, string>> = {
   possible:
     "interception possible: the pod's one-time Vault credential was used, but the pod has not confirmed that",
   'delivered-but-not-seen-to-finish':
-    'delivery not confirmed: the init container did not succeed, so someone else may have taken its one-time Vault credential',
+    'delivery not confirmed: the init container seemed to have its one-time Vault credential, but then failed or needed another, so someone else may have taken it',
 };

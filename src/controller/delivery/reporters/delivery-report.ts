@@ -173,7 +173,7 @@ export type DelayReason =
   | (ConnectionFailure & { readonly kind: 'no-answer'; readonly address: string })
   | { readonly kind: 'not-finished' }
   /** The init container keeps running as a sidecar would, but the pod's status does not show a started sidecar. */
-  | { readonly kind: 'keeps-running' }
+  | { readonly kind: 'keeps-running'; readonly isNativeSidecar: boolean }
   /** `after` is the problem that has used up the pod's attempts. */
   | { readonly kind: 'mint-limit'; readonly after?: DelayReason }
   | { readonly kind: 'address-shared'; readonly address: string };

@@ -135,6 +135,8 @@ export class PodReports {
     if (!this.#confirmLead()) return;
     if (reason.kind === 'not-listening' && !isSilentTooLong(delivery, reason, this.#clock.now()))
       return;
+    // A container that has its credential and then stops listening has exited, and the kubelet has yet to report that.
+    if (reason.kind === 'not-listening' && delivery.unconfirmedToken !== undefined) return;
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
     const key = [
@@ -191,22 +193,34 @@ export class PodReports {
   }
 
   /** Reports that the init container failed or, if `exitCode` is undefined, that it did not finish in time. */
-  notFinished({ pod, target, step, podAndRole }: Delivery, exitCode?: number): void {
+  notFinished(delivery: Delivery, exitCode?: number): void {
+    const { pod, target, step, podAndRole, unconfirmedToken } = delivery;
     // A standby reports only the containers to which it has pushed. The leader reports the others.
-    const hasPushed = step.kind === 'sent' || step.kind === 'connecting';
+    const hasPushed =
+      step.kind === 'sent' || step.kind === 'connecting' || unconfirmedToken !== undefined;
     if (!this.#confirmLead() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
     const reported = exitCode === EXIT_BY_SIGTERM && pod.warning && { isReported: true as const };
     if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode, ...reported });
-    if (step.kind !== 'sent' || step.answer !== 'exchanged') return;
+    // A status that is only late is no sign of an interception, because a busy kubelet can take minutes.
+    if (exitCode === undefined) return;
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
     // its termination message, which only the real container can write.
     if (isExplained && failure.diagnosis?.cause === 'old-kubelet') return;
-    // The answer to the push claimed success, but the init container did not succeed. Someone else may have intercepted
-    // the token and sent that answer.
+    this.answerContradicted(delivery);
+  }
+
+  /**
+   * Call this when the init container has failed, or has used a token. If the answer to an earlier push claimed success,
+   * someone else may have intercepted that push and sent the answer.
+   */
+  answerContradicted(delivery: Delivery): void {
+    const { unconfirmedToken: token, podAndRole } = delivery;
+    if (token === undefined) return;
+    delivery.unconfirmedToken = undefined;
     const certainty = 'delivered-but-not-seen-to-finish';
-    this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: step.token.accessor });
+    this.#report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
   }
 
   succeeded(delivery: Delivery): void {

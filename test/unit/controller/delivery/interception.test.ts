@@ -79,11 +79,31 @@ test('S23 an init container that answered exchanged and then fails is reported',
   const failed = await answered('exchanged');
   await failed.sees(WEB.ended(1));
   assert.deepEqual(alarms(failed), ['delivered-but-not-seen-to-finish']);
-  const hangs = await answered('exchanged');
-  await hangs.advance(30_000);
-  await hangs.ends('probe', { kind: 'listening' });
-  assert.deepEqual(alarms(hangs), ['delivered-but-not-seen-to-finish']);
 });
+
+for (const [evidence, show] of Object.entries<(rig: Rig) => Promise<unknown>>({
+  fails: (rig) => rig.sees(WEB.ended(1)),
+  'takes a second credential': (rig) => rig.exchanges(WEB),
+  'uses a second token, and fails': async (rig) => {
+    await rig.mints(WEB);
+    await rig.answers(WEB, 'write-failed', { tokenUsed: true });
+    assert.equal(alarms(rig).length, 1);
+    await rig.sees(WEB.ended(1));
+  },
+})) {
+  test(`S23 an answer that stays unconfirmed is reported only when the init container ${evidence}`, async () => {
+    const rig = await answered('exchanged');
+    await rig.advance(30_000);
+    await rig.ends('probe', { kind: 'listening' });
+    await rig.advance(1_000);
+    assert.deepEqual(alarms(rig), []);
+    await show(rig);
+    assert.deepEqual(
+      rig.reports('interception').map(({ certainty, accessor }) => [certainty, accessor]),
+      [['delivered-but-not-seen-to-finish', 'accessor-1']],
+    );
+  });
+}
 
 test('S23 a sidecar that answered exchanged and then refuses its old kubelet is not reported', async () => {
   const rig = await answered('exchanged');
