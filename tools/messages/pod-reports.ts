@@ -142,13 +142,9 @@ const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
   'no-credential': [
     new InitError('no-credential', 'cannot listen on 10.9.9.9:50000: address not available'),
   ],
-  'secret-denied': [
-    'secret/apps/bank/db',
-    'secret/shop/db',
-    'team/mail',
-    'pki/issue/shop',
-    'sys/tools/random',
-  ].map(denied),
+  'secret-denied': ['secret/apps/bank/db', 'secret/shop/db', 'team/mail', 'pki/issue/shop'].map(
+    denied,
+  ),
   'secret-missing': [],
   'secret-rejected': [new InitError('secret-rejected', `${path}: ${WOULD_OVERWRITE}`)],
   'secret-unusable': [
@@ -203,6 +199,7 @@ export const POD_REPORTS: readonly Section[] = [
       ...keysOf(FAILURES).flatMap((reason) =>
         FAILURES[reason].flatMap((error) => reported(reason, error)),
       ),
+      ...reported('no grant can allow it', denied('identity/oidc/token/app')),
       ...reported('login-refused, with vault-role', refusedLogin, OWN_LOGIN_POD),
       ...eventOf('silent, with vault-role', {
         kind: 'init-waiting',

@@ -9,8 +9,11 @@ import { type MissingGrant, mergeGrants, parseGrant, withGrant } from './grant.t
 import { describeMistakes, MAX_MISTAKES, type Mistake, parseMistakes } from './mistakes.ts';
 import { diagnosisIn } from './released-sentences.ts';
 
-/** The kubelet is too old for variables, the text suggests a rule for a Vault policy, or a request to Vault timed out. */
-const CAUSES = ['old-kubelet', 'missing-rule', ...TIMEOUTS] as const;
+/**
+ * The kubelet is too old for variables, no grant can allow a path, the text suggests a rule for a Vault policy, or a
+ * request to Vault timed out.
+ */
+const CAUSES = ['old-kubelet', 'needs-own-role', 'missing-rule', ...TIMEOUTS] as const;
 
 export interface Diagnosis {
   /** For people. It does not mention the grant. */

@@ -9,6 +9,7 @@ const GRANT =
   /; to allow it, (list each further KV engine under engines, and )?add this line under grants in access\.yaml: - \{namespaces: \['?([a-z0-9-]{1,63})'?\](?:, read: \[([^\]]*)\])?(?:, write: \[([^\]]*)\])?\}/g;
 const CAUSES = [
   ['old-kubelet', 'needs kubelet 1.35, and this node has'],
+  ['needs-own-role', 'no grant can allow '],
   ['missing-rule', ': path "'],
   ['socket-timeout', 'the wait for a connection timed out'],
   ['dns-timeout', 'the DNS lookup timed out'],

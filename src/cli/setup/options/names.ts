@@ -97,7 +97,14 @@ export function readGrantedPath(text: string): string | InvalidValue {
   const refuse = (wrong: string, meant = '') =>
     new InvalidValue(wrong, { text, meant: FORMS.grantedPath.test(meant) ? meant : undefined });
   if (isVaultsOwn(path)) {
-    return refuse('controls Vault itself. No grant can open sys/, auth/ or identity/');
+    return new InvalidValue(
+      'is a path of Vault itself. No grant can open sys/, auth/ or identity/',
+      {
+        text,
+        remedy:
+          'remove it, and give the app a role of its own (docs/explanation/logins.md#a-role-for-one-app)',
+      },
+    );
   }
   if (FORMS.grantedPath.test(path)) return path;
   if (path.endsWith('/')) return refuse('ends with a slash. A folder ends with /*', `${path}*`);

@@ -77,6 +77,10 @@ const WORDINGS: Readonly<
 const NO_SHARED_RULE =
   "move the secret to the namespace's folder or see docs/how-to/access.md, and add no rule to the policy that all namespaces share";
 
+/** For a path that no grant can allow. Such a role gets neither the namespace's folder nor its grants. */
+const ROLE_FOR_ONE_APP =
+  "have a Vault administrator create the app's role, with a policy for all of the pod's secrets, and name the role in the annotation vault-approle (docs/explanation/logins.md#a-role-for-one-app); add no rule to the policy that all namespaces share";
+
 export function explainInitFailure(
   { reason, message, diagnosis = { text: message } }: ReportedFailure,
   pod: PodLogin,
@@ -99,7 +103,10 @@ export function explainInitFailure(
   const [problem, usualRemedy] =
     cause === 'old-kubelet' ? ['the pod cannot get its variables on this node'] : WORDINGS[reason];
   const ownRemedy = reason === 'login-refused' ? loginRemedy(pod) : usualRemedy;
-  const remedy = grant ?? (wantsSharedRule ? NO_SHARED_RULE : ownRemedy);
+  const needsOwnRole = hasSharedPolicy && cause === 'needs-own-role';
+  const remedy = needsOwnRole
+    ? ROLE_FOR_ONE_APP
+    : (grant ?? (wantsSharedRule ? NO_SHARED_RULE : ownRemedy));
   if (remedy === undefined) return { message: problem, remedy: `it reports ${quoted(text)}` };
   const withText = (shown: string) => ({
     message: `${problem}, and reports ${quoted(shown)}`,

@@ -57,7 +57,7 @@ function explainForNamespace(
     const rule = policyLine({ ...request, path: rulePath(request, engine) });
     return {
       text: `no grant can allow ${sanitize(path)}${question}: use a role for one app, ${namespace}.APP, with a policy of its own: ${rule}`,
-      cause: 'missing-rule',
+      cause: 'needs-own-role',
     };
   }
   const mount = engine?.mount ?? guessMount(path);

@@ -64,7 +64,8 @@ function refused(
   const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
   const example = mayRepeat ? safeToQuote(details.meant) : details.example;
   const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
-  return problem(format, tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
+  const found = problem(format, tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
+  return details.remedy === undefined ? found : { ...found, write: details.remedy };
 }
 
 /** Values from environment variables are not shown: the wrong variable may hold a secret. */

@@ -22,6 +22,8 @@ interface Details {
   readonly example?: string;
   /** The corrected value, where it is clear. */
   readonly meant?: string | undefined;
+  /** What to do, if no other value would help. It replaces the example. */
+  readonly remedy?: string;
 }
 
 /** What is wrong with a value. */

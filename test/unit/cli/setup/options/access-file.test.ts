@@ -101,7 +101,7 @@ const PATHS: readonly [access: string, paths: readonly string[], says: RegExp][]
   [
     'read',
     ['sys/mounts', '/auth/token/create', '/v1/identity/*', 'SYS/*'],
-    /controls Vault itself/,
+    /No grant can open [^;]*; remove it, and give the app a role of its own \(docs[^;]*$/,
   ],
   [
     'read',
