@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import { creationRule, mintRules, namespacePods } from '../support/installation/namespace-roles.ts';
 import type { Pod } from '../support/installation/pod.ts';
-import { adviceFor } from '../support/messages.ts';
+import { adviceFor, messageFor } from '../support/messages.ts';
 import { addToPolicy } from '../support/real/provision-vault.ts';
 import { until } from '../support/until.ts';
 import { NAMESPACE_ROLE, namespaceRolesOn } from '../support/vault/service-accounts.ts';
@@ -45,4 +45,20 @@ test('a pod that asks for an identity token is sent to a role for one app, and g
   await vault.request('POST', `${ROLES}/shop.app`, { ...NAMESPACE_ROLE, token_policies: 'app' });
   const pod = await (await podWith('shop.app')).served();
   assert.match(pod.file('jwt'), /^ey[\w-]+\.[\w-]+\.[\w-]+$/);
+});
+
+test('a pod that a quota blocks is told of the quota, and starts when the quota is raised', async () => {
+  const quota = { path: 'auth/accounts/', rate: 1, interval: '1h', block_interval: '1h' };
+  await vault.request('POST', 'sys/quotas/rate-limit/logins', quota);
+  await home.servedPod(inNamespace('shop'));
+  const pod = await home.pod(inNamespace('shop'));
+  const message = await eventOf(pod, /HTTP 429/);
+  assert.doesNotMatch(message, /NetworkPolicy|connection/);
+  assert.match(message, messageFor('VaultSecretFailed', 'vault-unreachable, rate limit'));
+  assert.match(message, /vault list sys\/quotas\/rate-limit/);
+
+  const { data } = await vault.request<{ data: object }>('GET', 'sys/quotas/rate-limit?list=true');
+  assert.deepEqual(data, { keys: ['logins'] });
+  await vault.request('POST', 'sys/quotas/rate-limit/logins', { ...quota, rate: 1_000 });
+  await pod.served();
 });

@@ -104,7 +104,15 @@ const DELAYS: {
     { variant: 'both ways', address, detail: TIMEOUT_WORDS['tcp-timeout'], isBothWays: true },
     { address, detail: TIMEOUT_WORDS['tls-timeout'], timeout: 'tls-timeout' },
   ],
-  answered: keysOf(ANSWERS).map((result) => ({ result, detail: ANSWERS[result] })),
+  answered: [
+    ...keysOf(ANSWERS).map((result) => ({ result, detail: ANSWERS[result] })),
+    {
+      variant: 'rate limit',
+      result: 'vault-unreachable',
+      detail: fromVault(429, 'request path "auth/approle/login": rate limit quota exceeded'),
+    },
+    { variant: 'proxy', result: 'vault-unreachable', detail: fromVault(429, 'Too Many Requests') },
+  ],
   'foreign-answer': [{ status: 404, detail: 'Not Found' }],
   'no-answer': [
     { address, detail: 'the connection was closed' },

@@ -6,7 +6,11 @@ import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { type Explanation, inSentences, quoted } from '../../../shared/base/explanation.ts';
 import { isTimeout, TIMEOUT_WORDS, timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
-import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
+import {
+  saysOverRateQuota,
+  saysSealed,
+  saysThrottled,
+} from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, fitText } from '../../../shared/wire/diagnosis.ts';
 import { formatGrant } from '../../../shared/wire/grant.ts';
 import { describeMistakes } from '../../../shared/wire/mistakes.ts';
@@ -37,12 +41,20 @@ const NO_VAULT = [
   'the pod cannot use Vault',
   "check Vault, and the pod's connection to it",
 ] as const;
+const OVER_RATE_QUOTA = [
+  'the pod is over a rate limit quota in Vault',
+  'find the quota with vault list sys/quotas/rate-limit, and write it again with a higher rate and all its other settings; that also ends a wait for its block_interval',
+] as const;
+const THROTTLED = [
+  "Vault or a proxy in front of it limits the pod's requests",
+  "raise the proxy's limit, or the quota in Vault (sys/quotas)",
+] as const;
 const LOGGING_IN = ['the pod is logging in to Vault', 'wait'] as const;
 
 /** Where there is no remedy, the pod's own text has one. */
-const WORDINGS: Readonly<
-  Record<ReportedFailure['reason'], readonly [problem: string, remedy?: string]>
-> = {
+type Wording = readonly [problem: string, remedy?: string];
+
+const WORDINGS: Readonly<Record<ReportedFailure['reason'], Wording>> = {
   'bad-settings': ['the pod has a mistake in its manifest'],
   'login-refused': ['the pod cannot log in to Vault'],
   'no-credential': [
@@ -100,8 +112,7 @@ export function explainInitFailure(
     return { message: `the pod cannot reach Vault: ${TIMEOUT_WORDS[cause]}`, remedy };
   }
 
-  const [problem, usualRemedy] =
-    cause === 'old-kubelet' ? ['the pod cannot get its variables on this node'] : WORDINGS[reason];
+  const [problem, usualRemedy] = wordingFor(reason, diagnosis);
   const ownRemedy = reason === 'login-refused' ? loginRemedy(pod) : usualRemedy;
   const needsOwnRole = hasSharedPolicy && cause === 'needs-own-role';
   const remedy = needsOwnRole
@@ -113,6 +124,12 @@ export function explainInitFailure(
     remedy,
   });
   return withText(fitText(text, MAX_MESSAGE_LENGTH - inSentences(withText('')).length));
+}
+
+function wordingFor(reason: ReportedFailure['reason'], { text, cause }: Diagnosis): Wording {
+  if (cause === 'old-kubelet') return ['the pod cannot get its variables on this node'];
+  if (!saysThrottled(text)) return WORDINGS[reason];
+  return saysOverRateQuota(text) ? OVER_RATE_QUOTA : THROTTLED;
 }
 
 /** Names as many mistakes as fit into an Event together with their remedies. */

@@ -6,7 +6,7 @@ import {
   MAX_MESSAGE_LENGTH,
   type PodNotice,
 } from '../../../shared/kube/events/events-api.ts';
-import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
+import { saysSealed, saysThrottled } from '../../../shared/vault/client/vault-error.ts';
 import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { isNormalAtStart } from '../eligibility.ts';
@@ -89,7 +89,8 @@ function warningText(
   controllers?: ControllersService,
 ): string {
   const { message, remedy } = explain(report, setup);
-  if (controllers !== undefined && mayBeBlocked(report) && !saysSealed(message)) {
+  const hasVaultAnswered = saysSealed(message) || saysThrottled(message);
+  if (controllers !== undefined && mayBeBlocked(report) && !hasVaultAnswered) {
     const command = runnable(networkDoctorCommand(controllers, report.pod));
     const text = inSentences({
       message,

@@ -2,7 +2,7 @@ import type { Remedy } from '../../../shared/base/advice.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
-import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
+import { saysSealed, saysThrottled } from '../../../shared/vault/client/vault-error.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
@@ -143,6 +143,7 @@ export class PodReports {
       waitReasonOf(reason),
       timeoutOf(reason),
       'detail' in reason && saysSealed(reason.detail),
+      'detail' in reason && saysThrottled(reason.detail),
     ].join();
     if (delivery.reportedReason === key) return;
     delivery.reportedReason = key;

@@ -6,7 +6,11 @@
 import { failedConnection } from '../../../shared/base/connection-problem.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isTimeout, timeoutRemedy } from '../../../shared/base/timeouts.ts';
-import { saysSealed, type VaultError } from '../../../shared/vault/client/vault-error.ts';
+import {
+  saysOverRateQuota,
+  saysSealed,
+  type VaultError,
+} from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { explainDenial, type LoginInfo } from './denial.ts';
@@ -92,13 +96,15 @@ export function explainReadError(
   return new InitError('vault-unavailable', explainOutage(error, path));
 }
 
-function explainOutage({ detail, cause }: VaultError, path: string): Diagnosis {
+function explainOutage({ kind, detail, cause }: VaultError, path: string): Diagnosis {
   if (saysSealed(detail)) return { text: 'Vault is sealed: unseal it' };
   const { problem, detail: step } = failedConnection(cause);
   if (isTimeout(problem)) {
     const advice = timeoutRemedy(problem, 'the pod', 'Vault');
     return { text: `Vault did not deliver ${sanitize(path)}: ${step}; ${advice}`, cause: problem };
   }
-  if (detail.includes('rate limit quota')) return diagnose({ kind: 'rate-limit', path });
+  if (saysOverRateQuota(detail)) return diagnose({ kind: 'rate-limit', path });
+  if (kind === 'throttled')
+    return { text: `Vault did not deliver ${sanitize(path)}: too many requests (HTTP 429)` };
   return diagnose({ kind: detail.startsWith('HTTP 500 ') ? 'engine-error' : 'no-answer', path });
 }

@@ -129,3 +129,13 @@ test('S21 a pod whose logins Vault rejects logs in three times in 16 minutes, so
   await rig.advance(16 * 60_000 - 300_000);
   assert.deepEqual(rig.underway(WEB), ['mint']);
 });
+
+test('a pod that reaches Vault again, and meets its rate limit, gets a new warning', async () => {
+  const rig = await leading([WEB]);
+  for (const reason of ['ECONNREFUSED', 'HTTP 429 from https://vault']) {
+    await rig.mints(WEB);
+    await rig.answers(WEB, 'vault-unreachable', { tokenUsed: true, reason });
+    await rig.advance(60_000);
+  }
+  assert.equal(rig.reports('waiting').length, 2);
+});

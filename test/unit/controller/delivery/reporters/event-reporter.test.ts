@@ -6,8 +6,16 @@ import type {
   DeliveryReport,
 } from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../../../src/controller/delivery/reporters/event-reporter.ts';
+import { explainReadError } from '../../../../../src/pod/secrets/read/read-errors.ts';
+import { requestFor } from '../../../../../src/pod/secrets/read/request.ts';
 import type { PodNotice } from '../../../../../src/shared/kube/events/events-api.ts';
+import { RetryableVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
 import type { Result } from '../../../../../src/shared/wire/push-answer.ts';
+import {
+  encodeFailure,
+  InitError,
+  parseFailure,
+} from '../../../../../src/shared/wire/termination.ts';
 import { aPod } from '../../../../support/delivery/pods.ts';
 import { namedRole } from '../../../../support/delivery/roles.ts';
 import { messageFor } from '../../../../support/messages.ts';
@@ -134,4 +142,18 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
     assert.ok(messageOf(report).endsWith(command), messageOf(report));
   }
   assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /kubectl/);
+  const detail = 'HTTP 429 from https://vault';
+  const throttled = new RetryableVaultError('throttled', 'read', detail);
+  const login = { role: 'web', serviceAccountLogin: undefined };
+  const failures = [
+    new InitError('vault-unavailable', detail),
+    explainReadError(throttled, requestFor('secret/db'), undefined, login),
+  ].map((error) => parseFailure(encodeFailure(error)));
+  for (const report of [
+    answered('vault-unreachable', detail),
+    ...failures.map((failure) => ({ kind: 'init-waiting', pod: POD, failure }) as const),
+  ]) {
+    assert.doesNotMatch(messageOf(report), /kubectl/);
+    assert.match(messageOf(report), messageFor('VaultSecretFailed', 'vault-unreachable, proxy'));
+  }
 });
