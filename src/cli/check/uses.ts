@@ -9,11 +9,12 @@ import { sandboxProblem } from '../../shared/kube/sandbox.ts';
 import { FIRST_MINOR, isTooOldFor } from '../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
-import type { PodTemplate } from '../../shared/wire/kubernetes.ts';
+import type { PodTemplate, Volume } from '../../shared/wire/kubernetes.ts';
 import type { ManifestObject } from '../inject/shapes.ts';
 import { annotationsOf, findWorkloads } from '../inject/workloads.ts';
 import { exceededLimit } from './limits.ts';
 import { isMention, isTestHook } from './mentions.ts';
+import { doubtsAboutOwner } from './owners.ts';
 import { definedIn, namesIn, namesSecret, type Place, placesIn } from './places.ts';
 
 export interface Use {
@@ -27,6 +28,8 @@ export interface Use {
   readonly obstacle: string | undefined;
   /** The limit that its pod exceeds, if any. */
   readonly excess?: string | undefined;
+  /** Why a program may refuse the files that it gets here. */
+  readonly doubts?: readonly string[];
   /** The pod that gets the Secret here, if any. */
   readonly pod?: PodTemplate;
   /** The app works the same whether or not the Secret is found here. */
@@ -82,9 +85,10 @@ export function findUses(objects: readonly ManifestObject[], target: Target): Us
         }
         const reachesContainer = namedSecrets(pod.spec).includes(secret);
         if (!reachesContainer) return [];
-        return [
-          { ...use, pod, obstacle: obstacleInPod(pod, place, context), excess: excesses.get(pod) },
-        ];
+        const obstacle = obstacleInPod(pod, place, context);
+        const volume = volumeAt(pod, place);
+        const doubts = volume ? doubtsAboutOwner(fields(pod.spec), fields(volume)) : [];
+        return [{ ...use, pod, obstacle, excess: excesses.get(pod), doubts }];
       }),
     );
     return uses.map((use) => (use.obstacle && isTestHook(object) ? asMention(use) : use));
@@ -135,11 +139,12 @@ function fromVaultIn(pod: PodTemplate): (name?: string) => boolean {
   return (name = '') => text(name)?.startsWith(FROM_VAULT_PREFIX) || defined.includes(name);
 }
 
-function obstacleInPod(
-  pod: PodTemplate,
-  { path, value, parents }: Place,
-  context: Context,
-): string | undefined {
+function volumeAt({ spec }: PodTemplate, { path, parents }: Place): Volume | undefined {
+  return VOLUME.test(path) ? spec?.volumes?.find((one) => parents.includes(one)) : undefined;
+}
+
+function obstacleInPod(pod: PodTemplate, place: Place, context: Context): string | undefined {
+  const { path, value } = place;
   const { spec } = pod;
   const isFromVault = fromVaultIn(pod);
   if (!isFromVault(value)) return 'the pod has no line for it in vault-as-secret';
@@ -148,7 +153,7 @@ function obstacleInPod(
   if (systems.includes('windows')) return 'Windows pods are not served';
   if (context.watchers.includes('Canary')) return "Flagger reads the pod's Secrets through the API";
   if (VARIABLE.test(path)) return obstacleToVariables(pod, context);
-  const volume = spec?.volumes?.find((one) => parents.includes(one));
+  const volume = volumeAt(pod, place);
   const isMixed = volume?.projected?.sources?.some(({ secret }) => !isFromVault(secret?.name));
   return isMixed ? 'a projected volume mixes it with other sources' : undefined;
 }

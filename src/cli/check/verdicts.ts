@@ -128,5 +128,8 @@ function judge(
     ({ user, connection }) =>
       `note: ${user} needs ${connection}. Make sure that the chart's NetworkPolicies allow it in your cluster`,
   );
-  return { result: 'served', reasons: [...uses.map(({ user }) => user), ...doubts] };
+  const owners = uses.flatMap((use) =>
+    (use.doubts ?? []).map((one) => `note: ${use.user}: ${one}`),
+  );
+  return { result: 'served', reasons: [...uses.map(({ user }) => user), ...doubts, ...owners] };
 }

@@ -265,6 +265,60 @@ test('a policy that may allow Vault gets a note', () => {
   assert.match(text, /: served\n.*\n {2}note: Deployment web needs egress to Vault/);
 });
 
+const KEY = { secret: { ...secret, defaultMode: 0o640 } };
+const AUTHORIZED = { ...secret, items: [{ key: 'a', path: 'authorized_keys' }] };
+const asUser = (runAsUser: number): Fields => ({ securityContext: { runAsUser } });
+const reader = (container: string, more: Fields = {}, mountPath = '/etc/tls'): Fields => ({
+  name: container,
+  volumeMounts: [{ name: 'files', mountPath }],
+  ...more,
+});
+const readBy = (...containers: Fields[]): Fields => ({ containers });
+const SET_USER = /container web .*set its runAsUser/;
+const NEEDS_REAL = /container web (?!.*runAsUser).*a real Secret/;
+
+for (const [what, expected, source, spec] of [
+  ['a strict mode and no known user', SET_USER, KEY, { securityContext: { fsGroup: 999 } }],
+  [
+    'a strict item in a projected volume',
+    SET_USER,
+    { projected: { sources: [{ secret: { name, items: [{ key: 'a', path: 'a', mode: 256 }] } }] } },
+    {},
+  ],
+  ['a strict mode and root', NEEDS_REAL, KEY, asUser(0)],
+  [
+    'a strict mode and a second user',
+    NEEDS_REAL,
+    KEY,
+    readBy(reader('a', asUser(1)), reader('web', asUser(2))),
+  ],
+  ['authorized_keys', NEEDS_REAL, { secret: AUTHORIZED }, {}],
+  ['a folder .ssh', NEEDS_REAL, { secret }, readBy(reader('web', asUser(1), '/home/git/.ssh'))],
+  ['the default mode', undefined, { secret }, {}],
+  ["a strict mode and the pod's user", undefined, KEY, asUser(999)],
+  ["authorized_keys and the pod's user", undefined, { secret: AUTHORIZED }, asUser(999)],
+  [
+    "a strict mode and the container's user",
+    undefined,
+    KEY,
+    readBy(reader('web', asUser(999)), { name: 'other' }),
+  ],
+  [
+    'a strict mode that each item overrides',
+    undefined,
+    { secret: { ...KEY.secret, items: [{ key: 'a', path: 'a', mode: 0o444 }] } },
+    {},
+  ],
+  ['placeholders', undefined, { secret: { ...secret, defaultMode: '$MODE', items: '$ITEMS' } }, {}],
+] as const) {
+  test(`a volume with ${what} is served ${expected ? 'with a' : 'without a'} note on the files' owner`, () => {
+    const { text, isServed } = check([mounting(source, spec)]);
+    const notes = text.match(/note: .*/g) ?? [];
+    assert.deepEqual([isServed, notes.length], [true, expected ? 1 : 0], text);
+    if (expected) assert.match(text, expected);
+  });
+}
+
 test('--accept lets only the named alarm pass, and says when it is needless', () => {
   const { text, isServed } = check([pulling], { accept: [name, 'old'] });
   assert.ok(isServed);
