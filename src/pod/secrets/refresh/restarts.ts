@@ -10,7 +10,7 @@ import { type AppProbe, createAppProbe, type ProbeDeps } from './app-probe.ts';
 
 /**
  * Each replica restarts at a random time within an interval called the spread, so that the replicas are not all down
- * together. The spread is normally at least this long.
+ * together. The spread is at least this long, unless the old secret expires sooner.
  */
 const MIN_SPREAD_MS = 60_000;
 /**
@@ -23,13 +23,8 @@ const SPREAD_STARTUP_FACTOR = 10;
 const MAX_SPREAD_WITHOUT_EXPIRY_MS = 10 * 60_000;
 /** The kubelet backs off by up to 5 minutes if a container restarts more often than this. */
 const MIN_RESTART_INTERVAL_MS = 10 * 60_000;
-/**
- * A restart causes a warning if it is still not done this long after the spread ends. That is three probes at the
- * default period.
- */
-const GRACE_AFTER_SPREAD_MS = 30_000;
-/** For a value that has no expiry, a restart causes a warning if it is still not done this long after the change. */
-const LATE_AFTER_WITHOUT_EXPIRY_MS = 60_000;
+/** After the spread, the probes get at least this long to fail before the restart counts as late. */
+const MIN_GRACE_AFTER_SPREAD_MS = 30_000;
 /**
  * A warning starts this long before the restart is late, because the kubelet sees it only at its next readiness probe.
  */
@@ -193,12 +188,13 @@ function restartSpread(
   hasExpiry: boolean,
 ): { spreadMs: number; lateAfterMs: number } {
   const idealMs = Math.max(MIN_SPREAD_MS, SPREAD_STARTUP_FACTOR * container.startMs);
-  const fullMs = hasExpiry ? idealMs : Math.min(idealMs, MAX_SPREAD_WITHOUT_EXPIRY_MS);
-  const lateAfterMs = hasExpiry ? fullMs + GRACE_AFTER_SPREAD_MS : LATE_AFTER_WITHOUT_EXPIRY_MS;
-  const availableMs = lateAfterMs - failureDurationMs(container);
-  // If the app's startup or its probe is too slow for a timely restart, keep the full spread and accept the warning.
-  const isTooSlow = fullMs > lateAfterMs || availableMs <= 0;
-  return { spreadMs: isTooSlow ? fullMs : Math.min(fullMs, availableMs), lateAfterMs };
+  const graceMs = Math.max(MIN_GRACE_AFTER_SPREAD_MS, failureDurationMs(container));
+  if (hasExpiry) return { spreadMs: idealMs, lateAfterMs: idealMs + graceMs };
+  // The old value may already have stopped working, so any wait beyond the shortest spread is worth a warning.
+  return {
+    spreadMs: Math.min(idealMs, MAX_SPREAD_WITHOUT_EXPIRY_MS),
+    lateAfterMs: MIN_SPREAD_MS + graceMs,
+  };
 }
 
 /**

@@ -59,10 +59,10 @@ function rig({
   };
 }
 
-test('a change restarts the app once, at a random time, and within a minute if the old value may not work', async () => {
+test('a change restarts the app once, at a random time', async () => {
   for (const [chance, oldEndAt, second] of [
     [0, NEVER, 20],
-    [0.99, NEVER, 50],
+    [0.99, NEVER, 80],
     [0.99, 3_600_000, 80],
   ] as const) {
     const { sidecar, restartsUntil, told } = rig({ chance });
@@ -74,12 +74,25 @@ test('a change restarts the app once, at a random time, and within a minute if t
   }
 });
 
+test('the spread is at least a minute with any probe, and a restart within that minute causes no warning', async () => {
+  for (const oldEndAt of [NEVER, 3_600_000]) {
+    for (const period of [1, 10, 15, 20, 60]) {
+      const { sidecar, restartsUntil, told } = rig({ chance: 0.999, period });
+      const restarts = sidecar();
+      restarts.schedule(oldEndAt, ['A']);
+      const expectNoWarning = async () => assert.deepEqual(told(restarts), []);
+      // The first probe fails after a minute, and the third one restarts the app.
+      assert.deepEqual(await restartsUntil(restarts, 300, expectNoWarning), [60 + 2 * period]);
+    }
+  }
+});
+
 test("the spread is ten times the app's start, within 10 minutes for KV, and within the old secret's life", async () => {
   for (const [startSeconds, oldEndAt, second, isTold] of [
-    [5, NEVER, 50, false],
+    [5, NEVER, 80, false],
     [45, NEVER, 470, true],
     [180, NEVER, 620, true],
-    [180, 3_600_000, 1_800, false],
+    [180, 3_600_000, 1_810, false],
     [180, 300_000, 260, false],
     [180, 0, 20, false],
   ] as const) {
@@ -109,14 +122,14 @@ test('three replicas that need 45 s to start are all down at once after at most 
 
 test('the next restart waits for 10 minutes, unless the old secret ends before', async () => {
   for (const [oldEndAt, second] of [
-    [NEVER, 690],
-    [400_000, 340],
+    [NEVER, 720],
+    [400_000, 330],
     [90_000, 120],
   ] as const) {
     const { sidecar, restartsUntil, told } = rig();
     const restarts = sidecar();
     restarts.schedule(NEVER, ['A']);
-    assert.deepEqual(await restartsUntil(restarts, 100), [40]);
+    assert.deepEqual(await restartsUntil(restarts, 100), [50]);
     restarts.schedule(oldEndAt, ['A']);
     restarts.schedule(NEVER, ['A']);
     assert.deepEqual(told(restarts), second > 200 ? ['A restart-postponed'] : []);
