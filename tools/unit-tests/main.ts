@@ -22,9 +22,25 @@ function run(files: readonly string[]): number {
   const entries = groupsOf(files).map((group) => {
     // A report names this file if the group fails to load.
     const entry = join(folder.path, `${group[0]?.replaceAll('/', '-')}-and-others.mjs`);
-    writeFileSync(entry, group.map((file) => `import '../../${file}';\n`).join(''));
+    writeFileSync(entry, entryFor(group));
     return entry;
   });
   const options = [...process.execArgv, '--test', `--test-concurrency=${availableParallelism()}`];
   return spawnSync(process.execPath, [...options, ...entries], { stdio: 'inherit' }).status ?? 1;
+}
+
+/**
+ * Returns a module that loads all files before their first test starts. Node runs the top-level `after` hooks of every
+ * file as soon as no test is left, which could otherwise be while one file still awaits something at its top level.
+ */
+function entryFor(group: readonly string[]): string {
+  return `import { before } from 'node:test';
+const loaded = Promise.withResolvers();
+before(() => loaded.promise);
+try {
+${group.map((file) => `  await import('../../${file}');`).join('\n')}
+} finally {
+  loaded.resolve();
+}
+`;
 }

@@ -46,17 +46,32 @@ test('each file is in exactly one group', () => {
   assert.deepEqual(groups.flat().sort(), files.toSorted());
 });
 
+const MAIN = join(import.meta.dirname, '../../../tools/unit-tests/main.ts');
+const testing = (body: string) => `import { test } from 'node:test'; test('it', () => ${body});`;
+
+/** Runs a test that passes and this file, which share a process. */
+async function run(second: string) {
+  using folder = project({
+    'package.json': '{ "type": "module" }',
+    'test/unit/one.test.ts': testing('{}'),
+    'test/unit/two.test.ts': second,
+  });
+  return await execute(process.execPath, [MAIN], { cwd: folder.path, env: {} });
+}
+
+test("a file that awaits something as it loads is not cleaned up when another file's tests end", async () => {
+  const { stdout } = await run(`
+    import assert from 'node:assert/strict';
+    import { readFile } from 'node:fs/promises';
+    import { after } from 'node:test';
+    let isCleanedUp = false;
+    after(() => { isCleanedUp = true; });
+    for (let turn = 0; turn < 100; turn += 1) await readFile('package.json');
+    ${testing('assert.equal(isCleanedUp, false)')}`);
+  assert.match(stdout, /\bpass 2\b/);
+});
+
 test('a test that fails, or a file that cannot be loaded, fails the run', async () => {
-  const testing = (body: string) => `import { test } from 'node:test'; test('it', () => ${body});`;
-  const run = async (second: string) => {
-    using folder = project({
-      'package.json': '{ "type": "module" }',
-      'test/unit/one.test.ts': testing('{}'),
-      'test/unit/two.test.ts': second,
-    });
-    const main = join(import.meta.dirname, '../../../tools/unit-tests/main.ts');
-    return await execute(process.execPath, [main], { cwd: folder.path, env: {} });
-  };
   assert.match((await run(testing('{}'))).stdout, /\bpass 2\b/);
   await assert.rejects(run(testing('{ throw 1; }')), { stdout: /\bfail 1\b/ });
   await assert.rejects(run('throw new Error("broken");'), { stdout: /Error: broken/ });
