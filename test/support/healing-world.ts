@@ -6,11 +6,12 @@ import { pause } from '../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
 import { FinalKubeError, type KubeError } from '../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
-import { GUARD_DENIAL_PREFIX } from '../../src/shared/kube/guard.ts';
 import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import type { KubeObject } from './chart/rendered-chart.ts';
 import { virtualClock } from './virtual-clock.ts';
+
+const GUARD_DENIAL = 'the controllers of kubernetes-vault may change only a pod that they name';
 
 export const START_MS = 20_000;
 const GRACE_MS = 5_000;
@@ -190,7 +191,7 @@ export class HealingWorld {
     if (app && method === undefined) return this.#workloadOf(app);
     if (method !== 'DELETE') return { resources: [{ name: 'mutatingadmissionpolicies' }] };
     const { dryRun, preconditions } = (body?.value ?? {}) as KubeObject;
-    if (dryRun && this.hasGuard) throw new FinalKubeError('rejected', '', GUARD_DENIAL_PREFIX);
+    if (dryRun && this.hasGuard) throw new FinalKubeError('rejected', '', GUARD_DENIAL);
     if (dryRun) return {};
     const pod = this.pods.get(preconditions.uid);
     if (`${pod?.version}` !== preconditions.resourceVersion || !pod)

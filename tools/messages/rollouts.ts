@@ -8,9 +8,11 @@ import type {
 } from '../../src/controller/rollouts/decide/workload-status.ts';
 import { EventReporter } from '../../src/controller/rollouts/report/event-reporter.ts';
 import { certificateChange } from '../../src/controller/rollouts/versions-annotation.ts';
-import { GUARD_DENIAL_PREFIX } from '../../src/shared/kube/guard.ts';
 import { type Names, type Situation, sampleRevision, sampleWorkload } from './sample-workload.ts';
 import { keysOf, type Message, type Section, sampleName, writtenBy } from './section.ts';
+
+const GUARD_DENIAL =
+  '422 the controllers of kubernetes-vault may change only the annotation pod.boostport.com/vault-versions';
 
 /** The variants of each reason's message. */
 type Samples<Reason extends string> = Readonly<Record<Reason, readonly [Sample, ...Sample[]]>>;
@@ -67,7 +69,7 @@ const RECORD_PROBLEMS: Samples<RecordProblem['reason']> = {
     },
     {
       variant: 'mutated',
-      detail: `422 ${GUARD_DENIAL_PREFIX} the annotation pod.boostport.com/vault-versions`,
+      detail: GUARD_DENIAL,
     },
     { variant: 'failing', detail: '500 etcdserver: request timed out' },
   ],
@@ -145,7 +147,7 @@ function blocked({ paths: [path] }: Names): Samples<BlockedReason> {
     ...BLOCKERS,
     refused: [
       { detail: '400 admission webhook "freeze.example.com" denied the request: no changes today' },
-      { detail: `422 ${GUARD_DENIAL_PREFIX} the annotation pod.boostport.com/vault-versions` },
+      { detail: GUARD_DENIAL },
     ],
     'needs-deleted': [{ detail: 'secret/apps/shop/db' }],
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],

@@ -6,7 +6,7 @@ import { adviceFor } from './advice.ts';
 import { secretAt } from './lookups.ts';
 import type { Rendering } from './render.ts';
 import type { Target } from './uses.ts';
-import { judgeNames, type Verdict } from './verdicts.ts';
+import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
 
 export interface ReportOptions extends Target {
   /** The names whose alarms the user knows to be false. */
@@ -26,7 +26,7 @@ export function report(
   const alarms = verdicts.filter(
     ({ name, result }) => result !== 'served' && !accept.includes(name),
   );
-  const real = alarms.filter(({ result }) => result.endsWith('a real Secret'));
+  const real = alarms.filter(callsForRealSecret);
   // A lookup that finds nothing can explain a failure. Without such a cause, a verdict would rest on missing objects.
   const isExplained =
     rendering.lookups?.some(({ effect }) => effect === 'unknown') &&

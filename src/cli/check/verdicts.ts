@@ -18,6 +18,13 @@ export interface Verdict {
   readonly isDefined: boolean;
 }
 
+const NEEDS_REAL_SECRET = 'needs a real Secret';
+const MAY_NEED_REAL_SECRET = 'may need a real Secret';
+
+export function callsForRealSecret({ result }: Verdict): boolean {
+  return result === NEEDS_REAL_SECRET || result === MAY_NEED_REAL_SECRET;
+}
+
 const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;
 
 export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
@@ -101,9 +108,9 @@ function judge(
       !/^[a-z0-9.-]*[a-z0-9]$/.test(name),
       "a Secret's name has only a-z, 0-9, dots and hyphens",
     ),
-    'needs a real Secret': each('obstacle'),
+    [NEEDS_REAL_SECRET]: each('obstacle'),
     'over a limit': each('excess'),
-    'may need a real Secret': ifSo(
+    [MAY_NEED_REAL_SECRET]: ifSo(
       unknown.size > 0,
       `a lookup is not ruled out, because the chart depends on what your cluster has at ${sanitize([...unknown].join(', '))}`,
     ),

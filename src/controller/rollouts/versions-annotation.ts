@@ -50,7 +50,7 @@ export function certificateChange(dueAt: number): Change {
 
 /**
  * An extra line in the annotation for a workload that was not ready before its rollout. If that rollout gets stuck, it
- * is no evidence that the secret's new value is wrong.
+ * is no evidence that the secret's new value is wrong. Controllers of other versions read these words, so they can't change.
  */
 export const WAS_UNREADY_LINE = 'some pods were not ready before';
 

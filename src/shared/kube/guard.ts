@@ -1,8 +1,6 @@
 /** A guard is a ValidatingAdmissionPolicy that limits a right of the controllers further than RBAC can. */
+import { saysGuardDenied } from '../wire/released-sentences.ts';
 import { asKubeError } from './api/kube-error.ts';
-
-/** Every denial by a guard begins with this text. */
-export const GUARD_DENIAL_PREFIX = 'the controllers of kubernetes-vault may change only';
 
 /** @throws any other error of the request */
 export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolean> {
@@ -10,7 +8,7 @@ export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolea
     await request;
     return false;
   } catch (error) {
-    if (asKubeError(error).detail.includes(GUARD_DENIAL_PREFIX)) return true;
+    if (saysGuardDenied(asKubeError(error).detail)) return true;
     throw error;
   }
 }

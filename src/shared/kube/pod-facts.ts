@@ -1,6 +1,7 @@
 import { time } from '../base/json.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus } from '../wire/kubernetes.ts';
+import { saysSecretIsUnserved } from '../wire/released-sentences.ts';
 import { decodeInit, type InitFacts, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
 import { type UnservedRequest, unservedRequest } from './unserved-request.ts';
@@ -84,9 +85,7 @@ function warningsOf(
 ): Pick<PodFacts, 'warnings'> {
   const noted = settingIn(metadata.annotations?.[ANNOTATION.warnings])
     ?.split('\n')
-    .filter(
-      (line) => !unservedSecret || !line.startsWith(`the Secret ${unservedSecret} is not served`),
-    )
+    .filter((line) => !unservedSecret || !saysSecretIsUnserved(line, unservedSecret))
     .join('\n');
   if (!noted) return {};
   return { warnings: { text: noted, createdAt: time(metadata.creationTimestamp) ?? 0 } };

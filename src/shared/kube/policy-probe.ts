@@ -7,6 +7,7 @@ import { type Clock, pause } from '../base/clock.ts';
 import { type Environment, parseBoolean } from '../base/user-text.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { KubeEvent, StringMap } from '../wire/kubernetes.ts';
+import { probeAnswerIn } from '../wire/released-sentences.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
@@ -94,9 +95,8 @@ export class PolicyProbe {
       return 'namespace-excluded';
     }
     for (;;) {
-      const message = await dryRun(client, namespace, annotations);
-      if (message === 'served') return 'serves';
-      if (message === 'not served') return 'login-off';
+      const answer = probeAnswerIn(await dryRun(client, namespace, annotations));
+      if (answer !== undefined) return answer;
       if ((await findPolicyApi(client)) === undefined) return 'unsupported';
       if (clock.now() >= this.#loadedBy)
         return this.isInstalled ? 'not-in-effect' : 'not-installed';

@@ -1,6 +1,7 @@
 /**
- * Finds fields in the sentences of released programs, which send none. No other file searches our own messages. The
- * patterns are frozen copies of what was released, so they do not follow a change of wording.
+ * Finds fields in the sentences of released programs and policies, which send none. No other file searches our own
+ * messages. The patterns are frozen copies of what was released, so they do not follow a change of wording. Where
+ * today's code still writes such a sentence, a test holds it to the pattern.
  */
 
 import { mergeGrants } from './grant.ts';
@@ -54,4 +55,25 @@ const QUOTED_OR_PROGRAM = new RegExp(
 /** Adds flags to each command in a remedy from a controller up to 1.0.0-alpha.6, whose status lists no commands. */
 export function withFlagsInSentence(remedy: string, flags: string): string {
   return remedy.replace(QUOTED_OR_PROGRAM, (found, inQuotes?: string) => inQuotes ?? found + flags);
+}
+
+/** Whether a line of the admission policy's warnings says that this Secret is not served from Vault. */
+export function saysSecretIsUnserved(line: string, secret: string): boolean {
+  return line.startsWith(`the Secret ${secret} is not served`);
+}
+
+/** Reads the message that the admission policy has put into a probe's Event. Undefined if no policy has answered. */
+export function probeAnswerIn(message: string | undefined): 'serves' | 'login-off' | undefined {
+  if (message === 'served') return 'serves';
+  return message === 'not served' ? 'login-off' : undefined;
+}
+
+/** Whether the API server's refusal comes from one of the chart's guards. */
+export function saysGuardDenied(refusal: string): boolean {
+  return refusal.includes('the controllers of kubernetes-vault may change only');
+}
+
+/** Whether a controller's Event says that neither a push nor a reverse connection has got through. */
+export function saysPodHasNotConnected(message: string): boolean {
+  return message.includes('the pod has not connected to the controllers either');
 }

@@ -1,5 +1,4 @@
 import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
-import { HAS_NOT_CONNECTED } from '../../../controller/delivery/explain/delays.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
@@ -19,6 +18,7 @@ import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../../shared/kube/policy-probe.ts';
 import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { oldKubeletProblem } from '../../../shared/wire/old-kubelet.ts';
+import { saysPodHasNotConnected } from '../../../shared/wire/released-sentences.ts';
 import { parseRoleName } from '../../../shared/wire/role-name.ts';
 import { listFew } from '../cluster/api-server.ts';
 import { checkElectionForPod, examineElection } from '../cluster/election.ts';
@@ -169,7 +169,7 @@ async function examineConnections(
   const lastEvent = pod.connectsToControllers
     ? await examineLastEvent(client, pod, deps.clock.wallClock())
     : undefined;
-  const hasNotConnected = lastEvent?.reason.includes(HAS_NOT_CONNECTED) ?? false;
+  const hasNotConnected = saysPodHasNotConnected(lastEvent?.reason ?? '');
   const [finding, probe] = await examinePort(deps, found, hasNotConnected);
   const eligible = eligibilityIfRunning(pod, deps.eligibility);
   if (eligible.kind !== 'eligible') return [finding];

@@ -160,8 +160,8 @@ function explainRole(
   }
 }
 
-/** The doctor looks for these words in the pod's last Event. */
-export const HAS_NOT_CONNECTED = 'the pod has not connected to the controllers either';
+/** The doctor looks for these words in the pod's last Event (src/shared/wire/released-sentences.ts). */
+const HAS_NOT_CONNECTED = 'the pod has not connected to the controllers either';
 
 function explainNoConnection({
   address,

@@ -1,6 +1,7 @@
 /** Says what to do when the API server refuses a write of the controllers, for Events and the doctor. */
 
-import { GUARD_DENIAL_PREFIX, isRbacRefusal } from '../../../shared/kube/guard.ts';
+import { isRbacRefusal } from '../../../shared/kube/guard.ts';
+import { saysGuardDenied } from '../../../shared/wire/released-sentences.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from '../records-api.ts';
 
@@ -16,7 +17,7 @@ export function remedyForRefusal(error: string, rbacRule: string): string {
   if (isRbacRefusal(error)) {
     return `give the controllers the rule ${rbacRule}, once its guard is installed (${GUARD_GUIDE})`;
   }
-  if (error.includes(GUARD_DENIAL_PREFIX)) {
+  if (saysGuardDenied(error)) {
     return "exempt the controllers' service account from the mutating webhook or policy that adds to their request";
   }
   if (/^4(00|03|22) |webhook/.test(error)) {
