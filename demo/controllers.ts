@@ -9,6 +9,7 @@ import { until } from '../test/support/until.ts';
 import { NAMESPACES } from './cast.ts';
 import type { Cluster } from './cluster.ts';
 import { type Kill, type Member, members } from './leadership.ts';
+import { PATIENCE_MS } from './patience.ts';
 import { NAMESPACE_ROLES } from './secrets.ts';
 
 /** Several controllers, each the program that `make build` made, in a process of its own. */
@@ -39,6 +40,7 @@ interface Started {
 }
 
 const COUNT = 3;
+const PROBE_TIMEOUT_MS = 10_000;
 
 /** Starts the controllers at the same moment, and waits until one leads and the others are ready. */
 export async function startControllers(
@@ -76,8 +78,14 @@ export async function startControllers(
       await Promise.all(all.map(({ controller }) => controller.stop()));
     },
   };
-  await Promise.all(all.map(isReady));
-  await until('one controller leads', () => whole.members().some(({ state }) => state === 'leads'));
+  const hasLeader = (): boolean => whole.members().some(({ state }) => state === 'leads');
+  try {
+    await Promise.all(all.map((one) => waitUntilReady(one)));
+    await until('waiting for a controller to become the leader', hasLeader, PATIENCE_MS);
+  } catch (error) {
+    for (const { controller } of all) controller.signal('SIGKILL');
+    throw error;
+  }
   return whole;
 }
 
@@ -128,13 +136,29 @@ async function start(
   };
 }
 
-async function isReady({ name, controller, readyUrl }: Started): Promise<void> {
-  try {
-    await until(`${name} is ready`, async () => (await fetch(readyUrl)).ok, 20_000);
-  } catch (cause) {
-    const lastWords = controller.printed.trimEnd().split('\n').slice(-5).join('\n');
-    throw new Error(`${name} does not become ready:\n${lastWords}`, { cause });
-  }
+/** @throws Error in one sentence: at once if the controller has ended, and otherwise after `withinMs` milliseconds */
+export async function waitUntilReady(
+  { name, controller, readyUrl }: Omit<Started, 'statusUrl'>,
+  withinMs: number = PATIENCE_MS,
+): Promise<void> {
+  let exitCode: number | undefined;
+  void controller.ended.then((code) => {
+    exitCode = code;
+  });
+  // A controller that hangs may accept the connection, and never answer.
+  const isReady = async (): Promise<boolean> =>
+    (await fetch(readyUrl, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok;
+  const hasSettled = await until(name, () => exitCode !== undefined || isReady(), withinMs).catch(
+    () => false,
+  );
+  if (hasSettled && exitCode === undefined) return;
+  const problem =
+    exitCode === undefined
+      ? `was not ready within ${withinMs / 1_000} s`
+      : `ended with exit code ${exitCode} before it was ready`;
+  const lastLine = controller.printed.trimEnd().split('\n').at(-1);
+  const output = lastLine ? `its last line was: ${lastLine}` : 'it printed nothing';
+  throw new Error(`the controller ${name} ${problem}, and ${output}`);
 }
 
 /** Times are written alike, so their order is that of their texts. */

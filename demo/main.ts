@@ -1,3 +1,4 @@
+import { messageOf } from '../src/shared/base/errors.ts';
 import { pageOf, statusCommand } from '../test/support/installation/status.ts';
 import { ScratchFolder } from '../test/support/real/scratch-folder.ts';
 import { CAST, NAMESPACES, TEAM_WITHOUT_ANNOTATIONS } from './cast.ts';
@@ -5,6 +6,7 @@ import type { Cluster } from './cluster.ts';
 import { startControllers } from './controllers.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
 import { hold } from './hold.ts';
+import { PATIENCE_MS } from './patience.ts';
 import { perform } from './play.ts';
 import { admitTeams, type PodOnStage } from './pod-on-stage.ts';
 import { createScreen, type Screen } from './screen.ts';
@@ -30,7 +32,13 @@ if (isMac && engine === 'raft') {
   );
   process.exitCode = 1;
 } else {
-  process.exitCode = (await demo()) ? 0 : 1;
+  process.exitCode = (await demo().catch(explainFailure)) ? 0 : 1;
+}
+
+/** The demo is the first thing that a user runs, and a stack trace would only hide what did not start. */
+function explainFailure(error: unknown): false {
+  console.error(`The demo has stopped: ${messageOf(error)}`);
+  return false;
 }
 
 /** Starts the servers, and ends them after the demo; whether all went as it should. */
@@ -57,7 +65,7 @@ async function showDelivery(cluster: Cluster): Promise<boolean> {
   line(paint('dim', `  ${cluster.title} · three controllers, ${election} · ${cast}`));
   const web = statusCommand(['--web', ...controllers.statusUrls.map((url) => `--url=${url}`)]);
   try {
-    const page = await pageOf(web);
+    const page = await pageOf(web, PATIENCE_MS);
     line(paint('dim', `  status page: ${page}${holds ? '' : ' (make demo HOLD=1 keeps it open)'}`));
     line('');
     const stage = createStage(cluster, controllers, folder.file('volumes'));

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PATIENCE_MS } from './patience.ts';
 import type { Progress } from './progress.ts';
 import type { Screen } from './screen.ts';
 import type { Scene, Stage } from './stage.ts';
@@ -6,8 +7,6 @@ import type { Scene, Stage } from './stage.ts';
 const FRAME_MS = 60;
 /** So that a person can read why a pod waits before it is helped. */
 const READING_MS = 2_000;
-/** Far longer than it takes: then something is broken. */
-const LONGEST_MS = 30_000;
 
 /**
  * Lets the pods enter, kills the leader, and shows what becomes of all: until each pod
@@ -15,7 +14,7 @@ const LONGEST_MS = 30_000;
  * gets it last.
  */
 export async function perform(stage: Stage, screen: Screen): Promise<Scene> {
-  const endsAt = performance.now() + LONGEST_MS;
+  const endsAt = performance.now() + PATIENCE_MS;
   const all = Promise.all([stage.enterAll(), stage.killLeaderHalfWay()]);
   // Until it is awaited, a failure has to wait for the frame that is being shown.
   all.catch(() => undefined);

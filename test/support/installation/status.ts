@@ -12,9 +12,9 @@ export function statusCommand(
 }
 
 /** The address of the status page, once the program has printed it. */
-export function pageOf(program: Program): Promise<string> {
+export function pageOf(program: Program, withinMs = 60_000): Promise<string> {
   const address = () => /status page.* (http:\S+)/i.exec(program.printed)?.[1];
-  return until('the status page is served', address, 60_000).catch((cause: unknown) => {
+  return until('the status page is served', address, withinMs).catch((cause: unknown) => {
     throw new Error(`${program.name} serves no status page:\n${program.printed}`, { cause });
   });
 }
