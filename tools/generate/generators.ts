@@ -69,7 +69,7 @@ export const GENERATORS: readonly Generator[] = [
     files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',
     rewrite: (text) => withImageTags(text, version()),
   },
-  { files: 'docs/*/*.md', rewrite: (text) => withCurrentQuotes(text, SECTIONS) },
+  { files: '{README.md,docs/*/*.md}', rewrite: (text) => withCurrentQuotes(text, SECTIONS) },
   { files: 'docs/reference/annotations.md', rewrite: withAnnotationTables },
   { files: 'docs/reference/commands.md', rewrite: withCommands },
   { files: 'docs/reference/configuration.md', rewrite: withGeneratedParts },

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { matchesGlob } from 'node:path';
 import { test } from 'node:test';
 import { EVENT_REASONS } from '../../../src/shared/kube/events/reasons.ts';
+import { GENERATORS } from '../../../tools/generate/generators.ts';
 import { messagesPage } from '../../../tools/messages/page.ts';
 import { withCurrentQuotes } from '../../../tools/messages/quotes.ts';
 import { rollouts } from '../../../tools/messages/rollouts.ts';
@@ -50,4 +53,28 @@ test("the manual's quotes stay while they are true, and follow a rewording", () 
     '`has gone from Vault`<!--event:missing-->',
   );
   assert.throws(() => current('`has gone`<!--event:miss-->'), /no sample .* <!--event:miss-->/);
+});
+
+test("make generate restores the message of each Event in the README's listing", () => {
+  const readme = readFileSync('README.md', 'utf8');
+  const outdated = readme.replace(
+    /^((?:Normal|Warning) .* kubernetes-vault {2}).*/gm,
+    '$1old words',
+  );
+  assert.notEqual(outdated, readme);
+  const generated = GENERATORS.filter(({ files }) => matchesGlob('README.md', files)).reduce(
+    (text, { rewrite }) => rewrite(text),
+    outdated,
+  );
+  assert.doesNotMatch(generated, /old words/);
+  assert.match(generated, /^Warning +VaultSecretStale .* DB_PASSWORD: /m);
+});
+
+test('a listing of Events must name a cause for each of its lines', () => {
+  const listing = '```text\nWarning  VaultSecretStale  3s  kubernetes-vault  old words\n```\n';
+  assert.throws(() => withCurrentQuotes(listing, SECTIONS), /<!--events:/);
+  assert.throws(
+    () => withCurrentQuotes(`${listing}<!--events:delivered-->`, SECTIONS),
+    /no sample/,
+  );
 });
