@@ -35,23 +35,32 @@ export async function modulesOf(
   return modules;
 }
 
+/**
+ * @param limit the most tests to return. Those with the shortest chain of imports to a changed file are chosen. A test
+ * that has changed, or itself imports or reads a changed file, is returned even beyond the limit.
+ */
 export function affectedTests(
   tests: readonly string[],
   modules: ReadonlyMap<string, Module>,
   changed: readonly string[],
+  limit: number = Number.POSITIVE_INFINITY,
 ): string[] {
-  const affected = new Set(
-    changed.flatMap((file) =>
-      /\.tsx?$/.test(file) ? [file] : [file, ...readersOf(file, modules)],
-    ),
-  );
   const edges = [...modules].flatMap(([from, { imports }]) => imports.map((to) => ({ from, to })));
   const edgesTo = Map.groupBy(edges, ({ to }) => to);
-  // A Set's iterator also visits what is added on the way.
-  for (const path of affected) {
-    for (const { from } of edgesTo.get(path) ?? []) affected.add(from);
+  const usersOf = (path: string): string[] => [
+    ...(edgesTo.get(path) ?? []).map(({ from }) => from),
+    ...(/\.tsx?$/.test(path) ? [] : readersOf(path, modules)),
+  ];
+  const distances = new Map(changed.map((file) => [file, 0]));
+  // A Map's iterator also visits what is added on the way, so the nearest files come first.
+  for (const [path, distance] of distances) {
+    for (const user of usersOf(path)) if (!distances.has(user)) distances.set(user, distance + 1);
   }
-  return tests.filter((test) => affected.has(test));
+  const chosen = [...distances]
+    .filter(([path]) => tests.includes(path))
+    .filter(([, distance], rank) => distance <= 1 || rank < limit)
+    .map(([path]) => path);
+  return tests.filter((test) => chosen.includes(test));
 }
 
 /**

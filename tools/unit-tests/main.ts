@@ -1,6 +1,6 @@
 /**
  * Runs the unit tests: `node OPTION ... tools/unit-tests/main.ts [FILE ...]`. Given files, it runs only the tests that a
- * change of them can affect. Node's options are passed on to the tests.
+ * change of them can affect, and with BRIEF=1 only the nearest of those. Node's options are passed on to the tests.
  */
 import { spawnSync } from 'node:child_process';
 import { globSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
@@ -9,12 +9,27 @@ import { join } from 'node:path';
 import { affectedTests, modulesOf } from './affected-tests.ts';
 import { groupsOf } from './groups.ts';
 
+/** A file takes about a second of CPU time, and hundreds of them load a shared module. */
+const MOST_FILES_IF_BRIEF = 30;
+
 const all = globSync('test/unit/**/*.test.ts').sort();
 const changed = process.argv.slice(2);
-const tests =
-  changed.length === 0 ? all : affectedTests(all, await modulesOf(process.cwd(), all), changed);
+const tests = changed.length === 0 ? all : await testsForChange();
 console.log(`== unit tests: ${tests.length} of ${all.length} files`);
 if (tests.length > 0) process.exitCode = run(tests);
+
+async function testsForChange(): Promise<string[]> {
+  const modules = await modulesOf(process.cwd(), all);
+  const affected = affectedTests(all, modules, changed);
+  if (process.env['BRIEF'] !== '1') return affected;
+  const nearest = affectedTests(all, modules, changed, MOST_FILES_IF_BRIEF);
+  const leftOut = affected.length - nearest.length;
+  if (leftOut > 0)
+    console.log(
+      `== left to make test, or ALL=1: ${leftOut} files that are further from the change`,
+    );
+  return nearest;
+}
 
 function run(files: readonly string[]): number {
   mkdirSync('.cache', { recursive: true });

@@ -39,6 +39,23 @@ test('a change affects the tests that load or read the file, however indirectly'
   assert.deepEqual(affectedBy('notes (old).txt'), []);
 });
 
+test('with a limit, the tests nearest to a change are chosen, and always those that import it', () => {
+  const importing = (...imports: string[]) => ({ imports, text: '' });
+  const modules = new Map([
+    ['far.test.ts', importing('top.ts')],
+    ['near.test.ts', importing('top.ts', 'middle.ts')],
+    ['own.test.ts', importing('low.ts')],
+    ['second.test.ts', importing('low.ts')],
+    ['top.ts', importing('middle.ts')],
+    ['middle.ts', importing('low.ts')],
+  ]);
+  const tests = [...modules.keys()].filter((name) => name.endsWith('.test.ts'));
+  const chosen = (limit: number) => affectedTests(tests, modules, ['low.ts'], limit);
+  assert.deepEqual(chosen(4), tests);
+  assert.deepEqual(chosen(3), ['near.test.ts', 'own.test.ts', 'second.test.ts']);
+  assert.deepEqual(chosen(1), ['own.test.ts', 'second.test.ts']);
+});
+
 test('each file is in exactly one group', () => {
   const files = Array.from({ length: 50 }, (_, at) => `test/unit/part-${at % 3}/${at}.test.ts`);
   const groups = groupsOf(files);
