@@ -1,13 +1,15 @@
 /** Asks the doctor's rules whether the chart's own NetworkPolicies let a pod get its secrets. */
 import { text } from '../../shared/base/json.ts';
+import { PLACEHOLDER } from '../../shared/base/placeholder.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { KubeObject, PodTemplate } from '../../shared/wire/kubernetes.ts';
 import { DEFAULT_INIT_PORT, DEFAULT_REVERSE_PORT } from '../../shared/wire/push.ts';
 import { CONTROLLER_LABELS, endpointOf } from '../doctor/pod/network/needed-connections.ts';
 import { type Answer, all, any, type Endpoint, judge } from '../doctor/pod/network/policy-rules.ts';
-import { objectsOfKind } from '../inject/shapes.ts';
+import { hasShape, objectsOfKind } from '../inject/shapes.ts';
 import { annotationsOf } from '../inject/workloads.ts';
+import { placesIn } from './places.ts';
 import { CONTROLLER_NAMESPACE, type Target } from './uses.ts';
 
 const UNKNOWN = { known: {}, isComplete: false };
@@ -36,7 +38,8 @@ export function lackedConnections(
   target: Target,
 ): Lack[] {
   const builtIn = objects.filter(({ apiVersion }) => apiVersion === 'networking.k8s.io/v1');
-  const policies = objectsOfKind('NetworkPolicy', builtIn).map((one) => ({
+  const isReadable = builtIn.every(isFinal);
+  const policies = objectsOfKind('NetworkPolicy', isReadable ? builtIn : []).map((one) => ({
     ...one,
     metadata: { namespace: target.namespace, ...one.metadata },
   }));
@@ -66,6 +69,14 @@ export function lackedConnections(
     needs.push([`${ingress}, or egress to their port ${DEFAULT_REVERSE_PORT}`, either]);
   }
   return needs
-    .filter(([, answer]) => answer !== 'yes')
+    .filter(([, answer]) => answer !== 'yes' || !isReadable)
     .map(([connection, answer]) => ({ connection, isCertain: answer === 'no' }));
+}
+
+/** False for a NetworkPolicy that another tool must still complete, so that it may allow or deny anything. */
+function isFinal(object: KubeObject): boolean {
+  if (object.kind !== 'NetworkPolicy') return true;
+  // In a selector, a placeholder is compared as a text, like the same one in the pod's labels.
+  const inPorts = placesIn(object).filter(({ path }) => path.includes('.ports[].'));
+  return hasShape('NetworkPolicy', object) && !inPorts.some(({ value }) => PLACEHOLDER.test(value));
 }

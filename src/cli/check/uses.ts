@@ -70,10 +70,12 @@ export function findUses(objects: readonly ManifestObject[], target: Target): Us
     const { kind, metadata } = object;
     const namespace = text(metadata?.namespace) ?? target.namespace;
     const user = sanitize(`${text(kind)} ${text(metadata?.name ?? metadata?.generateName)}`);
+    // This comes first, so that a name is also found in a part that `findWorkloads` sets aside.
+    const ownPlaces = placesIn(decoded(object));
     const pods = findWorkloads([object], () => namespace, []).workloads.map(({ pod }) => pod);
     const excesses = new Map(pods.map((pod) => [pod, exceededLimit(pod, fromVaultIn(pod))]));
     const context = { ...target, namespace, watchers: kindsThatTarget(object, objects) };
-    const uses = placesIn(decoded(object)).flatMap((place) =>
+    const uses = ownPlaces.flatMap((place) =>
       secretsAt(place).flatMap((secret): Use[] => {
         const { path, parents } = place;
         const use = { secret, namespace, user, path };

@@ -16,8 +16,8 @@ import {
   POLICY_GROUP,
   readVersion,
 } from '../../shared/kube/versions.ts';
-import { annotationsAskingFor } from '../../shared/wire/annotations.ts';
-import type { ConfigMap } from '../../shared/wire/kubernetes.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
+import type { ConfigMap, KubeObject, PodTemplate } from '../../shared/wire/kubernetes.ts';
 import { InputError } from './input-error.ts';
 import { type Manifest, parseManifest } from './manifests.ts';
 import { meshOrderWarnings } from './mesh-order.ts';
@@ -32,10 +32,16 @@ import {
 } from './policy.ts';
 import { type ConfigMaps, usesConfigMaps } from './predict-failures.ts';
 import { migrationReport } from './report.ts';
-import { type ManifestObject, objectsOfKind } from './shapes.ts';
+import { type ManifestObject, setAsideOddParts } from './shapes.ts';
 import { dropEmptyProbes, uninject } from './uninject.ts';
 import { needsOf, unmetNeeds } from './version-limits.ts';
-import { findWorkloads, listApps, type Workload } from './workloads.ts';
+import {
+  annotationsOf,
+  findWorkloads,
+  listApps,
+  namesSecretFromVault,
+  type Workload,
+} from './workloads.ts';
 
 export interface InjectCommand {
   /** The files and folders to read. `-` means the standard input. */
@@ -127,7 +133,7 @@ async function injectManifests(
   const errors: string[] = [];
   const injected: Workload[] = [];
   for (const workload of workloads) {
-    const diagnostics = reinject(workload, policies, agentAnnotations);
+    const diagnostics = reinjectIfReadable(workload, policies, agentAnnotations);
     if (diagnostics.patch.length > 0) injected.push(workload);
     errors.push(...diagnostics.errors.map((error) => `${workload.title}: ${error}`));
     for (const warning of diagnostics.warnings) warn(`${workload.title}: ${warning}`);
@@ -136,6 +142,11 @@ async function injectManifests(
     for (const warning of meshOrderWarnings(pod)) warn(`${title}: ${warning}`);
   }
   errors.push(...(await versionErrors(injected, command, deps)));
+  for (const { title, setAside } of workloads) {
+    errors.push(
+      ...setAside.putBack().map((problem) => `${title}: ${problem}, because inject adds to it`),
+    );
+  }
   if (errors.length > 0) throw new InputError(errors.join('\n'));
   return manifests.map((manifest) => manifest.print()).join('');
 }
@@ -156,6 +167,37 @@ async function versionErrors(
   );
   const isGuessed = kubeVersion === undefined && policy !== undefined;
   return errors.length > 0 && isGuessed ? [...errors, OTHER_CLUSTER_ADVICE] : errors;
+}
+
+/** A pod that the policies can't read is an error only if it asks us for something. Any other passes as it is. */
+function reinjectIfReadable(
+  workload: Workload,
+  policies: Policies,
+  agentAnnotations: boolean,
+): Admission {
+  const { title, pod, setAside } = workload;
+  const annotations = annotationsOf(pod);
+  const asksUs =
+    [...OWN_REQUEST_ANNOTATIONS, ANNOTATION.initContainer].some((key) => key in annotations) ||
+    namesSecretFromVault(pod) ||
+    (agentAnnotations &&
+      /^"?(1|t|true)"?$/i.test(JSON.stringify(annotations[AGENT_REQUEST_ANNOTATION])));
+  try {
+    const admission = reinject(workload, policies, agentAnnotations);
+    // Without the apps' containers, the policy would add ours and serve nobody.
+    const isUseless = admission.patch.length > 0 && hasOddContainers(pod);
+    return isUseless ? { ...UNCHANGED, errors: setAside.problems } : admission;
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    if (!asksUs) return UNCHANGED;
+    const likelyCauses = setAside.problems.map((problem) => `${title}: ${problem}`);
+    throw new InputError([...likelyCauses, error.message].join('\n'), { cause: error });
+  }
+}
+
+/** A field that is set aside keeps its key. */
+function hasOddContainers({ spec = {} }: PodTemplate): boolean {
+  return 'containers' in spec && spec.containers === undefined;
 }
 
 /** Removes what an earlier run has added to the pod, and adds what the current policies add. */
@@ -244,9 +286,15 @@ async function buildReport(
   const configMaps =
     filename === undefined && apps.some(usesConfigMaps)
       ? await listConfigMaps(deps.connect(), namespace())
-      : { objects: objectsOfKind('ConfigMap', objects), isComplete: false };
+      : { objects: configMapsAmong(objects), isComplete: false };
   const scriptMount = keepRoles ? undefined : authPath;
   return migrationReport({ apps, misplaced, configMaps, scriptMount, choice: command.choice });
+}
+
+function configMapsAmong(objects: readonly KubeObject[]): ConfigMap[] {
+  return objects
+    .filter(({ kind }) => kind === 'ConfigMap')
+    .map((object) => setAsideOddParts('ConfigMap', object, '').rest);
 }
 
 /** Returns no ConfigMaps if the user may not list them. The report then names the templates that it could not check. */

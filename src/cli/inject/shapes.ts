@@ -1,9 +1,10 @@
 /**
- * Gives the objects in a user's file their types, by checking the lists and mappings that we read. Any field may be
+ * Gives the objects in a user's file their types, by looking at the lists and mappings that we read. Any field may be
  * missing or null, as `env:` is in many charts. Scalars are not checked, because the API server judges those later. So a
  * name may be a number: pass it through `text` before you call a method of it.
  */
-import { type Fields, isObject, isPresent, text } from '../../shared/base/json.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { elements, type Fields, isObject, isPresent, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type {
   ConfigMap,
@@ -34,7 +35,7 @@ const CONTAINER: Shape<Container> = {
   envFrom: [{ secretRef: {} }],
   ports: [{}],
   volumeMounts: [{}],
-  livenessProbe: { httpGet: { httpHeaders: [{}] } },
+  livenessProbe: { httpGet: {} },
 };
 const SELECTOR: Shape<LabelSelector> = { matchLabels: {}, matchExpressions: [{ values: [] }] };
 const PEER: Shape<NetworkPolicyPeer> = {
@@ -83,60 +84,113 @@ const SHAPES: { [Kind in keyof Kinds]: Shape<Kinds[Kind]> } = {
 };
 
 /**
- * Returns the objects of one kind, with their type.
- * @throws InputError
+ * Returns the objects of one kind, with their type. A null in a list of mappings becomes `{}`, as it does in the API
+ * server.
+ * @throws InputError that names the object and the field
  */
 export function objectsOfKind<Kind extends keyof Kinds>(
   kind: Kind,
   objects: readonly KubeObject[],
 ): Kinds[Kind][] {
-  return objects.filter((one) => one.kind === kind).map((one) => checked(kind, one, one, ''));
+  const found = objects.filter((one) => one.kind === kind);
+  for (const object of found) {
+    for (const { owner, key, index, value, problem } of oddPartsIn(object, SHAPES[kind], '')) {
+      if (isPresent(value)) throw new InputError(sanitize(`${titleOf(object)}: ${problem}`));
+      Reflect.get(owner, key)[index ?? 0] = {};
+    }
+  }
+  return found as Kinds[Kind][];
+}
+
+function titleOf({ kind, metadata }: KubeObject): string {
+  const { namespace, name, generateName } = metadata ?? {};
+  const fullName = [namespace, name ?? generateName].filter(text).join('/') || 'without a name';
+  return `${text(kind)} ${fullName}`;
+}
+
+/** Whether `objectsOfKind` accepts the object. */
+export function hasShape(kind: keyof Kinds, object: KubeObject): boolean {
+  return oddPartsIn(object, SHAPES[kind], '').every(({ value }) => !isPresent(value));
+}
+
+export interface SetAside {
+  /** One sentence for each part that was set aside, such as `spec.volumes must be a list`. */
+  readonly problems: readonly string[];
+  /** Restores the parts. Returns the sentences of those in whose place something has been written meanwhile. */
+  putBack(): string[];
 }
 
 /**
- * Returns the value itself, with its type. A null in a list of mappings becomes `{}`, as it does in the API server.
- * @param path where `object` has the value, such as `spec.template`
- * @throws InputError that names the object and the field
+ * Gives a mapping its type by taking out, in place, each part that has another shape. Such a part is no reason to refuse
+ * the object: another tool may still fill in a placeholder, as in `ports: ${PORTS}`, and the API server judges the result.
+ * @param path where its object has the mapping, such as `spec.template`
  */
-export function checked<Kind extends keyof Kinds>(
+export function setAsideOddParts<Kind extends keyof Kinds>(
   kind: Kind,
-  value: unknown,
-  object: KubeObject,
+  mapping: object,
   path: string,
-): Kinds[Kind] {
-  const flaws = flawsIn(value, SHAPES[kind], path);
-  for (const { repair } of flaws) repair?.();
-  const problem = flaws.find(({ repair }) => repair === undefined)?.problem;
-  if (problem === undefined) return value as Kinds[Kind];
-  const { namespace, name, generateName } = object.metadata ?? {};
-  const fullName = [namespace, name ?? generateName].filter(text).join('/') || 'without a name';
-  throw new InputError(sanitize(`${text(object.kind)} ${fullName}: ${problem}`));
+): { readonly rest: Kinds[Kind]; readonly setAside: SetAside } {
+  const parts = oddPartsIn(mapping, SHAPES[kind], path).map((part) => ({
+    problem: part.problem,
+    restore: part.index === undefined ? hideField(part) : hideItem(part, part.index),
+  }));
+  const setAside: SetAside = {
+    problems: parts.map(({ problem }) => problem),
+    putBack: () => parts.flatMap(({ problem, restore }) => (restore() ? [] : problem)),
+  };
+  return { rest: mapping as Kinds[Kind], setAside };
 }
 
-/** Whether `checked` would neither refuse the value nor change it. */
-export function hasShape(kind: keyof Kinds, value: unknown): boolean {
-  return flawsIn(value, SHAPES[kind], '').length === 0;
+/** Restores a part, and returns whether its place was left untouched. */
+type Restore = () => boolean;
+
+function hideField({ owner, key, value }: OddPart): Restore {
+  Reflect.set(owner, key, undefined);
+  return () => Reflect.get(owner, key) === undefined && Reflect.set(owner, key, value);
 }
 
-interface Flaw {
+/** The admission policies expect a name in each item of a list, and address the items by their positions. */
+const NAMELESS = { name: '' };
+
+function hideItem({ owner, key, value }: OddPart, index: number): Restore {
+  const standIn = { ...NAMELESS };
+  Reflect.get(owner, key)[index] = standIn;
+  return () => {
+    const list = elements(Reflect.get(owner, key));
+    const isUntouched = list.includes(standIn) && isDeepStrictEqual(standIn, NAMELESS);
+    return isUntouched && Reflect.set(list, list.indexOf(standIn), value);
+  };
+}
+
+/** The field `owner[key]`, or the item `owner[key][index]`. */
+interface OddPart {
+  readonly owner: object;
+  readonly key: string;
+  readonly index?: number;
+  readonly value: unknown;
   readonly problem: string;
-  readonly repair?: () => void;
 }
 
-function flawsIn(value: unknown, shape: object | undefined, path: string): Flaw[] {
-  if (!isPresent(value) || shape === undefined) return [];
-  if (Array.isArray(shape)) {
-    if (!Array.isArray(value)) return [{ problem: `${path} must be a list` }];
-    if (shape.length === 0) return [];
+function oddPartsIn(owner: object, shape: object, path: string): OddPart[] {
+  return Object.entries(shape).flatMap(([key, inner]): OddPart[] => {
+    const value: unknown = Reflect.get(owner, key);
+    const at = path ? `${path}.${key}` : key;
+    if (!isPresent(value)) return [];
+    if (!Array.isArray(inner)) {
+      if (isMapping(value)) return oddPartsIn(value, inner, at);
+      return [{ owner, key, value, problem: `${at} must be a mapping` }];
+    }
+    if (!Array.isArray(value)) return [{ owner, key, value, problem: `${at} must be a list` }];
+    if (inner.length === 0) return [];
     return value.flatMap((item, index) =>
-      isPresent(item)
-        ? flawsIn(item, shape[0], `${path}[${index}]`)
-        : { problem: `${path}[${index}] is null`, repair: () => value.splice(index, 1, {}) },
+      isMapping(item)
+        ? oddPartsIn(item, inner[0], `${at}[${index}]`)
+        : { owner, key, index, value: item, problem: `${at}[${index}] must be a mapping` },
     );
-  }
+  });
+}
+
+export function isMapping(value: unknown): value is Fields {
   // A number with many digits is an object too.
-  if (!isObject(value) || JSON.isRawJSON(value)) return [{ problem: `${path} must be a mapping` }];
-  return Object.entries(shape).flatMap(([key, inner]) =>
-    flawsIn(value[key], inner, path ? `${path}.${key}` : key),
-  );
+  return isObject(value) && !JSON.isRawJSON(value);
 }

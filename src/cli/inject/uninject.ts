@@ -300,7 +300,10 @@ function variableLines(containers: readonly Container[], name: string): string[]
  */
 export function dropEmptyProbes(pod: PodTemplate): void {
   for (const container of allContainers(pod.spec)) {
-    const hasAction = PROBE_ACTIONS.some((action) => container.livenessProbe?.[action]);
+    // An action that has been set aside for its odd shape still has its key.
+    const hasAction = Object.entries(container.livenessProbe ?? {}).some(
+      ([key, value]) => value !== null && PROBE_ACTIONS.some((action) => action === key),
+    );
     if (!hasAction) delete container.livenessProbe;
   }
 }

@@ -11,7 +11,7 @@ import type {
   StringMap,
   VolumeMount,
 } from '../../shared/wire/kubernetes.ts';
-import { checked, hasShape } from './shapes.ts';
+import { isMapping, type SetAside, setAsideOddParts } from './shapes.ts';
 
 /** A pod or a pod template. */
 export interface Workload {
@@ -21,6 +21,8 @@ export interface Workload {
   /** The object that the admission policies evaluate. It contains `pod`, or is the pod itself. */
   readonly object: KubeObject;
   readonly pod: PodTemplate;
+  /** The parts of an unexpected shape, which `pod` lacks until they are put back. */
+  readonly setAside: SetAside;
 }
 
 export interface FoundWorkloads {
@@ -53,9 +55,9 @@ function podPathOf(object: KubeObject): readonly string[] | undefined {
 }
 
 /**
+ * Sets the odd parts of each workload aside, which changes the objects. Put them back before you print those.
  * @param defaultNamespace is called only for an object that is reported and names no namespace
  * @param requestAnnotations the annotations that ask for secrets
- * @throws InputError if a pod that asks for secrets has a wrong shape
  */
 export function findWorkloads(
   objects: readonly KubeObject[],
@@ -82,24 +84,28 @@ function findInObject(
   };
   const podPath = podPathOf(object);
   if (podPath !== undefined) {
-    const value = podPath.reduce<unknown>((outer, key) => fields(outer)[key], object);
-    // Another tool may still fill in a placeholder, so an app that asks for nothing isn't ours to refuse.
-    const isLeftAlone = !hasShape('Pod', value) && !MAY_CONCERN_US.test(JSON.stringify(object));
-    if (isLeftAlone) return { workloads: [], misplaced: [] };
-    const pod = checked('Pod', value ?? {}, object, podPath.join('.'));
-    if (pod.spec) return { workloads: [{ ...describe(), object, pod }], misplaced: [] };
+    const value = podPath.reduce<Fields>((outer, key) => fields(outer[key]), fields(object));
+    if (isMapping(value['spec'])) {
+      const { rest: pod, setAside } = setAsideOddParts('Pod', value, podPath.join('.'));
+      return { workloads: [{ ...describe(), object, pod, setAside }], misplaced: [] };
+    }
   }
 
   const mappings = nestedMappings(object, '');
   const templates = mappings
-    .filter(({ value }) => isPodTemplate(value) && MAY_CONCERN_US.test(JSON.stringify(value)))
-    .map(({ path, value }) => ({ path, pod: checked('Pod', value, object, path) }))
-    .filter(({ pod }) => concernsUs(pod));
+    .filter(({ value }) => isPodTemplate(value))
+    .flatMap(({ path, value }) => {
+      const { rest: pod, setAside } = setAsideOddParts('Pod', value, path);
+      if (concernsUs(pod)) return { path, pod, setAside };
+      setAside.putBack();
+      return [];
+    });
   // The admission policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
-  const workloads = templates.map(({ path, pod }) => ({
+  const workloads = templates.map(({ path, pod, setAside }) => ({
     ...describe(templates.length > 1 ? ` (${path})` : ''),
     object: { kind: 'Deployment', metadata: { name }, spec: { template: pod } },
     pod,
+    setAside,
   }));
   // kustomize's commonAnnotations end up on every object, which is harmless. The exception is a custom resource without
   // a pod template, whose operator might pass them on to its pods.
@@ -142,9 +148,6 @@ function isPodTemplate(value: unknown): boolean {
   return Array.isArray(fields(fields(value)['spec'])['containers']);
 }
 
-/** Finds a request for secrets in the JSON of an object whose shape is not known yet. */
-const MAY_CONCERN_US = /"(pod\.boostport|vault\.hashicorp)\.com\/|[nN]ame":"from-vault\./;
-
 /**
  * Whether the template has any of our annotations or the injector's, or names a Secret from Vault. This keeps
  * things that only look like a pod template, such as a policy engine's pattern, away from our admission policies.
@@ -153,8 +156,12 @@ function concernsUs(pod: PodTemplate): boolean {
   const keys = Object.keys(annotationsOf(pod));
   return (
     keys.some((key) => /^(pod\.boostport|vault\.hashicorp)\.com\//.test(key)) ||
-    namedSecrets(pod.spec).some((name) => name.startsWith(FROM_VAULT_PREFIX))
+    namesSecretFromVault(pod)
   );
+}
+
+export function namesSecretFromVault(pod: PodTemplate): boolean {
+  return namedSecrets(pod.spec).some((name) => text(name)?.startsWith(FROM_VAULT_PREFIX));
 }
 
 export function annotationsOf(pod: PodTemplate): StringMap {

@@ -6,7 +6,7 @@ import { InputError } from '../../../../src/cli/inject/input-error.ts';
 import { parseManifest } from '../../../../src/cli/inject/manifests.ts';
 import { fewerIfBrief } from '../../../support/brief.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
-import { APP, ourPod, RESTART, withApp, workload } from '../../../support/inject/pods.ts';
+import { APP, ENV, ourPod, RESTART, withApp, workload } from '../../../support/inject/pods.ts';
 
 const policy = policyWith({
   roleIds: [{ approle: 'web', namespaces: '^shop$', roleId: 'id' }],
@@ -49,27 +49,68 @@ function check(manifest: object): string {
   }
 }
 
-test('a wrong shape is refused with the names of the object and the field', async () => {
-  const wrong = workload('CronJob', ourPod({}, withApp({ env: ['A=1'] })));
-  const message =
-    'CronJob shop/web: spec.jobTemplate.spec.template.spec.containers[0].env[0] must be a mapping';
-  assert.deepEqual(await inject(policy, wrong), {
-    code: 2,
-    stdout: '',
-    stderr: `error: ${message}\n`,
-  });
-  assert.equal(check(wrong), message);
-  const items = [deployment, { ...NETWORK_POLICY, spec: { egress: 'all' } }];
-  assert.equal(check({ items }), 'NetworkPolicy web: spec.egress must be a list');
-  assert.equal((await inject(policy, { items })).code, 0, 'inject reads no NetworkPolicy');
+test('a part of an odd shape is refused by name if inject must add to it', async () => {
+  for (const [spec, problem] of [
+    [withApp({ env: '$ENV' }), 'containers[0].env must be a list, because inject adds to it'],
+    [{ containers: [APP, '$MORE'] }, 'containers[1] must be a mapping, because inject adds to it'],
+    [{ containers: '$ALL' }, 'containers must be a list'],
+  ] as const) {
+    assert.deepEqual(await inject(policy, workload('CronJob', ourPod({ env: ENV }, spec))), {
+      code: 2,
+      stdout: '',
+      stderr: `error: CronJob shop/web: spec.jobTemplate.spec.template.spec.${problem}\n`,
+    });
+  }
 });
 
-test('a pod that asks for nothing passes as it is, whatever its shape', async () => {
-  for (const odd of [{ ports: '$PORTS' }, { env: {} }, { env: [null] }]) {
-    const plain = { kind: 'Pod', spec: { containers: [{ name: 'a', ...odd }] } };
-    assert.deepEqual(await injected(policy, plain), plain);
-    assert.match(check({ items: [plain, deployment] }), /^from-vault.db: served/);
+test('an object that asks for nothing passes as it is, whatever its shape', async () => {
+  const annotations = { 'vault.hashicorp.com/agent-inject': 'false' };
+  for (const odd of [
+    { ports: '$PORTS' },
+    { env: { A: 'b' } },
+    { env: [null] },
+    { livenessProbe: '?*' },
+    { name: 1, env: [{ valueFrom: { secretKeyRef: { name: 1 } } }] },
+  ]) {
+    const template = { metadata: { annotations }, spec: { containers: [{ name: 'a', ...odd }] } };
+    for (const object of [
+      { kind: 'Pod', ...template },
+      { apiVersion: 'kyverno.io/v1', kind: 'Policy', spec: { rules: [{ pattern: template }] } },
+    ]) {
+      assert.deepEqual(await injected(policy, object), object);
+      assert.match(check({ items: [object, deployment] }), /^from-vault.db: served/);
+    }
   }
+});
+
+test('a pod that asks for secrets is served, and keeps its placeholders', async () => {
+  const env = ['$FIRST', { name: 'A', value: 'b' }, '$MORE'];
+  const pod = ourPod(
+    { env: ENV },
+    withApp({ env, ports: '$PORTS', livenessProbe: { httpGet: '$GET' } }),
+  );
+  pod.metadata.labels = '$LABELS';
+  const once = await injected(policy, pod);
+  const [app] = once.spec.containers;
+  assert.deepEqual(
+    [once.metadata.labels, app.ports, app.livenessProbe, app.env.slice(1)],
+    ['$LABELS', '$PORTS', { httpGet: '$GET' }, env],
+  );
+  assert.equal(app.env[0].name, 'DB_PASSWORD');
+  assert.deepEqual(await injected(policy, once), once);
+});
+
+test('check finds a name in a part of an odd shape', () => {
+  const odd = ourPod({}, withApp({ env: { A: name } }));
+  assert.match(check(odd), /^from-vault.db: needs a real Secret/);
+});
+
+test('check leaves open what a NetworkPolicy with a placeholder allows', () => {
+  const withEgress = (egress: unknown) =>
+    check({ items: [deployment, { ...NETWORK_POLICY, spec: { podSelector: {}, egress } }] });
+  assert.match(withEgress([{ ports: [{ port: 1 }] }]), /^from-vault.db: blocked/);
+  for (const egress of ['$RULES', [{ ports: [{ port: '$PORT' }] }]])
+    assert.match(withEgress(egress), /^from-vault.db: served.*note: .* needs egress to Vault/s);
 });
 
 test('empty fields, and numbers in place of texts, are accepted and kept', async () => {
