@@ -1,4 +1,5 @@
 /** The rules that concern several options at once. Each value but the registry is already valid by itself. */
+import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../shared/config/problem.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { prefixCovers, splitKvPath } from '../policies.ts';
@@ -59,6 +60,8 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
 
 function* registryProblems({ registry }: SetupOptions): Iterable<Contradiction> {
   if (!registry || FORMS.registry.test(registry)) return;
+  // The password of a login can look like a placeholder.
+  if (PLACEHOLDER.test(registry) && !registry.includes('@')) return;
   yield {
     path: ['registry'],
     wrong: "cannot begin an image's name",

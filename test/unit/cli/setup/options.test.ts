@@ -65,7 +65,13 @@ test('an option counts as read only where it is taken from the plan or the optio
 
 test('a registry loses the scheme of a URL, and is refused if no image can begin with it', () => {
   const read = (text: string) => loadOptions(flagsOf(['--registry', text]), () => '').registry;
-  for (const good of ['', 'team', 'Registry.example:5000/a__b/c-d', '[::1]:5000']) {
+  for (const good of [
+    '',
+    'team',
+    'Registry.example:5000/a__b/c-d',
+    '[::1]:5000',
+    '$REGISTRY/team',
+  ]) {
     assert.equal(read(good), good);
   }
   assert.equal(read('https://registry.example/team/'), 'registry.example/team');
@@ -76,7 +82,7 @@ test('a registry loses the scheme of a URL, and is refused if no image can begin
     'a.b//c',
     '/team',
     'https://',
-    '$REGISTRY',
+    'ann:hunter2$A@registry.example',
     'me:hunter2@a.b',
   ]) {
     assert.throws(() => read(bad), /--registry cannot begin(?!.*hunter2)/, bad);
