@@ -1,4 +1,5 @@
 import { FORMS, IMAGE_PATH } from '../../src/cli/setup/options/names.ts';
+import { PLACEHOLDER } from '../../src/shared/base/placeholder.ts';
 import { configSchema, type JsonSchema } from './config-schema.ts';
 
 const PORT = { type: 'integer', minimum: 1, maximum: 65_535 };
@@ -30,21 +31,23 @@ const QUANTITIES = orNull(
     pattern: '^([0-9]+[.]?[0-9]*|[.][0-9]+)([numkMGTPE]|[KMGTPE]i|[eE][-+]?[0-9]+)?$',
   }),
 );
-const RESOURCES = {
-  type: 'object',
-  additionalProperties: false,
-  properties: { requests: QUANTITIES, limits: QUANTITIES, claims: LIST_OF_KUBERNETES },
-};
 
-/** Charts take either names or Kubernetes' references, and a parent's `global` has to suit all of them. */
+function resourcesOf(quantities: JsonSchema): JsonSchema {
+  return orPlaceholder({
+    type: 'object',
+    additionalProperties: false,
+    properties: { requests: quantities, limits: quantities, claims: LIST_OF_KUBERNETES },
+  });
+}
+
+/** Either names or Kubernetes' references. */
 const PULL_SECRETS = {
   type: 'array',
   items: {
     type: ['string', 'object'],
     pattern: `^$|${NAME}`,
-    required: ['name'],
     additionalProperties: false,
-    properties: { name: { type: 'string', pattern: `^$|${NAME}` } },
+    properties: { name: orNull({ type: 'string', pattern: `^$|${NAME}` }) },
   },
 };
 
@@ -78,7 +81,9 @@ function rulesWithRoleIds(): JsonSchema {
  * type of the default, also for what is below. A rule without one adds to it.
  */
 export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
-  nameOverride: { pattern: LABEL_VALUE.pattern },
+  // A parent's `global` has to suit its other charts too. The templates take the names that they find in it.
+  'global.imagePullSecrets': { type: ['array', 'object', 'string', 'number', 'boolean'] },
+  nameOverride: { pattern: `${LABEL_VALUE.pattern}|\\$` },
   replicas: { minimum: 0 },
   logLevel: { enum: ['debug', 'info', 'warn', 'error'] },
   'image.pullPolicy': { enum: ['Always', 'IfNotPresent', 'Never'] },
@@ -120,6 +125,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   },
   'injection.matchingLimits': mapOf(POSITIVE_QUANTITY),
   'injection.env': mapOf({ type: ['string', 'boolean', 'integer'] }),
+  'injection.resources': resourcesOf(QUANTITIES),
   'injection.securityContext': OF_KUBERNETES,
   config: configSchema(),
   peerPort: PORT,
@@ -144,6 +150,12 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   updateStrategy: OF_KUBERNETES,
   podSecurityContext: OF_KUBERNETES,
   securityContext: OF_KUBERNETES,
+  // These are passed on as they are, so a placeholder can also stand for a whole map.
+  resources: resourcesOf({
+    ...QUANTITIES,
+    type: ['object', 'string', 'null'],
+    pattern: PLACEHOLDER.source,
+  }),
   startupProbe: OF_KUBERNETES,
   livenessProbe: OF_KUBERNETES,
   readinessProbe: OF_KUBERNETES,
@@ -163,7 +175,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   extraVolumeMounts: LIST_OF_KUBERNETES,
 };
 
-/** The same, for the values that have no rule above, by the last part of their path. */
+/** The same, for the values that have no rule above, by the last part of their path. Each may be a placeholder. */
 const RULES_BY_NAME: readonly (readonly [RegExp, JsonSchema])[] = [
   [/labels$|^nodeSelector$/i, LABELS],
   [/^(podA|a)nnotations$/, TEXTS],
@@ -172,7 +184,6 @@ const RULES_BY_NAME: readonly (readonly [RegExp, JsonSchema])[] = [
   [/^(key|caKey)$/, { pattern: '^[A-Za-z0-9_.-]+$' }],
   [/(mount|role)$|^policy$/i, VAULT_PATH],
   [/serverName$/i, { pattern: '^[A-Za-z0-9_.-]*$|^[0-9A-Fa-f:.]+$|\\$' }],
-  [/^resources$/, RESOURCES],
   [/^imagePullSecrets$/, PULL_SECRETS],
   [/registry$/i, { pattern: `^$|${FORMS.registry.source}` }],
   [/^repository$/, { pattern: `^${IMAGE_PATH}(@sha256)?$` }],
@@ -182,8 +193,14 @@ const RULES_BY_NAME: readonly (readonly [RegExp, JsonSchema])[] = [
 ];
 
 export function ruleFor(path: readonly string[]): JsonSchema | undefined {
-  return (
-    VALUE_RULES[path.join('.')] ?? RULES_BY_NAME.find(([name]) => name.test(path.at(-1) ?? ''))?.[1]
+  const byName = RULES_BY_NAME.find(([name]) => name.test(path.at(-1) ?? ''))?.[1];
+  return VALUE_RULES[path.join('.')] ?? (byName && orPlaceholder(byName));
+}
+
+/** Lets each pattern in the schema also match a text that is replaced after `helm template`. */
+export function orPlaceholder(schema: JsonSchema): JsonSchema {
+  return JSON.parse(JSON.stringify(schema), (key, value) =>
+    key === 'pattern' && value !== PLACEHOLDER.source ? `${value}|${PLACEHOLDER.source}` : value,
   );
 }
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { IMAGE_PATH } from '../../src/cli/setup/options/names.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import type { JsonSchema } from './config-schema.ts';
-import { orNull } from './value-rules.ts';
+import { orNull, orPlaceholder } from './value-rules.ts';
 import { valuesSchema } from './values-schema.ts';
 
 /** The text of the chart's values.schema.json. */
@@ -19,10 +19,12 @@ export function withSharedRules(writerSchema: string, mainValuesYaml: string): s
   const shared: JsonSchema = {
     ...fields(valuesSchema(mainValuesYaml)['properties']),
     // The main chart has the image's name in parts.
-    image: orNull({
-      type: 'string',
-      pattern: `^$|^${IMAGE_PATH}(:[A-Za-z0-9_.-]+)?(@sha256:[0-9a-f]{64})?$`,
-    }),
+    image: orPlaceholder(
+      orNull({
+        type: 'string',
+        pattern: `^$|^${IMAGE_PATH}(:[A-Za-z0-9_.-]+)?(@sha256:[0-9a-f]{64})?$`,
+      }),
+    ),
     // In the main chart it holds protections, which null must not remove.
     podSecurityContext: orNull({ type: 'object' }),
   };

@@ -4,8 +4,8 @@
 {{- $full := ternary .Release.Name (printf "%s-%s" .Release.Name $name) (contains $name .Release.Name) -}}
 {{- /* A Service's name can't have dots. Releases without a Service may already use them, and keep their names. */ -}}
 {{- if include "kubernetes-vault.hasControllers" . }}{{ $full = replace "." "-" $full }}{{ end -}}
-{{- /* A subchart's alias can have capitals and underscores. */ -}}
-{{- $full = lower $full | replace "_" "-" -}}
+{{- /* A subchart's alias can have capitals and underscores. A placeholder must keep them. */ -}}
+{{- if not (contains "$" $full) }}{{ $full = lower $full | replace "_" "-" }}{{ end -}}
 {{- default $full .Values.fullnameOverride | trunc 63 | trimSuffix "-" -}}
 {{- end -}}
 
@@ -73,9 +73,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- /* The global pull secrets and these, as references: (list $ secrets). */ -}}
 {{- define "kubernetes-vault.pullSecrets" -}}
 {{- $secrets := list -}}
-{{- range concat (first .).Values.global.imagePullSecrets (last .) -}}
-{{- $secret := ternary (dict "name" .) . (kindIs "string" .) -}}
-{{- if $secret.name }}{{ $secrets = append $secrets $secret }}{{ end -}}
+{{- /* The global value suits other charts too, so it may be a single secret, or have items that name none. */ -}}
+{{- $global := (first .).Values.global.imagePullSecrets -}}
+{{- range concat (ternary $global (list $global) (kindIs "slice" $global)) (last .) -}}
+{{- $name := . -}}
+{{- if kindIs "map" . }}{{ $name = .name }}{{ end -}}
+{{- if and $name (kindIs "string" $name) }}{{ $secrets = append $secrets (dict "name" $name) }}{{ end -}}
 {{- end -}}
 {{- uniq $secrets | toJson -}}
 {{- end -}}

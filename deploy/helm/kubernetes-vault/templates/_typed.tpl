@@ -15,9 +15,11 @@
 {{- end -}}
 {{- end -}}
 {{- range $key, $resources := dict "resources" .Values.resources "injection.resources" (.Values.injection).resources -}}
-{{- range $name, $limit := ($resources).limits -}}
+{{- /* A placeholder, for a quantity or for a whole map, can't be compared. */ -}}
+{{- $isComparable := and (kindIs "map" ($resources).limits) (kindIs "map" ($resources).requests) -}}
+{{- range $name, $limit := ternary ($resources).limits dict $isComparable -}}
 {{- $request := dig "requests" $name 0 $resources -}}
-{{- if gt (include "kubernetes-vault.quantity" $request | float64) (include "kubernetes-vault.quantity" $limit | float64) -}}
+{{- if and (regexMatch "^[0-9.][0-9A-Za-z.+-]*$" (toString $limit)) (gt (include "kubernetes-vault.quantity" $request | float64) (include "kubernetes-vault.quantity" $limit | float64)) -}}
 {{- $problems = append $problems (printf "%s.requests.%s: %v is more than the limit of %v; lower it, or raise %s.limits.%s" $key $name $request $limit $key $name) -}}
 {{- end -}}
 {{- end -}}

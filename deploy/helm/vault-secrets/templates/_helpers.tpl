@@ -79,9 +79,12 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
 {{- /* The global pull secrets and the chart's own, as references. */ -}}
 {{- define "vault-secrets.pullSecrets" -}}
 {{- $secrets := list -}}
-{{- range concat (default list (.Values.global).imagePullSecrets) (default list .Values.imagePullSecrets) -}}
-{{- $secret := ternary (dict "name" .) . (kindIs "string" .) -}}
-{{- if $secret.name }}{{ $secrets = append $secrets $secret }}{{ end -}}
+{{- /* The global value suits other charts too, so it may be a single secret, or have items that name none. */ -}}
+{{- $global := (.Values.global).imagePullSecrets -}}
+{{- range concat (ternary $global (list $global) (kindIs "slice" $global)) (default list .Values.imagePullSecrets) -}}
+{{- $name := . -}}
+{{- if kindIs "map" . }}{{ $name = .name }}{{ end -}}
+{{- if and $name (kindIs "string" $name) }}{{ $secrets = append $secrets (dict "name" $name) }}{{ end -}}
 {{- end -}}
 {{- uniq $secrets | toJson -}}
 {{- end -}}

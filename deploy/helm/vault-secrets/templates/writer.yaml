@@ -52,7 +52,7 @@ spec:
           "kubectl.kubernetes.io/default-container" "kubernetes-vault"
           "pod.boostport.com/vault-templates" $name
           "pod.boostport.com/vault-renew" "true"
-          "pod.boostport.com/vault-refresh" .Values.refresh)) | nindent 8 }}
+          "pod.boostport.com/vault-refresh" (default "1m" .Values.refresh))) | nindent 8 }}
     spec:
       serviceAccountName: {{ $name | quote }}
       automountServiceAccountToken: true

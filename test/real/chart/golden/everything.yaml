@@ -177,7 +177,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: ["kv-vault-controller", kv-vault-controller-cluster]
+    resourceNames: ["kv-vault-controller", "kv-vault-controller-cluster"]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]

@@ -287,7 +287,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: ["kv-kubernetes-vault", kv-kubernetes-vault-cluster]
+    resourceNames: ["kv-kubernetes-vault", "kv-kubernetes-vault-cluster"]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]

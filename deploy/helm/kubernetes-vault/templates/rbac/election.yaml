@@ -13,7 +13,7 @@ rules:
   # The leader holds the first Lease. The second one identifies the Raft cluster (election: raft).
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    resourceNames: [{{ $name | quote }}, {{ $name }}-cluster]
+    resourceNames: [{{ $name | quote }}, {{ printf "%s-cluster" $name | quote }}]
     verbs: [get, list, watch, patch]
   # A rule for `create` cannot name the object.
   - apiGroups: [coordination.k8s.io]
