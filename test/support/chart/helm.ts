@@ -19,7 +19,13 @@ let home: ScratchFolder | undefined;
 /** Runs the real helm, without the user's settings and cluster. */
 export async function helm(...args: readonly string[]): Promise<HelmOutcome> {
   home ??= new ScratchFolder('helm');
-  const env = { HOME: home.path, PATH: '/usr/bin:/bin', KUBECONFIG: home.file('none') };
+  // With fewer garbage collections, a run takes less CPU time.
+  const env = {
+    HOME: home.path,
+    PATH: '/usr/bin:/bin',
+    KUBECONFIG: home.file('none'),
+    GOGC: '800',
+  };
   const options = { env, cwd: home.path };
   try {
     const { stdout, stderr } = await execute(findBinary('helm'), args, options);

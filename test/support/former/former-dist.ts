@@ -17,6 +17,12 @@ export interface Release {
   readonly commit: string;
 }
 
+/** The first version that promised to stay compatible. */
+export const FIRST_RELEASE: Release = {
+  version: '1.0.0-rc.1',
+  commit: '0f07ac94e2eb600201bca89f958b5f1436ed6e96',
+};
+
 /**
  * The folder with the programs of a release, by default the previous one. If they are missing, builds them from git
  * with the libraries of its own lock file.

@@ -29,15 +29,19 @@ function policyFile(policy: KubeObject): string {
   return policy.items.map(stored).join('---\n');
 }
 
-/** Runs `kubernetes-vault inject --policy` in this process, with the manifest on its standard input. */
+/**
+ * Runs `kubernetes-vault inject --policy` in this process, with the manifest on its standard input.
+ * @param run the command, if it is that of another version
+ */
 export async function inject(
   policy: object,
   manifest: object | string,
   options: Partial<InjectCommand> = {},
+  run: typeof runInject = runInject,
 ) {
   const input = typeof manifest === 'string' ? manifest : JSON.stringify(manifest);
   const [stdout, stderr] = [[], []] as [string[], string[]];
-  const code = await runInject(
+  const code = await run(
     { policy: 'policy.json', filename: ['-'], ...options },
     {
       filesAt: (path) => [path],
