@@ -7,7 +7,7 @@ import { hasSidecar, type Settings } from '../../settings/settings.ts';
 import { EnvironmentReader, type Problem, parseTimeout } from '../../settings/variables.ts';
 import { mergeRequested, type RequestedSecret } from '../read/request.ts';
 import type { Delimiters } from '../template/scan.ts';
-import { parseTemplate } from '../template/template.ts';
+import { parseTemplate, TemplateError } from '../template/template.ts';
 import { agentRootOf, usesPlainFiles } from './agent-files.ts';
 import {
   KUBELET_ENV_FILE,
@@ -154,9 +154,8 @@ function planLines(text: string, delimiters: Delimiters, report: ReportProblem):
   const { files, problems } = parseSecrets(text, delimiters.left);
   for (const problem of problems) report('VAULT_SECRETS', problem);
   // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
-  const reportLine = (message: string) =>
-    report('VAULT_SECRETS', message.replace(': line 1, ', ': '));
-  return files.flatMap((file) => planFile(file, reportLine, delimiters));
+  const reportLine = (message: string) => report('VAULT_SECRETS', message);
+  return files.flatMap((file) => planFile(file, reportLine, delimiters, { isOneLine: true }));
 }
 
 /**
@@ -179,14 +178,20 @@ function planAnnotated(
 }
 
 /** Parses the file's template, if it has one. An invalid template is reported, and gives an empty list. */
-function planFile(file: SecretFile, onError: OnError, delimiters?: Delimiters): PlannedFile[] {
+function planFile(
+  file: SecretFile,
+  onError: OnError,
+  delimiters?: Delimiters,
+  { isOneLine = false } = {},
+): PlannedFile[] {
   const { path, mode, source } = file;
   if (source.kind === 'secret') return [{ path, mode, source }];
   try {
     const template = parseTemplate(source.text, delimiters);
     return [{ path, mode, source: { kind: 'template', template } }];
   } catch (error) {
-    onError(`${sanitize(path)}: ${messageOf(error)}`);
+    const message = isOneLine && error instanceof TemplateError ? error.inLine : messageOf(error);
+    onError(`${sanitize(path)}: ${message}`);
     return [];
   }
 }

@@ -33,6 +33,8 @@ export interface Template {
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
 export class TemplateError extends Error {
   override readonly name = 'TemplateError';
+  /** The message without the number of the line. */
+  readonly inLine: string;
   /** Set if the template is in order, but a secret lacks one of its own fields. */
   readonly missingField: { readonly request: SecretRequest; readonly name: string } | undefined;
 
@@ -43,7 +45,9 @@ export class TemplateError extends Error {
   ) {
     const before = source.slice(0, offset).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
-    super(`line ${before.length}, column ${column}: ${message}`);
+    const inLine = `column ${column}: ${message}`;
+    super(`line ${before.length}, ${inLine}`);
+    this.inLine = inLine;
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');
     // A name that the template doesn't spell out may come from a secret.
