@@ -127,8 +127,9 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     const { metadata } = await readyPod();
     for (const restarts of ['1 1', '2 2']) {
       await loseSandbox('shop', metadata.name);
-      const user = await environmentOf(await readyPod(restarts));
-      await logIn(user);
+      const pod = await readyPod(restarts);
+      await logIn(await environmentOf(pod));
+      assert.doesNotMatch(await logOf(pod, { container: 'kubernetes-vault' }), /the old values/);
       await until('the pod has one lease', async () => (await leasesOfWeb()).length === 1);
     }
     await vault.request('POST', ROLE, { creation_statements: data.creation_statements });

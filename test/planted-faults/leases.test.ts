@@ -48,7 +48,7 @@ noticedBy('unit/pod/dead-secrets', {}, [
     to: 'files)',
   },
   {
-    title: 'gives up a token that Vault has certainly not revoked',
+    title: 'gives up a token that Vault has not revoked',
     file: 'src/pod/sidecar/tokens.ts',
     from: 'saved && isUntouched',
     to: 'false',

@@ -100,7 +100,10 @@ async function play(seed: number, seen: Record<string, number>): Promise<void> {
     'restarted app': restartApp,
     'restarted app again': restartApp,
     'restarted pod': () => pod.restartAll(pick(0, 1_000, 30_000)),
-    'restarted pod again': () => pod.restartAll(30_000),
+    'lost sandbox'() {
+      pod.address = `10.0.1.${story.length}`;
+      pod.restartAll(30_000);
+    },
     reboot() {
       received.clear();
       pod.reboot();

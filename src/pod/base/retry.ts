@@ -17,7 +17,7 @@ interface RetryOptions {
   /** These secrets are removed from log lines, because Vault may echo them in its errors. */
   readonly secrets: readonly Secret[];
   /** This is called after a failed attempt that Vault may still have carried out. It returns whether to retry. */
-  readonly onResponseLost?: () => boolean;
+  readonly onResponseLost?: (error: RetryableVaultError) => boolean;
 }
 
 const BACKOFF: Backoff = { baseMs: 100, capMs: 2_000 };
@@ -44,7 +44,7 @@ export async function retryUntilDeadline<T>(
       return await attempt({ deadlineMs: Math.min(ATTEMPT_TIMEOUT_MS, leftMs) });
     } catch (error) {
       if (!(error instanceof RetryableVaultError)) throw error;
-      if (error.maybeDone && onResponseLost?.() === false) throw error;
+      if (error.maybeDone && onResponseLost?.(error) === false) throw error;
       const delay = backoffDelay(BACKOFF, failures, random());
       const wasCutShort = leftMs < TELLING_ATTEMPT_MS && clock.now() >= deadlineAt;
       if (clock.now() + delay >= deadlineAt) throw (wasCutShort && previous) || error;
@@ -59,7 +59,7 @@ export async function retryUntilDeadline<T>(
  * What has become of a request to revoke a token.
  * - `impossible`: It is a batch token.
  * - `refused`: The token has ended already, or may not revoke itself.
- * - `not-received`: Vault was unavailable, and has certainly not carried out the request.
+ * - `not-received`: Vault was unavailable, and has not carried out the request.
  * - `unconfirmed`: Vault may or may not have carried it out.
  */
 export type Revocation = 'revoked' | 'impossible' | 'refused' | 'not-received' | 'unconfirmed';
@@ -81,8 +81,9 @@ export async function revoke(
   }
   const tokenAccessor = sanitize(accessor, [token]);
   let maybeDone = false;
-  const onResponseLost = () => {
-    maybeDone = true;
+  // A sealed Vault answers 503, and so does a proxy without a Vault. That they have begun to revoke the token is unlikely.
+  const onResponseLost = ({ status }: RetryableVaultError) => {
+    maybeDone ||= status !== 503;
     return true;
   };
   const retryOptions = { deadlineAt: clock.now() + timeoutMs, secrets: [token], onResponseLost };

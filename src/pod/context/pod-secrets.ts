@@ -26,6 +26,7 @@ export type PlanPodSecrets = (deps: PodSecretsDeps) => PodSecrets | readonly Pro
 export interface PodSecretsDeps extends RetryDeps, StateFileDeps {
   readonly environment: Environment;
   readonly settings: Settings;
+  readonly ownAddresses?: () => readonly string[];
 }
 
 /** The secrets that the pod asks for. */

@@ -105,6 +105,7 @@ async function writeSecrets(
       ? awaitOutputs(reading, part, waitAfter)
       : readOutputs({ ...reading, plan: part }, deadlineAt);
   };
+  const isAppStopped = store.isInNewSandbox && !gate.hasWritten;
   const last = gate.hasWritten
     ? restored.outputs
     : await replaceDeadSecrets(reading, restored.outputs, read);
@@ -115,7 +116,12 @@ async function writeSecrets(
   const files = filesOf(plan, outputs);
   // The last run may have been killed after it replaced the files, and before it told the app.
   const isReplaced = (old: Output) => !hasSameContent(old, findOutput(outputs, old) ?? old);
-  const changed = gate.write(files) || restored.outputs.some(isReplaced);
+  const hasReplaced = gate.write(files) || restored.outputs.some(isReplaced);
+  const changed = hasReplaced && !isAppStopped;
+  // An app that has yet to start holds no old value.
+  const known = isAppStopped
+    ? { ...restored, outputs, replacedValues: [], pendingNotifications: [] }
+    : restored;
   log.info({ files: files.map(({ path }) => path) }, 'the secrets are written');
   restarts.resume(
     changed,
@@ -147,7 +153,7 @@ async function writeSecrets(
     keepFresh: (tokenState, signal) =>
       new Rotation(
         { ...deps, reader, tokenState, signal },
-        { restored, rendered, outputs, changed },
+        { restored: known, rendered, outputs, changed },
       ),
   };
 }

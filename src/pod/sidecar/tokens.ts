@@ -96,7 +96,7 @@ export class Tokens {
   }
 
   /**
-   * Revokes the app's token, and then all others. If Vault has certainly left the app's token alone, the next run can
+   * Revokes the app's token, and then all others. If Vault has left the app's token alone, the next run can
    * still resume it.
    * @returns false if the revocation of the app's token has failed
    */

@@ -63,16 +63,17 @@ type Details = Readonly<Record<'time' | 'keys' | 'editors', string>>;
 
 const SIDECAR_LOG = "the log of the pod's kubernetes-vault container";
 const FIND_CAUSE = `find the cause in ${SIDECAR_LOG}`;
+const APP_CANNOT_RESTART = 'so containers with variables from Vault cannot restart';
 const ADD_RESTART_ANNOTATION = 'add the annotation pod.boostport.com/vault-on-change: restart';
 
 /** For each reason, a message that says what has happened, and a remedy that says what to do. */
 const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [string, string]>> = {
   expired: () => [
-    'the secret has expired and could not be replaced',
+    `the secret has expired and could not be replaced, ${APP_CANNOT_RESTART}`,
     `${FIND_CAUSE}, and check Vault and the role's access`,
   ],
   revoked: () => [
-    'the lease was revoked, and the secret could not be replaced',
+    `the lease was revoked and the secret could not be replaced, ${APP_CANNOT_RESTART}`,
     `${FIND_CAUSE}, and check the role's access and the secrets engine`,
   ],
   // This tells any caller that the value has a quote somewhere. That is little, and the app is down until someone knows.

@@ -20,6 +20,7 @@ interface VirtualPodOptions {
   readonly vault: VaultClient;
   readonly environment: Environment;
   readonly files?: Files;
+  readonly address?: string;
   readonly onExit?: () => void;
   /** Replaces the code for files and variables. */
   readonly planPodSecrets?: Machine['planPodSecrets'];
@@ -47,7 +48,7 @@ export function virtualPod(options: VirtualPodOptions) {
     },
     files,
     readFile: readTextSync,
-    ownAddresses: () => ['127.0.0.1'],
+    ownAddresses: () => [options.address ?? '127.0.0.1'],
     startServer: async ({ port }) => ({
       address: { address: '127.0.0.1', port },
       serve: (path, endpoint) => void endpoints.set(path, endpoint),

@@ -42,6 +42,8 @@ export class ModelPod implements Disposable {
   /** Sees each of Vault's answers and errors that reaches our container. */
   onAnswer?: (request: VaultRequest, answer: unknown) => void;
   isReady = false;
+  /** The pod gets another address with a new sandbox. */
+  address = '10.0.0.1';
   /** Whether the sidecar needs a new token, and Vault is away. */
   isWaitingForToken = false;
   /** Whether a controller pushes a credential to a waiting sidecar. */
@@ -186,7 +188,14 @@ export class ModelPod implements Disposable {
       ...this.#spec.environment,
     };
     this.runs.push(
-      virtualPod({ clock, vault, environment, newToken, onExit: () => this.killSidecar() }),
+      virtualPod({
+        clock,
+        vault,
+        environment,
+        newToken,
+        address: this.address,
+        onExit: () => this.killSidecar(),
+      }),
     );
     this.#end = () => {
       isAlive = false;

@@ -32,7 +32,7 @@ export class ModelVault {
   readonly denied = new Set<string>();
   /** The paths of database roles that don't exist. */
   readonly missingRoles = new Set<string>();
-  /** The paths that get a 503, which doesn't tell the client whether the request was carried out. */
+  /** The paths that get a 504, which doesn't tell the client whether the request was carried out. */
   readonly failing = new Set<string>();
   /** How long the database takes to create a user. */
   createsUserInMs = 0;
@@ -115,7 +115,10 @@ export class ModelVault {
     this.requests.push(path);
     if (this.isAway) throw new RetryableVaultError('unreachable', name, 'no answer');
     if (this.failing.has(path))
-      throw new RetryableVaultError('unavailable', name, 'HTTP 503', { maybeDone: true });
+      throw new RetryableVaultError('unavailable', name, 'HTTP 504', {
+        maybeDone: true,
+        status: 504,
+      });
     if (path === 'auth/kubernetes/login') return this.#answerLogin(name, body);
     const token = this.tokens.get(sent instanceof Secret ? sent.reveal() : '');
     const lacks = (at: string) =>

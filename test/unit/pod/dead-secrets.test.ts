@@ -3,6 +3,10 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { pause } from '../../../src/shared/base/clock.ts';
+import {
+  FinalVaultError,
+  RetryableVaultError,
+} from '../../../src/shared/vault/client/vault-error.ts';
 import { parseFailure } from '../../../src/shared/wire/termination.ts';
 import { aPod, CREDS, DATABASE, USER_FILE } from '../../support/secrets/started-pod.ts';
 
@@ -181,4 +185,47 @@ test("a token that Vault no longer knows at the sidecar's stop is not resumed wh
   it.vault.isAway = true;
   await it.passes(60);
   assert.equal(it.pod.appStarts, 1);
+});
+
+test('after SIGTERM while Vault is sealed, the app starts again with its valid user', async () => {
+  using it = await aPod({ env: DATABASE });
+  const sealed = { maybeDone: true, status: 503 };
+  it.vault.client.send = ({ name }) =>
+    Promise.reject(new RetryableVaultError('unavailable', name, 'Vault is sealed', sealed));
+  it.pod.restartAll(30_000);
+  await it.passes(30);
+  assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-1']);
+});
+
+for (const restarts of [true, false]) {
+  test(`in a new sandbox, no app has the old user, so ${restarts ? 'none is restarted again' : 'nobody is warned of it'}`, async () => {
+    using it = await aPod({ env: DATABASE, restarts });
+    it.pod.address = '10.0.0.2';
+    it.pod.restartAll(30_000);
+    await it.passes(120);
+    assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-2']);
+    assert.ok(!(await it.problems()).some((one) => one.startsWith('variable-expired')));
+  });
+}
+
+test("if the database can't create the next user, the pod doesn't claim that Vault is silent", async () => {
+  using it = await aPod({ secrets: USER_FILE });
+  const { send } = it.vault.client;
+  const failure = new RetryableVaultError('unavailable', 'read', 'HTTP 500 x', { status: 500 });
+  it.vault.client.send = (request) =>
+    request.path === CREDS ? Promise.reject(failure) : send(request);
+  it.vault.revokeAll('leases');
+  await it.passes(120);
+  assert.deepEqual(await it.problems(), ['revoked user', 'rejected user']);
+});
+
+test("if the database can't renew a user, the log says why the user is replaced", async () => {
+  using it = await aPod({ secrets: USER_FILE }, { lease: 100 });
+  const { send } = it.vault.client;
+  const failure = new FinalVaultError('rejected', 'renew', 'HTTP 400: syntax error');
+  it.vault.client.send = (request) =>
+    request.path === 'sys/leases/renew' ? Promise.reject(failure) : send(request);
+  await it.passes(50);
+  assert.equal(it.pod.file('user'), 'user-2');
+  assert.match(it.log(), /syntax error/);
 });

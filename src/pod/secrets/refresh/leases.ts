@@ -21,8 +21,8 @@ export type LeaseRenewal =
   | { readonly kind: 'gone' }
   /** `rule` is the Vault policy rule that would allow the renewal. */
   | { readonly kind: 'denied'; readonly reason: string; readonly rule: string }
-  /** The secret has no lease, or its engine does not renew it. */
-  | { readonly kind: 'not-renewable' };
+  /** The secret has no lease, or its engine does not renew it. `reason` is set if Vault was asked. */
+  | { readonly kind: 'not-renewable'; readonly reason?: string };
 
 /**
  * Renews a lease, by default for its original TTL.
@@ -50,7 +50,9 @@ export async function renewLease(
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
     if (error.kind !== 'denied')
-      return { kind: isLeaseGoneError(error) ? 'gone' : 'not-renewable' };
+      return isLeaseGoneError(error)
+        ? { kind: 'gone' }
+        : { kind: 'not-renewable', reason: error.detail };
     // Vault checks the policy in the namespace of the lease.
     const rule = policyLine({ path: namespace + path, query: '', args: {} });
     return { kind: 'denied', reason: error.detail, rule };

@@ -2,7 +2,11 @@ import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import {
+  isVaultError,
+  RetryableVaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
 import type { ProblemReason } from '../../../shared/wire/secret-problem.ts';
 import { type FailureReason, InitError } from '../../../shared/wire/termination.ts';
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../../base/problems.ts';
@@ -142,6 +146,10 @@ export class SecretRefresher {
     if (revoked.has(current) || inherited.has(current) || !isInUse(current)) return false;
     const result = await renewLease(reader.access, current);
     if (result.kind === 'gone') this.#handleMissingLease(current);
+    if (result.kind === 'not-renewable' && result.reason !== undefined) {
+      const logFields = { ...this.#logFields(), reason: result.reason };
+      log.warn(logFields, 'Vault could not renew a lease, so its secret is replaced instead');
+    }
     if (result.kind === 'denied') {
       const logFields = { ...this.#logFields(), reason: result.reason, rule: result.rule };
       const warning =
@@ -200,7 +208,10 @@ export class SecretRefresher {
           );
         }
         lastLoggedReason = reason;
-        this.#recordFailure(problemReasonOf(explained), time);
+        // Vault answers 500 if an engine can't create a credential, for example because a database's statement fails.
+        const hasEngineFailed =
+          error instanceof RetryableVaultError && error.status === 500 && this.#createsSecret();
+        this.#recordFailure(hasEngineFailed ? 'rejected' : problemReasonOf(explained), time);
       }
       await pause(clock, backoffDelay(RETRY_BACKOFF, failures, random()), this.#signal);
     }
@@ -222,6 +233,11 @@ export class SecretRefresher {
     if (this.#failure?.reason === reason) return;
     const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
     this.#failure = { reason, reportFrom: Math.max(time + graceMs, this.#deps.clock.now()), time };
+  }
+
+  #createsSecret(): boolean {
+    const { request } = this.requested;
+    return createsSecret(request, this.#deps.reader.answers.get(requestKey(request)));
   }
 
   #logFields(): { readonly path: string } {

@@ -31,6 +31,8 @@ export interface SecretsState {
 interface SavedState {
   readonly tokenHash: string;
   readonly tokenEndsAt: number | null;
+  /** The pod's IP addresses. Releases up to 1.0.0-rc.2 didn't save them. */
+  readonly addresses?: readonly string[];
   readonly answers: readonly (SecretAnswer & { readonly isInherited: boolean })[];
   readonly latest: readonly { readonly key: string; readonly answer: number | undefined }[];
   readonly outputs: readonly (Pick<Output, 'name' | 'isVariable'> & {
@@ -45,6 +47,8 @@ interface SavedState {
 
 /** Carries the secrets over from one run of the sidecar to the next, and within a run from one token to the next. */
 export interface SecretsStore {
+  /** Whether the pod has other addresses than in the last run. All its containers have then stopped in between. */
+  readonly isInNewSandbox: boolean;
   /**
    * Returns the saved state. It is empty before the app has started, and after a restart without STATE_PATH.
    * @param token the token that will read the secrets from now on
@@ -59,6 +63,7 @@ export interface SecretsStore {
 export function secretsStore(deps: PodSecretsDeps, gate: AppGate): SecretsStore {
   const { clock, settings } = deps;
   const file = stateFile(deps, 'secrets.json');
+  const addresses = (settings.statePath && deps.ownAddresses?.()) || [];
   const hashOf = (token: Secret) => hash('sha256', token.reveal());
   // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
   let load = () => file.read(keepDigits) as SavedState | undefined;
@@ -71,6 +76,7 @@ export function secretsStore(deps: PodSecretsDeps, gate: AppGate): SecretsStore 
     const tokenEndsAt = tokenHash === endedHash ? Math.min(endsAt, clock.now()) : endsAt;
     const content = () => ({
       tokenHash,
+      addresses,
       tokenEndsAt: toUnixTime(clock, tokenEndsAt),
       ...encode(clock, state),
     });
@@ -81,7 +87,9 @@ export function secretsStore(deps: PodSecretsDeps, gate: AppGate): SecretsStore 
   };
   const atStart = load();
   if (atStart !== undefined) tellGate(decode(clock, atStart, false));
+  const before = atStart?.addresses ?? [];
   return {
+    isInNewSandbox: before.length > 0 && !before.some((one) => addresses.includes(one)),
     restore(token) {
       // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
       const saved = settings.keepRenewing ? load() : undefined;
