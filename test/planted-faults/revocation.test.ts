@@ -80,7 +80,7 @@ noticedBy('unit/pod/secrets/jobs', {}, [
   {
     title: 'tells the controllers that an app does not need its token',
     file: 'src/pod/init-container.ts',
-    from: 'appHasToken ?',
+    from: 'appHasToken(settings) ?',
     to: 'false ?',
   },
   {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
+import { nodeFiles } from '../../../src/pod/base/files.ts';
 import { pause } from '../../../src/shared/base/clock.ts';
 import {
   FinalVaultError,
@@ -108,15 +109,23 @@ test("the variables from a chart's Secret are held back too, from the second at 
   assert.equal(isThere(), true);
 });
 
-test('while starts are held back, a running app keeps its files, and gets their changes', async () => {
+test('while starts are held back, a running app keeps its files, and gets their changes', async (t) => {
   using it = await aPod({ env: DATABASE, secrets: `${USER_FILE}\na = secret/app#a`, logsIn: true });
   it.vault.missingRoles.add(CREDS);
   it.vault.revokeAll('tokens');
+  await it.passes(65);
+  // The state is saved right after the files are written, so this sees even a moment with the variables.
+  const { rename } = nodeFiles;
+  const variables = new Set<string | undefined>();
+  t.mock.method(nodeFiles, 'rename', (from: string, to: string) => {
+    variables.add(it.pod.file('.vault-env'));
+    rename(from, to);
+  });
   it.vault.kv.set('app', { a: 'two' });
-  await it.passes(130);
+  await it.passes(65);
   assert.deepEqual(
-    ['user', 'a', '.vault-env'].map((name) => it.pod.file(name)),
-    ['user-1', 'two', undefined],
+    [it.pod.file('user'), it.pod.file('a'), [...variables]],
+    ['user-1', 'two', [undefined]],
   );
 });
 
