@@ -104,7 +104,12 @@ test('only a secret that no longer works counts as broken, and a consequence of 
   });
   const having = (impact: string) =>
     problems.filter((one) => one.impact === impact).map((one) => one.reason);
-  assert.deepEqual(having('broken'), ['expired', 'revoked', 'variable-expired']);
+  assert.deepEqual(having('broken'), [
+    'expired',
+    'revoked',
+    'replacement-has-quote',
+    'variable-expired',
+  ]);
   assert.deepEqual(having('notice'), [
     'restart-postponed',
     'variable-outdated',
