@@ -5,8 +5,8 @@ noticedBy('simulation/leases', { SEEDS: '12' }, [
   {
     title: 'starts with a saved secret that is dead',
     file: 'src/pod/secrets/secret-files.ts',
-    from: 'last = gate.hasWritten',
-    to: 'last = true',
+    from: 'isNewPod || gate.hasWritten',
+    to: 'true',
   },
   {
     title: 'lets an app restart with a dead variable',

@@ -184,7 +184,7 @@ function reinjectIfReadable(
       /^"?(1|t|true)"?$/i.test(JSON.stringify(annotations[AGENT_REQUEST_ANNOTATION])));
   try {
     const admission = reinject(workload, policies, agentAnnotations);
-    // Without the apps' containers, the policy would add ours and serve nobody.
+    // Without the apps' containers, the policy would add a container whose secrets no app gets.
     const isUseless = admission.patch.length > 0 && hasOddContainers(pod);
     return isUseless ? { ...UNCHANGED, errors: setAside.problems } : admission;
   } catch (error) {

@@ -106,10 +106,12 @@ async function writeSecrets(
       : readOutputs({ ...reading, plan: part }, deadlineAt);
   };
   const isAppStopped = store.isInNewSandbox && !gate.hasWritten;
-  const last = gate.hasWritten
-    ? restored.outputs
-    : await replaceDeadSecrets(reading, restored.outputs, read);
-  const rendered = await (restored.outputs.length === 0 ? read(plan) : renderOutputs(reading));
+  const isNewPod = restored.outputs.length === 0;
+  const last =
+    isNewPod || gate.hasWritten
+      ? restored.outputs
+      : await replaceDeadSecrets(reading, restored.outputs, read);
+  const rendered = await (isNewPod ? read(plan) : renderOutputs(reading));
   reader.onLoad = undefined;
   const outputs = keepLastValues(rendered, last);
 

@@ -207,7 +207,7 @@ test('after SIGTERM while Vault is sealed, the app starts again with its valid u
 });
 
 for (const restarts of [true, false]) {
-  test(`in a new sandbox, no app has the old user, so ${restarts ? 'none is restarted again' : 'nobody is warned of it'}`, async () => {
+  test(`in a new sandbox, no app has the old user, so ${restarts ? 'none is restarted again' : 'there is no warning about it'}`, async () => {
     using it = await aPod({ env: DATABASE, restarts });
     it.pod.address = '10.0.0.2';
     it.pod.restartAll(30_000);

@@ -153,8 +153,8 @@ function planFiles(
 function planLines(text: string, delimiters: Delimiters, report: ReportProblem): PlannedFile[] {
   const { files, problems } = parseSecrets(text, delimiters.left);
   for (const problem of problems) report('VAULT_SECRETS', problem);
-  // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
   const reportLine = (message: string) => report('VAULT_SECRETS', message);
+  // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
   return files.flatMap((file) => planFile(file, reportLine, delimiters, { isOneLine: true }));
 }
 

@@ -7,7 +7,7 @@ import type { SecretRequest } from '../read/request.ts';
 /** How long to wait before requesting a secret again if it had already expired when it arrived. */
 const EXPIRED_RETRY_MS = 30_000;
 /** A static role's password counts as valid for this long after its `ttl`, because Vault rotates it seconds late. */
-export const ROTATION_GRACE_MS = 30_000;
+const ROTATION_GRACE_MS = 30_000;
 /** Vault checks at this interval which static roles are due for rotation. */
 const ROTATION_TICK_MS = 5_000;
 

@@ -172,7 +172,7 @@ export class SecretRefresher {
     this.#signal.throwIfAborted();
     if (current.endsAt <= clock.now()) return;
     log.warn(this.#logFields(), 'a lease was revoked: getting a new secret');
-    current.endsAt = clock.now();
+    endNow(current, clock.now());
     revoked.add(current);
     onAnswer(false);
   }

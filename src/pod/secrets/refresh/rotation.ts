@@ -26,7 +26,7 @@ import {
   renderOutputs,
 } from '../write/outputs.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
-import { expiresAt, ROTATION_GRACE_MS } from './due-time.ts';
+import { expiresAt } from './due-time.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
 import { problemReasonOf, SecretRefresher } from './refresher.ts';
@@ -132,8 +132,10 @@ export class Rotation implements SecretRotation {
     const now = this.#deps.clock.now();
     // A secret is overdue if it should have been renewed or replaced by now. The lifetime `rotated` is that of a static
     // role's password. Vault replaces it only when its TTL ends, so it cannot be overdue before that.
-    const overdue = answersIn(this.#outputs).filter(({ lifetime: { kind, ms }, endsAt }) =>
-      kind === 'rotated' ? endsAt + ROTATION_GRACE_MS <= now : expiresSoon(endsAt - now, ms),
+    const overdue = answersIn(this.#outputs).filter((answer) =>
+      answer.lifetime.kind === 'rotated'
+        ? expiresAt(answer) <= now
+        : expiresSoon(answer.endsAt - now, answer.lifetime.ms),
     );
     if (overdue.length === 0) return undefined;
     return Math.min(...overdue.map(({ endsAt }) => endsAt)) - now;
