@@ -135,16 +135,28 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
   });
 
-  test('an app that crashes after its user was revoked waits for the next user', async () => {
-    const pod = await readyPod('2 2');
-    const { data } = await vault.request<KubeObject>('GET', ROLE);
-    await vault.request('POST', ROLE, { creation_statements: ['SELECT 1 / 0;'] });
-    await vault.request('POST', 'sys/leases/revoke-prefix/database/creds/shop.web');
-    await warningOf(pod, 'VaultSecretStale', messageFor('VaultSecretStale', 'revoked'));
-    await kill('shop', pod.metadata.name, 'web', 'SIGKILL');
-    await warningOf(pod, 'Failed', /env/);
-    await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
-    await logIn(await environmentOf(await readyPod('2 3')));
+  test('an app that crashes after its user was revoked waits for the next user, with variables or with only files', async () => {
+    const withFiles = podAskingFor({ secrets: USER }, { containers: [IDLE_APP] });
+    const files = async (pod: KubeObject) => {
+      const read = (name: string) =>
+        inApp(pod, `fs.readFileSync('/var/run/secrets/boostport.com/${name}', 'utf8')`);
+      return { DB_USER: await read('DB_USER'), DB_PASSWORD: await read('DB_PASSWORD') };
+    };
+    const crashes = async (before: string, after: string, userOf: typeof environmentOf) => {
+      const pod = await readyPod(before);
+      const { data } = await vault.request<KubeObject>('GET', ROLE);
+      await vault.request('POST', ROLE, { creation_statements: ['SELECT 1 / 0;'] });
+      await vault.request('POST', 'sys/leases/revoke-prefix/database/creds/shop.web');
+      await warningOf(pod, 'VaultSecretStale', messageFor('VaultSecretStale', 'revoked'));
+      await kill('shop', pod.metadata.name, 'web', 'SIGKILL');
+      await warningOf(pod, 'Failed', /subPath .*"kubernetes-vault-state"/);
+      await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
+      await logIn(await userOf(await readyPod(after)));
+    };
+    await crashes('2 2', '2 3', environmentOf);
+    await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
+    await applyObjects(workload('Deployment', withFiles));
+    await crashes('0 0', '0 1', files);
   });
 
   test('the app follows a new database user and a rotated password: it alone restarts, with its grace period', async () => {

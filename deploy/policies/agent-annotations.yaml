@@ -118,6 +118,9 @@ spec:
           ([{'name': 'kubernetes-vault', 'folder': string(variables.folder)}] + variables.folders).map(one,
             {c.path + '/volumeMounts/-': dyn({'name': dyn(one.name), 'mountPath': dyn(one.folder), 'readOnly': dyn(false)})})
         ).flatten()
+    - name: gatedApps
+      expression: variables.apps
+    # include pieces/app-gate.yaml
     # For an app with its own role, our containers also get the agent's volumes, at its paths below a folder of ours.
     - name: rolePatch
       expression: |-
@@ -149,8 +152,8 @@ spec:
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.backupPatch + variables.meshPatch +
-          [{
+        : variables.appPatch + variables.gatePatch + variables.podPatch + variables.rootPatch + variables.rolePatch +
+          variables.backupPatch + variables.meshPatch + [{
             '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.
             '/metadata/annotations/vault.hashicorp.com~1agent-inject-status': dyn('injected')

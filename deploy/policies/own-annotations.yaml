@@ -37,6 +37,7 @@
 #   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
+#   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty folder at /.kubernetes-vault. It can't be mounted while a secret is revoked or expired, so the app can't start with one.
 #   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
 #   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
 #   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is. With a sidecar, a mount of the whole volume may get the subPath ..files.
@@ -205,6 +206,13 @@ spec:
             (has(c.spec.env) || size(variables.envNames) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
             variables.appEnv.filter(entry, !(entry.name in c.env)).transformList(i, entry, {c.path + '/env/' + string(i): dyn(entry)}))
         ).flatten()
+    # The containers that get a token or a secret.
+    - name: gatedApps
+      expression: |-
+        size(variables.appsWithFolder) == size(variables.containers) ? variables.containers
+        : [(variables.appsWithFolder + variables.volumeReaders).map(c, c.name) + variables.envReferences.map(one, one.container)]
+          .map(names, variables.containers.filter(c, c.name in names))[0]
+    # include pieces/app-gate.yaml
     # A restarted app's liveness probe asks the sidecar. If the sidecar forwards it to the app, it gets one more second.
     - name: probePatch
       expression: |-
@@ -266,8 +274,8 @@ spec:
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
-          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch +
-          variables.backupPatch + variables.meshPatch
+          variables.appPatch + variables.gatePatch + variables.probePatch + variables.podPatch + variables.referencePodPatch +
+          variables.versionsPatch + variables.backupPatch + variables.meshPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

@@ -5,20 +5,20 @@ noticedBy('simulation/leases', { SEEDS: '12' }, [
   {
     title: 'starts with a saved secret that is dead',
     file: 'src/pod/secrets/secret-files.ts',
-    from: 'isNewPod || gate.hasWritten',
+    from: 'isNewPod || run.hasWritten',
     to: 'true',
   },
   {
-    title: 'lets an app restart with a dead variable',
-    file: 'src/pod/secrets/write/app-gate.ts',
-    from: 'rmSync(path, { force: true })',
-    to: '{}',
+    title: 'lets an app restart with a dead secret',
+    file: 'src/pod/credential/app-gate.ts',
+    from: 'isOpen ? TARGETS[this.#link] : BROKEN',
+    to: 'TARGETS[this.#link]',
   },
   {
     title: 'never lets the app start again',
-    file: 'src/pod/secrets/write/app-gate.ts',
-    from: '!this.#isClosed || files === undefined',
-    to: 'true',
+    file: 'src/pod/credential/app-gate.ts',
+    from: 'isOpen === this.#isOpen',
+    to: 'this.#isOpen === false',
   },
   {
     title: 'forgets the token of a run that is killed',
@@ -40,12 +40,6 @@ noticedBy('unit/pod/dead-secrets', {}, [
     file: 'src/pod/secrets/restored-outputs.ts',
     from: "answer.lifetime.kind !== 'rotated'",
     to: 'true',
-  },
-  {
-    title: 'restores the dead variables when another secret changes',
-    file: 'src/pod/secrets/write/app-gate.ts',
-    from: 'files, this.#isClosed)',
-    to: 'files)',
   },
   {
     title: 'gives up a token that Vault has not revoked',

@@ -44,6 +44,7 @@ async function play(seed: number, seen: Record<string, number>): Promise<void> {
     POD_UID: 'uid',
     WAIT_FOR_SECRETS: pick('true', 'true', 'false'),
     REVOKE_ON_EXIT: pick('true', 'true', 'false'),
+    WRITE_TOKEN: pick('true', 'false'),
     TIMEOUT: '3m',
   };
   using pod = new ModelPod(clock, vault, { ...spec, logsIn: random() < 0.3, environment });
@@ -92,8 +93,7 @@ async function play(seed: number, seen: Record<string, number>): Promise<void> {
     for (const user of vault.users()) untold.add(user);
     vault.revokeAll(what);
   };
-  // Only the startup probe can hold back an app without variables.
-  const restartApp = () => (spec.env ? pod.restartApp() : pod.restartAll(0));
+  const restartApp = () => pod.restartApp();
   const troubles: Record<string, () => void> = {
     'killed sidecar': () => pod.killSidecar(),
     'stopped sidecar': () => pod.stopSidecar(pick(1_000, 30_000)),
@@ -162,3 +162,29 @@ test('no app starts with a user that is known to be dead, and no pod holds two u
   t.diagnostic(JSON.stringify(seen));
   assert.ok(seen['starts']);
 });
+
+for (const logsIn of [false, true]) {
+  test(`an app with only a token starts while Vault is down, but not once the token has ended (${logsIn ? 'vault-role' : 'push'})`, async () => {
+    const clock = virtualClock();
+    const vault = new ModelVault(clock, { lease: 600, token: 600 });
+    using pod = new ModelPod(clock, vault, { logsIn, environment: { ANNOTATIONS_PATH: '' } });
+    const startsAfter = async (ms: number) => {
+      await clock.advanceAsync(ms);
+      const before = pod.appStarts;
+      pod.restartApp();
+      await clock.advanceAsync(20_000);
+      return pod.appStarts > before;
+    };
+    assert.equal(await startsAfter(30_000), true);
+    vault.isAway = true;
+    assert.equal(await startsAfter(60_000), true);
+    assert.equal(await startsAfter(600_000), false);
+
+    const { appStarts } = pod;
+    vault.isAway = false;
+    await clock.advanceAsync(600_000);
+    assert.equal(pod.appStarts, appStarts + 1);
+    const { clientToken } = JSON.parse(pod.file('vault-token') ?? '');
+    assert.ok((vault.tokens.get(clientToken)?.endsAt ?? 0) > clock.now());
+  });
+}

@@ -1,4 +1,4 @@
-# The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+# The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
 - name: privateVolumes
   expression: |-
     (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':

@@ -24,6 +24,8 @@ import { annotationsOf } from './workloads.ts';
 
 const OUR_NAME = 'kubernetes-vault';
 const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
+/** The mount with which the sidecar holds an app back (deploy/policies/pieces/app-gate.yaml). */
+const GATE_PATH = '/.kubernetes-vault';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
 const BACKUP_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
 const EXTRA_FOLDER_VOLUME = /^kubernetes-vault-folder-\d+$/;
@@ -77,6 +79,7 @@ export function uninject(
     : (variableLines([injected], 'APP_FOLDER')[0] ?? DEFAULT_FOLDER);
   const excluded = usedAgentAnnotations ? excludedContainers(pod) : [];
   for (const app of allContainers(pod.spec)) {
+    remove(app, 'volumeMounts', (mount) => hasOurName(mount) && mount.mountPath === GATE_PATH);
     if (!excluded.includes(app)) removeVariablesAndMount(app, volumes.map(nameOf), folder);
     if (usedAgentAnnotations) restoreAgentMounts(app, !usesOurAnnotations(annotationsOf(pod)));
     restoreProbe(app, ourContainers, diagnostics);

@@ -12,6 +12,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
@@ -80,6 +81,7 @@ export const nodeFiles = {
   randomName,
   makeFolder,
   create: createFile,
+  symlink: (target: string, path: string): void => symlinkSync(target, path),
   rename: (from: string, to: string): void => renameSync(from, to),
   remove: (path: string): void => rmSync(path, { force: true }),
 };

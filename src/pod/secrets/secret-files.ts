@@ -23,7 +23,6 @@ import { Restarts } from './refresh/restarts.ts';
 import { Rotation } from './refresh/rotation.ts';
 import { type SecretsStore, secretsStore } from './refresh/saved-secrets.ts';
 import { replaceDeadSecrets } from './restored-outputs.ts';
-import { AppGate } from './write/app-gate.ts';
 import { discardFiles } from './write/discard-files.ts';
 import {
   answersIn,
@@ -34,7 +33,7 @@ import {
   type Output,
   renderOutputs,
 } from './write/outputs.ts';
-import { holdAppsBack } from './write/write-files.ts';
+import { holdAppsBack, writeFiles } from './write/write-files.ts';
 
 /**
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
@@ -47,9 +46,8 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const envFile = plan.files.find(({ source }) => source.kind === 'variables');
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const kept = loadKeptVersions(deps);
-  const gate = new AppGate({ ...deps, plan });
-  const store = secretsStore(deps, gate);
-  const writeDeps = { ...deps, plan, kept, restarts, gate, store };
+  const store = secretsStore(deps);
+  const writeDeps = { ...deps, plan, kept, restarts, store, run: { hasWritten: false } };
   holdAppsBack(writeDeps);
   return {
     write: (...args) => writeSecrets(writeDeps, ...args),
@@ -70,7 +68,8 @@ interface WriteDeps extends PodSecretsDeps {
   readonly kept: KeptVersions;
   readonly restarts: Restarts;
   readonly store: SecretsStore;
-  readonly gate: AppGate;
+  /** Whether this run of the container has written the files, with any token. */
+  readonly run: { hasWritten: boolean };
 }
 
 /**
@@ -84,7 +83,7 @@ async function writeSecrets(
   deadlineAt: number,
   waitAfter?: WaitAfter,
 ): Promise<WrittenSecrets> {
-  const { clock, log, plan, restarts, store, gate, environment, settings } = deps;
+  const { clock, log, plan, restarts, store, run, environment, settings } = deps;
   const { token } = access.login;
   const { serviceAccountLogin } = settings;
   const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
@@ -105,10 +104,10 @@ async function writeSecrets(
       ? awaitOutputs(reading, part, waitAfter)
       : readOutputs({ ...reading, plan: part }, deadlineAt);
   };
-  const isAppStopped = store.isInNewSandbox && !gate.hasWritten;
+  const isAppStopped = store.isInNewSandbox && !run.hasWritten;
   const isNewPod = restored.outputs.length === 0;
   const last =
-    isNewPod || gate.hasWritten
+    isNewPod || run.hasWritten
       ? restored.outputs
       : await replaceDeadSecrets(reading, restored.outputs, read);
   const rendered = await (isNewPod ? read(plan) : renderOutputs(reading));
@@ -118,7 +117,8 @@ async function writeSecrets(
   const files = filesOf(plan, outputs);
   // The last run may have been killed after it replaced the files, and before it told the app.
   const isReplaced = (old: Output) => !hasSameContent(old, findOutput(outputs, old) ?? old);
-  const hasReplaced = gate.write(files) || restored.outputs.some(isReplaced);
+  const hasReplaced = writeFiles(deps, files) || restored.outputs.some(isReplaced);
+  run.hasWritten = true;
   const changed = hasReplaced && !isAppStopped;
   // An app that has yet to start holds no old value.
   const known = isAppStopped

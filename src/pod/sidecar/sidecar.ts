@@ -77,10 +77,10 @@ export function startSidecar(
       token = cause === 'spent' ? await replaceSpent(login, token) : cause;
       login = loginWithToken(firstLogin, token, role, clock.now());
       current.stop('spent');
+      writeCredential(files, settings, login.credential, login);
       tokens.save(token, role, login.loggedInAt);
       const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
       signal.throwIfAborted();
-      writeCredential(files, settings, login.credential, login);
       current = keepTokenFresh(deps, login, token, written);
       const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';
       log.info(login.accessors, `logged in again, because the last token ${reason}`);
@@ -174,8 +174,11 @@ function keepTokenFresh(
   void tokens.revokeUnused(vault);
   return {
     spent: renewal.spent.then(() => {
-      // A new login can take long, and until then no app may start with the leases of a revoked token.
-      if (!signal.aborted) rotation?.save?.();
+      // A new login can take long, and until then no app may start with a revoked token or its leases.
+      if (!signal.aborted) {
+        tokens.endAt(renewal.endsAt);
+        rotation?.save?.();
+      }
       return 'spent' as const;
     }),
     denials,

@@ -11,7 +11,9 @@ import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
 import { REVOKE_TIMEOUT_MS, type Revocation, revoke } from '../base/retry.ts';
 import type { OwnPod } from '../context/pod.ts';
+import { AppGate } from '../credential/app-gate.ts';
 import { fromUnixTime, type StateFile, stateFile, toUnixTime } from '../credential/state-file.ts';
+import { appHasToken } from '../settings/settings.ts';
 
 /** A token that expires this soon is treated as expired, and is not revoked. */
 const EXPIRY_MARGIN_MS = 1_000;
@@ -42,6 +44,7 @@ export class Tokens {
   readonly #pod: OwnPod;
   readonly #currentFile: StateFile;
   readonly #othersFile: StateFile;
+  readonly #gate: AppGate;
   #others: readonly OtherToken[];
 
   constructor(pod: OwnPod) {
@@ -49,6 +52,16 @@ export class Tokens {
     this.#currentFile = stateFile(pod, 'token.json');
     this.#othersFile = stateFile(pod, 'former-tokens.json');
     this.#others = (this.#othersFile.read()?.['tokens'] ?? []) as OtherToken[];
+    this.#gate = new AppGate(pod, 'token');
+    this.#gate.create();
+    const saved = this.saved();
+    if (saved === undefined) this.#followOldTokens();
+    else this.endAt(saved.renewedAt + lifetimeMs(saved.token));
+  }
+
+  /** Records when the app's token ends. If the app has the token in a file, it can't start after that. */
+  endAt(time: number): void {
+    this.#gate.keepOpenUntil(appHasToken(this.#pod.settings) ? time : Infinity);
   }
 
   saved(): SavedToken | undefined {
@@ -70,6 +83,7 @@ export class Tokens {
       isHandedOver: !settings.keepRenewing,
     }));
     if (this.#without(token).length < this.#others.length) this.#list(this.#without(token));
+    this.endAt(renewedAt + lifetimeMs(token));
   }
 
   /**
@@ -81,6 +95,7 @@ export class Tokens {
     const other = { ...stored, endsAt: toUnixTime(this.#pod.clock, endsAt), isInUse };
     this.#list([...this.#without(token), other]);
     this.#currentFile.remove();
+    this.#followOldTokens();
   }
 
   /**
@@ -129,6 +144,13 @@ export class Tokens {
     return { outcome, hasLeases };
   }
 
+  /** Until there is a new token, the app's file holds the last one that was set aside while in use. */
+  #followOldTokens(): void {
+    if (!appHasToken(this.#pod.settings)) return;
+    const last = this.#others.findLast(({ isInUse }) => isInUse);
+    this.endAt(last === undefined ? -Infinity : fromUnixTime(this.#pod.clock, last.endsAt));
+  }
+
   #without({ token }: ClientToken): OtherToken[] {
     return this.#unexpired().filter((other) => other.token !== token.reveal());
   }
@@ -145,6 +167,11 @@ export class Tokens {
     if (tokens.length === 0) this.#othersFile.remove();
     else this.#othersFile.write(() => ({ tokens }));
   }
+}
+
+/** A TTL of zero means that the token never expires. */
+function lifetimeMs({ leaseDurationSeconds }: ClientToken): number {
+  return leaseDurationSeconds * 1_000 || Infinity;
 }
 
 function clientTokenOf(stored: StoredToken): ClientToken {

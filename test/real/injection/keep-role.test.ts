@@ -75,7 +75,7 @@ test('neither a long annotation nor a large pod makes an expression fail', async
       volumes: volumeMounts.map(({ name }) => ({ name, configMap: { name } })),
     },
   );
-  assert.equal((await admitted(large)).spec.containers[19].volumeMounts.length, 31);
+  assert.equal((await admitted(large)).spec.containers[19].volumeMounts.length, 32);
 });
 
 test("the report reads the templates in the cluster's ConfigMaps, and misses the one with the CA", async () => {

@@ -59,6 +59,7 @@ function removeAdditions({ metadata, spec }: KubeObject): void {
   assert.equal(env.find(({ name }: KubeObject) => name === 'VAULT_ROLE_ID').value, '1e3');
   for (const container of spec.containers) {
     assert.equal(container.env.shift().valueFrom.fileKeyRef.key, 'B');
+    assert.equal(container.volumeMounts.pop().name, 'kubernetes-vault-state');
     assert.equal(container.volumeMounts.pop().name, 'kubernetes-vault');
   }
   Reflect.deleteProperty(metadata.annotations, 'pod.boostport.com/vault-init-container');

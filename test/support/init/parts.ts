@@ -72,6 +72,7 @@ export function filesInMemory() {
     requireReplaceable() {},
     isDirectory: () => false,
     makeFolder: () => undefined,
+    symlink() {},
     isSameDirectory: () => false,
     create(path, content) {
       if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });

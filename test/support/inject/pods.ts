@@ -380,3 +380,11 @@ export const LEFT_TO_THE_INJECTOR: readonly (readonly [KubeObject, string])[] = 
 export function numbered(length: number, text: string): string[] {
   return Array.from({ length }, (_, at) => text.replace('%', String(at)));
 }
+
+/** The mount with which a sidecar holds an app back. */
+export const GATE_MOUNT = {
+  name: 'kubernetes-vault-state',
+  mountPath: '/.kubernetes-vault',
+  subPath: 'gate/token',
+  readOnly: true,
+};

@@ -87,6 +87,11 @@ export class ModelPod implements Disposable {
     return this.#end !== undefined;
   }
 
+  /** The kubelet can't create a container whose subPath is a dangling link. */
+  get isHeldBack(): boolean {
+    return existsSync(this.path('state/gate')) && !existsSync(this.path('state/gate/token'));
+  }
+
   path(name: string): string {
     return this.#folder.file(name);
   }
@@ -233,10 +238,8 @@ export class ModelPod implements Disposable {
     } while (!this.#startApp());
   }
 
-  /** The kubelet can't create a container without its file of variables. */
   #startApp(): boolean {
-    if (!this.#isInitialized || (this.#spec.env && this.file('.vault-env') === undefined))
-      return false;
+    if (!this.#isInitialized || this.isHeldBack) return false;
     this.#livenessFailures = 0;
     this.variables = this.latestVariables();
     this.appStarts += 1;

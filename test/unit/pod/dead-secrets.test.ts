@@ -1,8 +1,6 @@
 /** An app never starts with a secret that is known to be dead. test/simulation/leases.test.ts combines these cases. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import { nodeFiles } from '../../../src/pod/base/files.ts';
 import { pause } from '../../../src/shared/base/clock.ts';
 import {
   FinalVaultError,
@@ -98,34 +96,26 @@ test("the variables from a chart's Secret are held back too, from the second at 
     { asSecret: `from-vault.db/ = ${CREDS}`, volumes: [], environment },
     { lease: 100 },
   );
-  const isThere = () => existsSync(it.pod.path('volumes/kubernetes-vault-env/env'));
   it.vault.isAway = true;
   await it.passes(89);
-  assert.equal(isThere(), true);
+  assert.equal(it.pod.isHeldBack, false);
   await it.passes(1);
-  assert.equal(isThere(), false);
+  assert.equal(it.pod.isHeldBack, true);
   it.vault.isAway = false;
   await it.passes(30);
-  assert.equal(isThere(), true);
+  assert.equal(it.pod.isHeldBack, false);
 });
 
-test('while starts are held back, a running app keeps its files, and gets their changes', async (t) => {
+test('while starts are held back, a running app keeps its files, and gets their changes', async () => {
   using it = await aPod({ env: DATABASE, secrets: `${USER_FILE}\na = secret/app#a`, logsIn: true });
   it.vault.missingRoles.add(CREDS);
   it.vault.revokeAll('tokens');
   await it.passes(65);
-  // The state is saved right after the files are written, so this sees even a moment with the variables.
-  const { rename } = nodeFiles;
-  const variables = new Set<string | undefined>();
-  t.mock.method(nodeFiles, 'rename', (from: string, to: string) => {
-    variables.add(it.pod.file('.vault-env'));
-    rename(from, to);
-  });
   it.vault.kv.set('app', { a: 'two' });
   await it.passes(65);
   assert.deepEqual(
-    [it.pod.file('user'), it.pod.file('a'), [...variables]],
-    ['user-1', 'two', [undefined]],
+    [it.pod.file('user'), it.pod.file('a'), it.pod.isHeldBack],
+    ['user-1', 'two', true],
   );
 });
 

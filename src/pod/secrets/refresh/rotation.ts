@@ -14,7 +14,6 @@ import type { SecretPlan } from '../plan/plan.ts';
 import type { SecretAnswer } from '../read/answer.ts';
 import { pathsToRead } from '../read/engine.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from '../read/request.ts';
-import type { AppGate } from '../write/app-gate.ts';
 import {
   answersIn,
   filesOf,
@@ -25,6 +24,7 @@ import {
   type OutputDeps,
   renderOutputs,
 } from '../write/outputs.ts';
+import { writeFiles } from '../write/write-files.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
 import { expiresAt } from './due-time.ts';
 import { isRevocable } from './leases.ts';
@@ -39,7 +39,6 @@ interface RotationDeps extends PodSecretsDeps, OutputDeps {
   /** The state of the Vault token that reads the secrets. */
   readonly tokenState: TokenState;
   readonly store: SecretsStore;
-  readonly gate: AppGate;
   /** Aborts when the sidecar stops or switches to a new token. */
   readonly signal: AbortSignal;
 }
@@ -207,7 +206,7 @@ export class Rotation implements SecretRotation {
     const outputs = keepLastValues(rendered, this.#outputs);
     const replaced = this.#valuesReplacedBy(outputs);
     try {
-      this.#deps.gate.write(filesOf(this.#deps.plan, outputs));
+      writeFiles(this.#deps, filesOf(this.#deps.plan, outputs));
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       const isNew = (output: Output) => replaced.some(({ name }) => name === output.name);

@@ -2,10 +2,10 @@ import { hash } from 'node:crypto';
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
+import { AppGate } from '../../credential/app-gate.ts';
 import { fromUnixTime, stateFile, toUnixTime } from '../../credential/state-file.ts';
 import { keepDigits, type SecretAnswer } from '../read/answer.ts';
 import type { RequestedSecret } from '../read/request.ts';
-import type { AppGate } from '../write/app-gate.ts';
 import { answersIn, type Output } from '../write/outputs.ts';
 import type { ReplacedValue } from './app-variables.ts';
 import { expiresAt } from './due-time.ts';
@@ -59,9 +59,10 @@ export interface SecretsStore {
   endLeasesOf(token: Secret): boolean;
 }
 
-/** @param gate is told, at once and with each change, how long the secrets in the files last */
-export function secretsStore(deps: PodSecretsDeps, gate: AppGate): SecretsStore {
+/** The store also lets the apps start only while the secrets in the files last. */
+export function secretsStore(deps: PodSecretsDeps): SecretsStore {
   const { clock, settings } = deps;
+  const gate = new AppGate(deps, 'secrets');
   const file = stateFile(deps, 'secrets.json');
   const addresses = (settings.statePath && deps.ownAddresses?.()) || [];
   const hashOf = (token: Secret) => hash('sha256', token.reveal());

@@ -21,7 +21,7 @@ import { filesIn, hasContent, modifyFile, randomHiddenName } from './file-operat
 /** The current set of files: a symlink to its folder, as in the kubelet's volumes, or with hard links the folder itself. */
 export const DATA_LINK = '..data';
 
-/** Whether a path in the volume gets no link, for example because a folder has taken its place. */
+/** Whether a path in the volume gets no link, because a folder has taken its place. */
 type IsTaken = (path: string) => boolean;
 
 /**

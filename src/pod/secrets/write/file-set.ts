@@ -22,8 +22,6 @@ import type { RenderedFile } from './render.ts';
 interface Layout {
   /** Set for a volume that replaces a Secret: the folders at which other volumes are mounted inside it. */
   readonly mountPoints?: readonly string[] | undefined;
-  /** The paths of the files that are written, but get no link in the volume's root. */
-  readonly unlinked?: readonly string[];
   /** Whether the app gets hard links instead of symlinks. By default it does if it could not follow a symlink. */
   readonly useHardLinks?: boolean;
 }
@@ -40,10 +38,9 @@ export function replaceFiles(
   files: readonly RenderedFile[],
   defaultMode: number,
   log: Logger,
-  { mountPoints, unlinked = [], useHardLinks = blocksSymlinks(root) }: Layout = {},
+  { mountPoints, useHardLinks = blocksSymlinks(root) }: Layout = {},
 ): boolean {
-  const isMountPoint = mountPoints && makeMountPoints(root, mountPoints);
-  const isTaken = (path: string) => unlinked.includes(path) || isMountPoint?.(path) === true;
+  const isTaken = mountPoints === undefined ? () => false : makeMountPoints(root, mountPoints);
   const paths = new Set(files.map(({ path }) => path));
   const unlink = (set: string) => {
     if (useHardLinks) removeHardLinks(root, set, (path) => paths.has(path) || isTaken(path));

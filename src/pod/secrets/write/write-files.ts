@@ -1,6 +1,6 @@
 /** Distributes the pod's files among its volumes, and writes each volume in the layout that the pod needs. */
 import { lstatSync, symlinkSync, unlinkSync } from 'node:fs';
-import { basename, isAbsolute, join, relative } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import { makeFolder } from '../../base/files.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
@@ -15,22 +15,15 @@ export type VolumeDeps = PodSecretsDeps & { readonly plan: SecretPlan };
 
 /**
  * Brings the pod's files up to date, and returns whether existing files were replaced.
- * @param hidesVariables whether the kubelet must not find the files of variables
  * @throws InitError
  */
 export function writeFiles(
-  deps: VolumeDeps,
+  { log, plan, settings }: VolumeDeps,
   files: readonly RenderedFile[],
-  hidesVariables = false,
 ): boolean {
-  const { log, plan, settings } = deps;
   const { credentialsPath: root, credentialsMode: mode } = settings;
-  const hidden = hidesVariables ? envFilePaths(deps) : [];
   // `agentRoot` is set if the files must be written as Vault Agent writes them, without symlinks.
-  if (plan.agentRoot !== undefined) {
-    const shown = files.filter(({ path }) => !hidden.includes(join(root, path)));
-    return writePlainFiles(root, plan.agentRoot, shown, mode);
-  }
+  if (plan.agentRoot !== undefined) return writePlainFiles(root, plan.agentRoot, files, mode);
   const inVolume = (name: string) =>
     files
       .filter(({ path }) => path.startsWith(`/${name}/`))
@@ -49,23 +42,8 @@ export function writeFiles(
     .map((volume) => ({ ...volume, root: join(volume.root, COPY_FOLDER) }));
   for (const copy of copies) modifyFile(copy.root, makeCopyFolder);
   return [...copies, ...volumes]
-    .map(({ root, files, mountPoints }) => {
-      const unlinked = hidden.map((path) => relative(root, path));
-      return replaceFiles(root, files, mode, log, { mountPoints, unlinked });
-    })
+    .map((set) => replaceFiles(set.root, set.files, mode, log, { mountPoints: set.mountPoints }))
     .includes(true);
-}
-
-/** Returns the paths from which the kubelet reads the app's variables. */
-export function envFilePaths({ plan, settings }: VolumeDeps): string[] {
-  const envVolume = plan.volumes.find(({ name }) => name === ENV_VOLUME);
-  return plan.files
-    .filter(({ source }) => source.kind === 'variables')
-    .map(({ path }) =>
-      envVolume && isAbsolute(path)
-        ? join(envVolume.root, basename(path))
-        : join(settings.credentialsPath, path),
-    );
 }
 
 /**

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import project from '../../../../package.json' with { type: 'json' };
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { envOf, injected, policyWith } from '../../../support/inject/inject.ts';
-import { agentPod, LOGINS } from '../../../support/inject/pods.ts';
+import { agentPod, GATE_MOUNT, LOGINS } from '../../../support/inject/pods.ts';
 import { REFERENCING } from '../../../support/inject/references.ts';
 
 const POD = REFERENCING.parts;
@@ -19,7 +19,9 @@ const policy = (settings: object = {}) =>
 const switched = (value: string) => ({ env: { VAULT_ADDR: 'https://vault', SUBPATH_COPY: value } });
 const under = (runtimeClassName: string) => ({ ...POD, spec: { ...POD.spec, runtimeClassName } });
 const subPathsOf = ({ spec }: KubeObject) =>
-  spec.containers[0].volumeMounts.map(({ subPath }: KubeObject) => subPath);
+  spec.containers[0].volumeMounts
+    .filter(({ name }: KubeObject) => name !== GATE_MOUNT.name)
+    .map(({ subPath }: KubeObject) => subPath);
 
 test('whole mounts get the copy, and our containers are told to write it', async () => {
   for (const [settings, pod] of [

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import {
   agentPod,
+  GATE_MOUNT,
   LEFT_TO_THE_INJECTOR,
   SERVED,
   withApp,
@@ -33,7 +34,9 @@ const AGENT = '/var/run/kubernetes-vault/agent';
 
 const specOf = async (pod: object) => (await injected(policy, pod)).spec;
 const placesOf = ({ volumeMounts }: KubeObject): string[] =>
-  volumeMounts.map(({ name, mountPath }: KubeObject) => `${name} ${mountPath}`);
+  volumeMounts
+    .filter(({ mountPath }: KubeObject) => mountPath !== GATE_MOUNT.mountPath)
+    .map(({ name, mountPath }: KubeObject) => `${name} ${mountPath}`);
 
 /** The variables of the last of our containers, where they differ from those of an app that asks for nothing. */
 async function changesIn(pod: object): Promise<Record<string, string | undefined>> {

@@ -4,7 +4,15 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
-import { APP, agentPod, ENV, LOGINS, ourPod, podAskingFor } from '../../../support/inject/pods.ts';
+import {
+  APP,
+  agentPod,
+  ENV,
+  GATE_MOUNT,
+  LOGINS,
+  ourPod,
+  podAskingFor,
+} from '../../../support/inject/pods.ts';
 import { REFERENCING } from '../../../support/inject/references.ts';
 import { rolePod } from '../../../support/inject/role-pods.ts';
 
@@ -173,7 +181,11 @@ async function givenTo(name: string, pod: KubeObject, policies = policy('')) {
   };
 }
 
-const AS_APP = { variables: ['DB_PASSWORD'], subPaths: ['..files'], restarts: true };
+const AS_APP = {
+  variables: ['DB_PASSWORD'],
+  subPaths: ['..files', GATE_MOUNT.subPath],
+  restarts: true,
+};
 
 test("a mesh's container gets the folder, but nothing that needs our container to start first", async () => {
   for (const [name, spec] of [

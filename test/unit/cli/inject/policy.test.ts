@@ -15,6 +15,7 @@ import {
   APP,
   agentPod,
   FOLDED,
+  GATE_MOUNT,
   LEFT_TO_THE_INJECTOR,
   LOGINS,
   MISTAKES,
@@ -139,14 +140,18 @@ test('the sidecar learns how long the probes give the slowest app to start', asy
   }
 });
 
-test('a sidecar keeps its state in memory, where no app can read it', async () => {
+test('a sidecar keeps its state in memory, of which each app mounts only the gate', async () => {
   const name = 'kubernetes-vault-state';
   for (const pod of [SERVED.variables, SERVED.renewedToken, SERVED.agent]) {
     const { initContainers, containers, volumes } = (await injected(policy, pod)).spec;
     const [sidecar, ...apps] = [...initContainers, ...containers];
     assert.deepEqual(volumes.at(-1), { name, emptyDir: { medium: 'Memory' } });
     assert.deepEqual(sidecar.volumeMounts.at(-1), { name, mountPath: envOf(sidecar).STATE_PATH });
-    assert.ok(!JSON.stringify(apps).includes(name));
+    for (const { volumeMounts } of apps)
+      assert.deepEqual(
+        volumeMounts.filter((one: KubeObject) => one.name === name),
+        [GATE_MOUNT],
+      );
   }
   assert.doesNotMatch(JSON.stringify(await injected(policy, SERVED.once)), /state/i);
 });
@@ -168,6 +173,7 @@ test('a pod can choose its folder, its templates, and how often they are read', 
   ]);
   assert.deepEqual(containers[0].volumeMounts, [
     { name: 'kubernetes-vault', mountPath: '/etc/shop', readOnly: true, subPath: '..files' },
+    GATE_MOUNT,
   ]);
   const hasty = parse((await inject(policy, ourPod({ env: 'A = a/b#c', refresh: '29s' }))).stdout);
   assert.equal(envOf(hasty.spec.initContainers[0]).SECRETS_REFRESH, '30s');
@@ -198,7 +204,7 @@ test('a second run follows a folder that has changed', async () => {
   const [{ volumeMounts }] = (await injected(policy, once)).spec.containers;
   assert.deepEqual(
     volumeMounts.map((one: KubeObject) => one.mountPath),
-    ['/etc/other'],
+    ['/etc/other', GATE_MOUNT.mountPath],
   );
 });
 
@@ -274,6 +280,7 @@ test('a pod of the injector gets its folder and owner, and the status that keeps
   for (const { volumeMounts } of [spec.initContainers[1], spec.containers[0]]) {
     assert.deepEqual(volumeMounts, [
       { name: 'kubernetes-vault', mountPath: '/etc/shop', readOnly: false },
+      GATE_MOUNT,
     ]);
   }
   assert.partialDeepStrictEqual(spec.initContainers[0].securityContext, {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { envOf, inject, injected, policyWith } from '../../../support/inject/inject.ts';
-import { LOGINS, withApp, workload } from '../../../support/inject/pods.ts';
+import { GATE_MOUNT, LOGINS, withApp, workload } from '../../../support/inject/pods.ts';
 import {
   DB,
   keyRef,
@@ -16,7 +16,7 @@ import {
 const SETTINGS = { ...LOGINS, roleIds: [{ approle: 'web', namespaces: '', roleId: 'id' }] };
 const policy = policyWith({ ...SETTINGS, fromVault: 'secret/apps/{namespace}' });
 
-test('a secretKeyRef becomes a fileKeyRef in the same place, and the app mounts nothing', async () => {
+test('a secretKeyRef becomes a fileKeyRef in the same place, and the app mounts no files', async () => {
   const { spec } = await injected(policy, REFERENCING.variables);
   const [{ env, volumeMounts }] = spec.containers;
   assert.deepEqual(
@@ -29,8 +29,14 @@ test('a secretKeyRef becomes a fileKeyRef in the same place, and the app mounts 
       ['URL', undefined],
     ],
   );
-  assert.equal(volumeMounts, undefined);
+  assert.deepEqual(volumeMounts, [GATE_MOUNT]);
   assert.equal(spec.initContainers[1].env[0].valueFrom.fileKeyRef.key, `${DB}#password`);
+});
+
+test('a container that names no secret is not held back by one', async () => {
+  const pod = structuredClone(REFERENCING.variables);
+  pod.spec.containers.push({ name: 'logs', image: 'logs' });
+  assert.equal((await injected(policy, pod)).spec.containers.at(-1).volumeMounts, undefined);
 });
 
 test("a volume keeps its name, is read-only, and a private file makes our container the app's user", async () => {
@@ -38,6 +44,7 @@ test("a volume keeps its name, is read-only, and a private file makes our contai
   assert.deepEqual(spec.volumes[0], { name: 'files', emptyDir: { medium: 'Memory' } });
   assert.deepEqual(spec.containers[0].volumeMounts, [
     { name: 'files', mountPath: '/files', readOnly: true, subPath: '..files' },
+    GATE_MOUNT,
   ]);
   assert.equal(spec.initContainers[0].securityContext.runAsUser, 999);
   const { initContainers } = (await injected(policy, REFERENCING.volume)).spec;

@@ -65,7 +65,7 @@ test("a copy that can't log in keeps none of the original's files, and its app d
   assert.equal(copy.appStarts, 0);
   assert.deepEqual(readdirSync(copy.path('volume')), ['..files']);
   assert.equal(copy.file('..files'), undefined, 'it is a dangling link');
-  assert.deepEqual(readdirSync(copy.path('state')), ['owner.json']);
+  assert.deepEqual(readdirSync(copy.path('state')), ['gate', 'owner.json']);
   assert.match(copy.sidecar.saidAt('warn').join(), /files of another pod.*discarding/);
 });
 

@@ -39,6 +39,7 @@
 #   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
 #   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
+#   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty folder at /.kubernetes-vault. It can't be mounted while a secret is revoked or expired, so the app can't start with one.
 #   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
 #   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
 #   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is. With a sidecar, a mount of the whole volume may get the subPath ..files.
@@ -784,7 +785,7 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
         (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -930,6 +931,23 @@ spec:
             (has(c.spec.env) || size(variables.envNames) == 0 ? [] : [{c.path + '/env': dyn([])}]) +
             variables.appEnv.filter(entry, !(entry.name in c.env)).transformList(i, entry, {c.path + '/env/' + string(i): dyn(entry)}))
         ).flatten()
+    # The containers that get a token or a secret.
+    - name: gatedApps
+      expression: |-
+        size(variables.appsWithFolder) == size(variables.containers) ? variables.containers
+        : [(variables.appsWithFolder + variables.volumeReaders).map(c, c.name) + variables.envReferences.map(one, one.container)]
+          .map(names, variables.containers.filter(c, c.name in names))[0]
+    # The kubelet restarts an app without asking the sidecar, but it can't mount a subPath that is a dangling link. So each app
+    # mounts an empty folder through a link, which the sidecar breaks while the app's token or a secret is revoked or expired.
+    # With an older image, the kubelet creates the folder itself. An older `inject` leaves the mount in the manifest.
+    - name: gatePatch
+      expression: |-
+        variables.gatedApps.filter(c, variables.initEnv.STATE_PATH != '' && !(c.name in variables.meshContainers) &&
+          !c.spec.?volumeMounts.orValue([]).exists(mount, mount.?mountPath.orValue('') == '/.kubernetes-vault')).map(c,
+            (has(c.spec.volumeMounts) || variables.appsWithFolder.exists(app, app.name == c.name) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
+            [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault-state'), 'mountPath': dyn('/.kubernetes-vault'),
+              'subPath': dyn('gate/token'), 'readOnly': dyn(true)})}]
+        ).flatten()
     # A restarted app's liveness probe asks the sidecar. If the sidecar forwards it to the app, it gets one more second.
     - name: probePatch
       expression: |-
@@ -1068,8 +1086,8 @@ spec:
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +
-          variables.appPatch + variables.probePatch + variables.podPatch + variables.referencePodPatch + variables.versionsPatch +
-          variables.backupPatch + variables.meshPatch
+          variables.appPatch + variables.gatePatch + variables.probePatch + variables.podPatch + variables.referencePodPatch +
+          variables.versionsPatch + variables.backupPatch + variables.meshPatch
 
     # ---- NOT PART OF ADMISSION. Only the `kubernetes-vault inject` of 1.0.0-alpha.4 evaluates the last two variables.
     # The first fails on purpose, with the name of the missing key, where that program would skip an app without a word.

@@ -14,9 +14,9 @@ test('a sidecar that is killed continues with its token and lease, and does not 
   }
   assert.deepEqual([it.vault.tokens.size, it.vault.leases.size, it.pod.appStarts], [1, 1, 1]);
   assert.ok(it.vault.hasUser('user-1') && it.pod.isReady);
-  const modes = readdirSync(it.pod.path('state')).map(
-    (name) => statSync(it.pod.path(`state/${name}`)).mode & 0o777,
-  );
+  const modes = readdirSync(it.pod.path('state'))
+    .filter((name) => name !== 'gate')
+    .map((name) => statSync(it.pod.path(`state/${name}`)).mode & 0o777);
   assert.deepEqual(modes, [0o600, 0o600]);
   assert.doesNotMatch(it.log(), /hvs\.token|password-of/);
   it.pod.sidecar.stop();

@@ -597,7 +597,7 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
-    # The volumes that the policy mounts only into our containers: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
+    # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
         (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
@@ -728,6 +728,19 @@ spec:
           ([{'name': 'kubernetes-vault', 'folder': string(variables.folder)}] + variables.folders).map(one,
             {c.path + '/volumeMounts/-': dyn({'name': dyn(one.name), 'mountPath': dyn(one.folder), 'readOnly': dyn(false)})})
         ).flatten()
+    - name: gatedApps
+      expression: variables.apps
+    # The kubelet restarts an app without asking the sidecar, but it can't mount a subPath that is a dangling link. So each app
+    # mounts an empty folder through a link, which the sidecar breaks while the app's token or a secret is revoked or expired.
+    # With an older image, the kubelet creates the folder itself. An older `inject` leaves the mount in the manifest.
+    - name: gatePatch
+      expression: |-
+        variables.gatedApps.filter(c, variables.initEnv.STATE_PATH != '' && !(c.name in variables.meshContainers) &&
+          !c.spec.?volumeMounts.orValue([]).exists(mount, mount.?mountPath.orValue('') == '/.kubernetes-vault')).map(c,
+            (has(c.spec.volumeMounts) || variables.appsWithFolder.exists(app, app.name == c.name) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
+            [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault-state'), 'mountPath': dyn('/.kubernetes-vault'),
+              'subPath': dyn('gate/token'), 'readOnly': dyn(true)})}]
+        ).flatten()
     # For an app with its own role, our containers also get the agent's volumes, at its paths below a folder of ours.
     - name: rolePatch
       expression: |-
@@ -836,8 +849,8 @@ spec:
     - name: patch
       expression: |-
         !variables.asksAgent || size(variables.unsupported + variables.problems) > 0 ? []
-        : variables.appPatch + variables.podPatch + variables.rootPatch + variables.rolePatch + variables.backupPatch + variables.meshPatch +
-          [{
+        : variables.appPatch + variables.gatePatch + variables.podPatch + variables.rootPatch + variables.rolePatch +
+          variables.backupPatch + variables.meshPatch + [{
             '/metadata/annotations/pod.boostport.com~1vault-' + variables.loginMethod: dyn(variables.role),
             // The injector leaves a pod with this status alone.
             '/metadata/annotations/vault.hashicorp.com~1agent-inject-status': dyn('injected')
