@@ -29,6 +29,8 @@ type PodState = 'alive' | 'missing' | 'ended';
 
 /** Replaced when the claim or the pod's state changes, which cancels the work on the old one. */
 interface Token {
+  /** The pod's UID, or for a token that the pod has replaced, that and the accessor. */
+  readonly key: string;
   readonly claim: TokenClaim;
   readonly pod: PodState;
   readonly since: number;
@@ -60,7 +62,7 @@ const TOLERANCE_MS = 100;
  */
 export class KeepAlive implements Disposable {
   readonly #deps: KeepAliveDeps;
-  /** By the pod's UID. */
+  /** By their keys. */
   readonly #tokens = new Map<string, Token>();
   /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
   readonly #renewals = new WorkerPool<Token>((token) => this.#visit(token));
@@ -110,6 +112,9 @@ export class KeepAlive implements Disposable {
     const accessor = pod.claim?.accessor ?? known?.claim.accessor;
     const claim = known && accessor === known.claim.accessor ? known.claim : pod.claim;
     const state = hasEnded(pod) ? 'ended' : 'alive';
+    // An init container that runs again, as after a reboot, gets a new token, and the old one's leases would stay.
+    if (known?.claim.accessor && claim && claim !== known.claim)
+      this.#track(known.claim, 'ended', `${pod.uid} ${known.claim.accessor}`);
     if (claim && (claim !== known?.claim || state !== known.pod)) this.#track(claim, state);
   }
 
@@ -119,11 +124,20 @@ export class KeepAlive implements Disposable {
     if (known?.pod === 'alive') this.#track(known.claim, 'missing');
   }
 
-  #track(claim: TokenClaim, pod: PodState): void {
-    this.#forget(claim.uid);
+  #track(claim: TokenClaim, pod: PodState, key = claim.uid): void {
+    this.#forget(key);
     const since = this.#deps.clock.now();
-    const token = { claim, pod, since, failures: 0, misses: 0, risk: undefined, cancel: undefined };
-    this.#tokens.set(claim.uid, token);
+    const token = {
+      key,
+      claim,
+      pod,
+      since,
+      failures: 0,
+      misses: 0,
+      risk: undefined,
+      cancel: undefined,
+    };
+    this.#tokens.set(key, token);
     if (pod === 'alive' && isWorthChecking(claim)) this.#round.add(token, since);
     this.#start(token);
   }
@@ -149,7 +163,7 @@ export class KeepAlive implements Disposable {
       const lane = token.pod === 'alive' ? this.#renewals : this.#revocations;
       token.cancel = clock.callAt(clock.now() + inMs, () => lane.add(token));
     } else if (token.pod !== 'alive') {
-      token.cancel = clock.callAt(clock.now() + REMEMBER_MS, () => this.#forget(token.claim.uid));
+      token.cancel = clock.callAt(clock.now() + REMEMBER_MS, () => this.#forget(token.key));
     }
   }
 
@@ -221,7 +235,7 @@ export class KeepAlive implements Disposable {
   async #revoke(token: Token): Promise<void> {
     const { vault, isAlive, clock, logger, metrics } = this.#deps;
     const { claim } = token;
-    if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(claim.uid);
+    if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(token.key);
     const { isOwn } = await vault.lookUp(claim);
     const isUnwatched = isOwn && token.pod === 'missing' && (await isAlive(claim));
     if (!this.#mayAct(token)) return this.#retry(token);
@@ -231,9 +245,10 @@ export class KeepAlive implements Disposable {
     } else if (isOwn) {
       await vault.revoke(claim);
       metrics.tokens.actions.inc({ action: 'revoked' });
-      logger.info(about(claim), 'revoked the token of a pod that has ended');
+      const which = token.key === claim.uid ? 'of a pod that has ended' : 'that a pod has replaced';
+      logger.info(about(claim), `revoked the token ${which}`);
     }
-    if (this.#isCurrent(token)) this.#forget(claim.uid);
+    if (this.#isCurrent(token)) this.#forget(token.key);
   }
 
   #retry(token: Token): void {
@@ -243,7 +258,7 @@ export class KeepAlive implements Disposable {
   }
 
   #isCurrent(token: Token): boolean {
-    return this.#tokens.get(token.claim.uid) === token;
+    return this.#tokens.get(token.key) === token;
   }
 
   #hasTerm(): boolean {

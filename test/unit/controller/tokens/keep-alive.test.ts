@@ -87,9 +87,11 @@ for (const [what, change] of Object.entries(STILL_RENEWED)) {
   });
 }
 
-test('a second token of a pod is renewed instead of the first', async () => {
+test('a second token of a pod is renewed, and the first is revoked', async () => {
   const { world, leader, valid, pass } = setUp();
   leader.see(world.pod('web-0', 'second'));
+  await pass(1_000);
+  assert.equal(valid(), 0);
   await pass(2 * DAY);
   assert.deepEqual([valid(), world.left('second') > 0], [0, true]);
 });
@@ -234,9 +236,8 @@ test('a slow Vault gets no backlog of checks', async () => {
 });
 
 test('a token that nothing depends on is not checked, and its end is no risk', async () => {
-  const { world, leader, pass } = setUp();
-  leader.see(world.pod('web-0', 'unused', UNUSED));
-  world.lose('unused');
+  const { world, leader, pass } = setUp(1, UNUSED);
+  world.lose('web-0');
   await pass(DAY);
   assert.deepEqual([await atRisk(leader), leader.lines], [undefined, []]);
   assert.ok(world.requests.every(({ verb }) => verb === 'lookup'));
