@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { failedConnection } from '../shared/base/connection-problem.ts';
-import { type Fields, fields, fieldsIn, listOf, text } from '../shared/base/json.ts';
+import { type Fields, fields, fieldsIn, listOf, text, time } from '../shared/base/json.ts';
 import { readHead } from '../shared/base/read-head.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { Secret } from '../shared/base/secret.ts';
@@ -26,6 +26,8 @@ export interface ApiAnswer {
   readonly status: number;
   /** The object, or the Status that explains a failure. */
   readonly object: Fields;
+  /** The API server's time, rounded down to a second, in milliseconds since the Unix epoch. */
+  readonly time?: number | undefined;
 }
 
 /**
@@ -70,7 +72,7 @@ export function connectToApi(environment: Environment, readFile: ReadFile): Api 
         .end(patch && JSON.stringify(patch.body));
     });
     const object = fieldsIn(await readHead(response, MAX_ANSWER_BYTES));
-    return { status: response.statusCode ?? 0, object };
+    return { status: response.statusCode ?? 0, object, time: time(response.headers.date) };
   };
   return (path, patch) =>
     send(path, patch).catch((error: unknown) => {

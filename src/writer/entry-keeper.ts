@@ -4,6 +4,7 @@ import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
 import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
 import { backoffDelay } from '../shared/base/backoff.ts';
+import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';
 import { EntryProblems } from './entry-problems.ts';
@@ -34,6 +35,8 @@ type Found = ReadonlyMap<KeptSecret, LiveSecret | undefined>;
 /** Keeps the Secrets of one entry up to date. Each entry has a keeper of its own, so that none can stop another. */
 export class EntryKeeper {
   readonly problems: EntryProblems;
+  /** What the notes of the written Secrets say. A change appears here only once the API server has it. */
+  readonly changes = new Map<string, SecretChange>();
   readonly #deps: KeeperDeps;
   readonly #entry: Entry;
   readonly #sources: readonly Source[] | InitError;
@@ -49,7 +52,7 @@ export class EntryKeeper {
     this.#entry = entry;
     this.#sources = parseSources(entry);
     const paths = this.#sources instanceof InitError ? [] : pathsIn(this.#sources);
-    this.#secrets = entry.namespaces.map((one) => new KeptSecret(deps.api, one, entry, paths));
+    this.#secrets = entry.namespaces.map((one) => new KeptSecret(deps, one, entry, paths));
     this.#unwritten = new Set(this.#secrets);
   }
 
@@ -77,6 +80,7 @@ export class EntryKeeper {
       if (content === undefined) this.problems.succeeded(secret.name);
       reading.seen.set(secret, stateOf(after));
       const note = secret.noteOf(after);
+      if (note) this.changes.set(secret.name, note.change ?? NO_CHANGE);
       if (note) this.#unwritten.delete(secret);
       else this.#unwritten.add(secret);
       this.problems.seen(secret.name, note?.expiry, note !== undefined && after?.hasOwner === true);

@@ -1,5 +1,7 @@
+import type { Clock } from '../shared/base/clock.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import type { KubeSecret, ObjectMeta, Sent } from '../shared/wire/kubernetes.ts';
+import type { SecretChange } from '../shared/wire/secret-changes.ts';
 import { type Api, accepted, type Patch } from './api.ts';
 import { digestOf, type Entry } from './list.ts';
 import {
@@ -58,10 +60,19 @@ export class KeptSecret {
   readonly #send: (patch?: Patch) => ReturnType<Api>;
   /** The Secret when this process last saw it as a writer had left it. */
   #remembered: (Content & Pick<LiveSecret, 'uid'>) | undefined;
+  readonly #clock: Clock;
+  /** How far the API server's clock is ahead of ours. The leader compares a change with the pods' creation times. */
+  #skewMs = 0;
   /** The version that this process has last applied. */
   #appliedVersion: string | undefined;
 
-  constructor(api: Api, namespace: string, entry: Entry, sources: readonly string[]) {
+  constructor(
+    { api, clock }: { readonly api: Api; readonly clock: Clock },
+    namespace: string,
+    entry: Entry,
+    sources: readonly string[],
+  ) {
+    this.#clock = clock;
     this.name = `${namespace}/${entry.name}`;
     this.#entry = entry;
     this.#digest = digestOf(entry);
@@ -80,6 +91,7 @@ export class KeptSecret {
    */
   async get(): Promise<LiveSecret | undefined> {
     const answer = await this.#send();
+    if (answer.time) this.#skewMs = answer.time - this.#clock.wallClock();
     if (answer.status === 404) return undefined;
     if (answer.status === 403) {
       throw new Error(
@@ -112,7 +124,7 @@ export class KeptSecret {
   editOf(live: LiveSecret): Edit | undefined {
     if (this.#remembered === undefined) return undefined;
     const { data } = this.#remembered;
-    const keys = [...new Set([...lostKeys(data, live.data), ...lostKeys(live.data, data)])];
+    const keys = differingKeys(data, live.data);
     // Another writer has made it from its own entry. That can be a second subchart of this release.
     if (live.writtenBy && live.note && !this.noteOf(live))
       return { keys, editors: [live.writtenBy] };
@@ -124,7 +136,8 @@ export class KeptSecret {
    * @returns the Secret as it is now
    * @throws an Error whose message has no value of the Secret
    */
-  async write(live: LiveSecret | undefined, content: Content): Promise<LiveSecret> {
+  async write(live: LiveSecret | undefined, wanted: Content): Promise<LiveSecret> {
+    const content = { ...wanted, note: { ...wanted.note, change: this.#changeTo(wanted, live) } };
     if (live !== undefined && this.#isApplied(live, content)) return live;
     if (live !== undefined && !this.#isOurs(live) && !this.#entry.takeOver)
       this.#requireEqual(live, content);
@@ -146,6 +159,19 @@ export class KeptSecret {
     const pruned = await this.#removeOwners(await this.#removeStringDataRecords(withOwnKeys));
     this.#appliedVersion = pruned.resourceVersion;
     return pruned;
+  }
+
+  /**
+   * Restoring what the writer has last written is no change, or a tool that keeps editing the Secret would keep its
+   * workloads rolling.
+   */
+  #changeTo({ data }: Content, live: LiveSecret | undefined): SecretChange | undefined {
+    const last = this.#remembered ?? live;
+    if (last && differingKeys(last.data, data).length === 0) return last.note?.change;
+    const changedAt = Math.floor(this.#clock.wallClock() + this.#skewMs);
+    // The time identifies the change, so it must grow.
+    const earliest = (last?.note?.change?.changedAt ?? 0) + 1;
+    return { changedAt: Math.max(changedAt, earliest), isNew: last === undefined };
   }
 
   /** A backup can bring back a certificate that has been replaced, perhaps because its key had leaked. */
@@ -208,4 +234,8 @@ export class KeptSecret {
     // The admission plugin OwnerReferencesPermissionEnforcement, which OpenShift uses, requires the right to delete.
     return answer.status === 403 ? live : decodeSecret(accepted(answer));
   }
+}
+
+function differingKeys(one: SecretData, other: SecretData): string[] {
+  return [...new Set([...lostKeys(one, other), ...lostKeys(other, one)])];
 }

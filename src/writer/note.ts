@@ -4,6 +4,7 @@
  */
 import { count, elements, fieldsIn, text, time } from '../shared/base/json.ts';
 import type { StringMap } from '../shared/wire/kubernetes.ts';
+import type { SecretChange } from '../shared/wire/secret-changes.ts';
 
 export const NOTE = 'secret.boostport.com/made-from';
 
@@ -16,6 +17,8 @@ export interface Note {
   /** The keys that hold a certificate, or another value that Vault would never return again. */
   readonly issued: readonly string[];
   readonly expiry: Expiry | undefined;
+  /** The last change of the Secret's data. Undefined if no writer has recorded one. */
+  readonly change?: SecretChange | undefined;
 }
 
 /** Of the issued value that is due first, in milliseconds since the Unix epoch. */
@@ -24,13 +27,14 @@ export interface Expiry {
   readonly expiresAt: number;
 }
 
-export function encodeNote({ entry, keyCount, kv1, issued, expiry }: Note): string {
+export function encodeNote({ entry, keyCount, kv1, issued, expiry, change }: Note): string {
   return JSON.stringify({
     entry,
     keyCount,
     ...(kv1.length > 0 && { kv1 }),
     ...(issued.length > 0 && { issued }),
     ...(expiry && { renewAt: new Date(expiry.renewAt), expiresAt: new Date(expiry.expiresAt) }),
+    ...(change && { [change.isNew ? 'createdAt' : 'changedAt']: new Date(change.changedAt) }),
   });
 }
 
@@ -41,5 +45,7 @@ export function parseNote(annotations: StringMap = {}): Note | undefined {
   const [renewAt, expiresAt] = [time(note['renewAt']), time(note['expiresAt'])];
   const texts = (name: string) => elements(note[name]).flatMap((one) => text(one) ?? []);
   const expiry = renewAt && expiresAt ? { renewAt, expiresAt } : undefined;
-  return { entry, keyCount, kv1: texts('kv1'), issued: texts('issued'), expiry };
+  const changedAt = time(note['changedAt'] ?? note['createdAt']);
+  const change = changedAt ? { changedAt, isNew: 'createdAt' in note } : undefined;
+  return { entry, keyCount, kv1: texts('kv1'), issued: texts('issued'), expiry, change };
 }

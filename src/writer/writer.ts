@@ -48,6 +48,8 @@ export class Writer implements PodSecrets {
       const all = () => [...this.#keepers.values()].map(({ problems }) => problems);
       return {
         problems: () => all().flatMap((problems) => problems.all()),
+        realSecrets: () =>
+          new Map([...this.#keepers.values()].flatMap(({ changes }) => [...changes])),
         overdueExpiresInMs() {
           const overdue = all().flatMap((problems) => problems.overdueMs());
           return overdue.length === 0 ? undefined : Math.min(...overdue);

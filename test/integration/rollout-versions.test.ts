@@ -110,8 +110,8 @@ test('the first certificate of at least an hour sets the time, and the rest is n
     token = auth/token/create#client_token ttl=2h
     v1 = old/shop/v1#a`);
   assert.ok(Math.abs((report.replaceAfterSeconds ?? 0) - 2_400) < 10);
+  assert.deepEqual(report.leases?.paths, ['auth/token/create']);
   assert.deepEqual(report.unfollowed, [
-    { reason: 'lease', paths: ['auth/token/create'] },
     { reason: 'short-lived', paths: ['pki/issue/web'] },
     { reason: 'unversioned', paths: ['old/shop/v1'] },
   ]);

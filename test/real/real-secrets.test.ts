@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { systemClock } from '../../src/shared/base/clock.ts';
 import { readTextSync } from '../../src/shared/base/user-text.ts';
 import { ConflictError, connectToApi } from '../../src/writer/api.ts';
 import { KeptSecret } from '../../src/writer/kept-secret.ts';
@@ -307,7 +308,12 @@ test('the API server refuses each write that rests on an outdated view of the Se
     KUBERNETES_SERVICE_PORT: String(kube.port),
   };
   const [entry] = JSON.parse(readTextSync(join(volume, LIST)));
-  const kept = new KeptSecret(connectToApi(environment, readTextSync), 'shop', entry, []);
+  const kept = new KeptSecret(
+    { api: connectToApi(environment, readTextSync), clock: systemClock },
+    'shop',
+    entry,
+    [],
+  );
   const note = { entry: '', keyCount: 1, kv1: [], issued: [], expiry: undefined };
   const holding = (value: string) => ({ data: { key: btoa(value) }, note });
   const first = await until('the Role is in effect', () => kept.write(undefined, holding('1')));

@@ -56,6 +56,8 @@ export class FreshnessRig {
   readonly notices: PodNotice[] = [];
   /** The addresses that were asked, in order. */
   readonly questions: string[] = [];
+  /** What rollouts have been told, as `NAMESPACE/ACCOUNT SECRETS`. */
+  readonly reports: string[] = [];
   /** What the sidecar at an address answers. Undefined: nothing, until the deadline. */
   answer: (ip: string) => string | undefined = () => '{}';
   readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
@@ -65,6 +67,8 @@ export class FreshnessRig {
     logger: this.log.logger,
     tokens: undefined,
     write: (notice) => void this.notices.push(notice),
+    onSecrets: ({ namespace, serviceAccount }, secrets) =>
+      void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()]}`),
     ask: ({ ip }) => {
       this.questions.push(ip);
       const body = this.answer(ip);

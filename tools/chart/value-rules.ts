@@ -111,6 +111,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'namespaceRoles.managedBy': { enum: ['script', 'terraform'] },
   'namespaceRoles.reversePort': { ...PORT, minimum: 0 },
   'rollouts.interval': configSchema(['rollouts', 'interval']),
+  'rollouts.minLifetime': configSchema(['rollouts', 'minLifetime']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
   'injection.mesh': { enum: ['', 'istio', 'linkerd'] },

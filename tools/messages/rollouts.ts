@@ -7,7 +7,11 @@ import type {
   StuckReason,
 } from '../../src/controller/rollouts/decide/workload-status.ts';
 import { EventReporter } from '../../src/controller/rollouts/report/event-reporter.ts';
-import { certificateChange } from '../../src/controller/rollouts/versions-annotation.ts';
+import {
+  certificateChange,
+  leaseChange,
+  realSecretChange,
+} from '../../src/controller/rollouts/versions-annotation.ts';
 import { type Names, type Situation, sampleRevision, sampleWorkload } from './sample-workload.ts';
 import { keysOf, type Message, type Section, sampleName, writtenBy } from './section.ts';
 
@@ -85,7 +89,9 @@ export function rollouts(names: Names = SHOP): Section[] {
     title,
     messages: keysOf(samples).flatMap((reason) =>
       samples[reason].flatMap(({ detail = '', variant, ...sample }) => {
-        const workload = sampleWorkload(names, { ...sample, ...situationOf({ reason, detail }) });
+        const situation = situationOf({ reason, detail });
+        const status = { ...sample.status, ...situation.status };
+        const workload = sampleWorkload(names, { ...sample, ...situation, status });
         return eventsOf(sampleName(reason, variant), (reporter) =>
           reporter.writeWarnings([workload], 0),
         );
@@ -117,6 +123,13 @@ function normalEvents(names: Names): Message[] {
     eventsOf('with a held-back version', (reporter) =>
       reporter.rolloutStarted(workload, withCertificate),
     ),
+    ...Object.entries({
+      lease: leaseChange(0, ['database/creds/web'], false),
+      'lost lease': leaseChange(0, ['database/creds/web'], true),
+      'real Secret': realSecretOf(names),
+    }).map(([cause, change]) =>
+      eventsOf(cause, (reporter) => reporter.rolloutStarted(workload, [change])),
+    ),
     eventsOf('complete', (reporter) => reporter.rolloutCompleted(workload)),
     eventsOf('after an undo', (reporter) =>
       reporter.revisionChanged(workload, sampleRevision(names, 2, 3), vault),
@@ -124,7 +137,16 @@ function normalEvents(names: Names): Message[] {
   ].flat();
 }
 
-function stuck({ workload }: Names): Samples<StuckReason> {
+function realSecretOf({ namespace }: Names) {
+  return realSecretChange(`${namespace}/db`, { changedAt: 0, isNew: false }, true);
+}
+
+function stuck(names: Names): Samples<StuckReason> {
+  const { workload } = names;
+  const status = {
+    versionsAnnotation: realSecretOf(names).id,
+    comparison: { secrets: [], isSameRelease: true, lastGood: undefined },
+  };
   const detail = `${workload}-7d4b9c6f5-x2k8p`;
   const newSecret = { detail, variant: 'new secret' };
   const variants = [
@@ -135,7 +157,11 @@ function stuck({ workload }: Names): Samples<StuckReason> {
     ROLLED_BACK,
   ];
   return {
-    'pod-unready': [newSecret, ...variants.map((one) => ({ ...newSecret, ...one }))],
+    'pod-unready': [
+      newSecret,
+      ...variants.map((one) => ({ ...newSecret, ...one })),
+      { detail, variant: 'real Secret', status },
+    ],
     'pod-not-running': [{ detail }],
     'pod-to-delete': [{ detail: `${workload}-2` }],
     'no-new-pod': [{}],
@@ -169,6 +195,15 @@ function warnings(names: Names): Samples<SecretWarning['reason']> {
     'static-role': [{ detail: 'database/static-creds/web' }],
     'short-lived': [{ detail: 'pki/issue/web' }],
     unversioned: [{ detail: 'kv/shop/api' }],
+    'short-lease': [{ detail: 'database/creds/web ends in less than 59m' }],
+    'short-token': [{ detail: 'database/creds/web ends in less than 59m' }],
+    'no-writer': [{}],
+    'writer-unverified': [
+      {
+        detail:
+          '403 localsubjectaccessreviews.authorization.k8s.io is forbidden: User "controller" cannot create resource',
+      },
+    ],
     'no-report': [{}],
     'report-cut': [{}],
     'not-granted': [{}],

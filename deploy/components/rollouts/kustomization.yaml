@@ -17,3 +17,6 @@ patches:
       - op: add
         path: /rules/-
         value: { apiGroups: [""], resources: [configmaps], resourceNames: [kubernetes-vault-versions], verbs: [list, create, patch] }
+      - op: add
+        path: /rules/-
+        value: { apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create] }

@@ -141,6 +141,8 @@ rollouts:
   enabled: false
   # How often the leader asks Vault for the version of each secret. At least 5s.
   interval: 1m
+  # A lease with a shorter max TTL gets a warning instead of rollouts. The default is 59m, and the minimum 30s.
+  minLifetime: ""
   # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
 

@@ -117,11 +117,16 @@
 - name: hasAppRoleAsLabel
   expression: |-
     !('approle' in variables.ourAnnotations) && variables.pod.?metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue()
+# A pod that only follows real Secrets needs no container of ours.
+- name: followsRealSecrets
+  expression: |-
+    variables.rollsOutOnChange && size(variables.namedSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations) &&
+    variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'refresh-at', 'warnings'])
 # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
 - name: needsNoExplanation
   expression: |-
     variables.asksUs || size(variables.ourAnnotations) == 0 || size(variables.unservedReferences) > 0 ||
-    'agent-annotations' in variables.ourAnnotations
+    'agent-annotations' in variables.ourAnnotations || variables.followsRealSecrets
 # A pod with an init container of its own can log in without an AppRole.
 - name: lacksLogin
   expression: |-
@@ -155,7 +160,7 @@
 # Annotations that give way to another one, or to the platform's settings.
 - name: ineffectiveAnnotations
   expression: |-
-    !variables.asksUs && !variables.isInjected ? []
+    !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
     : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
       (variables.rollsOutOnChange && !variables.rollouts
         ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart: the pod keeps its first secrets'] : []) +

@@ -5,6 +5,7 @@ import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import { followProbeWarnings } from '../../controller/freshness/probe-warnings.ts';
 import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
 import { listWriters } from '../../controller/freshness/writers/deployments.ts';
+import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
@@ -15,6 +16,7 @@ export function monitorFreshness(
   tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
   reverse: ReverseConnections,
+  rollouts: RolloutController | undefined,
 ): FreshnessMonitor {
   const { settings, kube, clock, logger, metrics } = context;
   const scope = podScope(settings.kubernetes.watch);
@@ -23,7 +25,9 @@ export function monitorFreshness(
     logger,
     tokens,
     write,
-    ask: (sidecar, signal) => askSidecar(sidecar, { clock, reverse, signal, isLeader: true }),
+    ask: (sidecar, signal, listsSecrets) =>
+      askSidecar(sidecar, { clock, reverse, signal, isLeader: true, listsSecrets }),
+    onSecrets: rollouts?.takeChanges.bind(rollouts),
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),
     listWriters: (signal) => listWriters(kube, scope, signal),

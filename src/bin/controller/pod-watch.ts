@@ -31,8 +31,9 @@ export function watchPods(
   const { settings, kube, clock, random, logger } = context;
   const { watch, podSelector } = settings.kubernetes;
   const options = eligibilityOptions(settings, context.variables);
+  const { rollouts, healing, tokens } = settings;
   const decode = (json: Pod) =>
-    decodeWatchedPod(json, options, settings.rollouts.enabled, settings.healing.enabled);
+    decodeWatchedPod(json, options, rollouts.enabled, healing.enabled, tokens.keepAlive);
   const pods = createPodsApi(kube, podScope(watch), podSelector, decode);
   const onUnreadable = (pod: string, error: TypeError) =>
     logger.error(

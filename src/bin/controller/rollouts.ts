@@ -1,3 +1,4 @@
+import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
 import { registerRolloutMetrics } from '../../controller/rollouts/report/metrics.ts';
 import { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
@@ -8,6 +9,7 @@ import type { ControllerVault } from './vault.ts';
 export function startRollouts(
   context: ControllerContext,
   { client: vault }: ControllerVault,
+  tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
 ): RolloutController | undefined {
   const { settings, metrics } = context;
@@ -15,7 +17,9 @@ export function startRollouts(
   if (!enabled) return undefined;
   const { watch } = settings.kubernetes;
   const onStart = (cause: string) => metrics.rollouts.started.inc({ cause });
-  const rollouts = new RolloutController({ ...context, vault, watch, intervalMs, write, onStart });
+  const isTokenGone = (uid: string) => tokens?.outlook(uid)?.risk === 'gone';
+  const deps = { vault, watch, intervalMs, write, onStart, isTokenGone };
+  const rollouts = new RolloutController({ ...context, ...deps });
   registerRolloutMetrics(metrics, rollouts);
   return rollouts;
 }

@@ -56,8 +56,10 @@ export async function startController(
   const reports = { report: reporting.report, policy, healingRemedy };
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const freshness = starting.use(monitorFreshness(context, tokens, reporting.write, reverse));
-  const rollouts = starting.use(startRollouts(context, vault, reporting.write));
+  const rollouts = starting.use(startRollouts(context, vault, tokens, reporting.write));
+  const freshness = starting.use(
+    monitorFreshness(context, tokens, reporting.write, reverse, rollouts),
+  );
   const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
   const workers = [healer, delivery, tokens, freshness, oldKubelets, rollouts];
   const onTerm = (term: Term) => {

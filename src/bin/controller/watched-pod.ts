@@ -15,11 +15,12 @@ export function decodeWatchedPod(
   eligibility: EligibilityOptions,
   rolloutsEnabled = false,
   healingEnabled = false,
+  keepsTokensAlive = false,
 ) {
   const facts = decodePodWithTokenClaim(json);
   if (facts === undefined) return undefined;
   const running = decodeRunningPod(facts, json, eligibility);
-  const rollout = rolloutsEnabled ? decodeRolloutPod(facts, json) : undefined;
+  const rollout = rolloutsEnabled ? decodeRolloutPod(facts, json, keepsTokensAlive) : undefined;
   const replica = healingEnabled ? decodeReplica(facts, json) : undefined;
   return {
     ...facts,

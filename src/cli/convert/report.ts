@@ -12,7 +12,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   'deletion-policy':
     'When a secret is deleted in Vault, deletionPolicy has the operator remove its keys. The writer keeps them and warns, so remove the entry and the Secret yourself.',
   'restart-targets':
-    "The writer doesn't restart the workloads in rolloutRestartTargets. Reloader can do that for a real Secret.",
+    'Add the annotation pod.boostport.com/vault-on-change: rollout to the pod template of each workload in rolloutRestartTargets. It is then rolled out when the Secret changes.',
   'whole-secret':
     'Vault grants only whole secrets, so these grants may open fields that the objects did not take. Move any field that the namespace must not read into another secret.',
   'dotted-property':

@@ -1,6 +1,7 @@
 import { readHead } from '../../shared/base/read-head.ts';
 import { EXPIRY_PATH, FROM_LEADER_HEADER, parseExpiry } from '../../shared/wire/expiry.ts';
 import { LARGEST_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
+import { LARGEST_LIST_BYTES, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type ConnectionDeps, connectToPod } from '../delivery/pod-connection.ts';
 import type { SidecarAnswer } from './problems.ts';
@@ -13,15 +14,19 @@ const DEADLINE_MS = 5_000;
  */
 export async function askSidecar(
   sidecar: PushTarget,
-  deps: ConnectionDeps & { readonly isLeader?: boolean },
+  deps: ConnectionDeps & { readonly isLeader?: boolean; readonly listsSecrets?: boolean },
 ): Promise<SidecarAnswer | undefined> {
   using connection = connectToPod(sidecar, DEADLINE_MS, deps);
   try {
     await connection.secured;
-    const headers = deps.isLeader ? { [FROM_LEADER_HEADER]: 'true' } : {};
+    const headers = {
+      ...(deps.isLeader && { [FROM_LEADER_HEADER]: 'true' }),
+      ...(deps.listsSecrets && { [LIST_SECRETS_HEADER]: 'true' }),
+    };
     const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });
     if (response.statusCode !== 200) return undefined;
-    const text = await readHead(response, LARGEST_ANSWER_BYTES);
+    const listBytes = deps.listsSecrets ? LARGEST_LIST_BYTES : 0;
+    const text = await readHead(response, LARGEST_ANSWER_BYTES + listBytes);
     return { ...parseExpiry(text), at: deps.clock.wallClock() };
   } catch {
     return undefined;

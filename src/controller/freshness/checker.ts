@@ -3,6 +3,8 @@ import { inBackground } from '../../shared/base/background.ts';
 import { every } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type EventReporter, eventReporter } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
@@ -21,7 +23,15 @@ import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers
 export interface CheckerDeps extends WriterCheckerDeps {
   readonly tokens: TokenKeepAlive;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
-  readonly ask: (sidecar: PushTarget, signal: AbortSignal) => Promise<SidecarAnswer | undefined>;
+  readonly ask: (
+    sidecar: PushTarget,
+    signal: AbortSignal,
+    listsSecrets: boolean,
+  ) => Promise<SidecarAnswer | undefined>;
+  /** Gets the real Secrets that a writer has listed. Undefined if rollouts are off. */
+  readonly onSecrets?:
+    | ((writer: Pick<PodFacts, 'namespace' | 'serviceAccount'>, secrets: SecretChanges) => void)
+    | undefined;
   /**
    * Calls `onWarning` with a pod's UID whenever its sidecar reports a warning in its response to a kubelet probe, until
    * the signal aborts.
@@ -171,8 +181,9 @@ export class Checker implements Disposable {
   }
 
   async #poll(uid: string, target: PushTarget): Promise<void> {
-    const { ask, clock } = this.#deps;
-    const request = ask(target, this.#stop.signal);
+    const { ask, onSecrets, clock } = this.#deps;
+    const listsSecrets = onSecrets !== undefined && this.#writerPods.has(uid);
+    const request = ask(target, this.#stop.signal, listsSecrets);
     this.#pollsInFlight.set(uid, request);
     const answer = await request;
     const pod = this.#podWithSidecar(uid);
@@ -187,10 +198,16 @@ export class Checker implements Disposable {
     if (answer === undefined) this.#silent.add(uid);
     else this.#silent.delete(uid);
     // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
-    if (answer !== undefined && pod.target !== undefined) this.#lastAnswers.set(uid, answer);
+    if (answer !== undefined && pod.target !== undefined)
+      this.#lastAnswers.set(uid, { ...answer, secrets: undefined });
+    const { namespace, serviceAccount } = pod;
+    if (answer?.secrets && serviceAccount)
+      onSecrets?.({ namespace, serviceAccount }, answer.secrets);
     this.#evaluate(pod);
     const problems = this.#podsWithProblems.get(uid)?.problems ?? [];
-    this.#schedule.markPolled(pod, !pod.isReady || problems.some(needsAction), clock.now());
+    // Rollouts wait for a writer's answer, so it must not queue behind thousands of healthy sidecars.
+    const needsAttention = listsSecrets || !pod.isReady || problems.some(needsAction);
+    this.#schedule.markPolled(pod, needsAttention, clock.now());
   }
 
   #resync(): void {

@@ -41,6 +41,8 @@ export interface PodWithSidecar extends PodIdentity {
   readonly appStartedAt: number;
   /** The name of the pod's Deployment, if the pod is a writer of real Secrets. */
   readonly writer?: string;
+  /** Only for a writer. */
+  readonly serviceAccount?: string;
 }
 
 /** The init container has exited, so its termination message is all that the leader can learn from this pod. */
@@ -52,8 +54,8 @@ export interface PodWithoutSidecar extends PodIdentity {
   /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
   readonly appRenewsToken: boolean;
   /**
-   * The pod has `vault-on-change: rollout`. It is replaced before its certificates expire, and src/controller/rollouts warns about
-   * its other expiring secrets.
+   * The pod has `vault-on-change: rollout`. It is replaced before its certificates and leases expire, and
+   * src/controller/rollouts warns about its other expiring secrets.
    */
   readonly usesRollouts?: boolean;
 }
@@ -90,7 +92,8 @@ export function decodeRunningPod(
     const appStartedAt = earliestAppStart(json, spec);
     const writer = writerOf(facts, json.metadata);
     const state = { target, isReady, restartCount, appStartedAt };
-    return { kind: 'sidecar', ...pod, ...state, ...(writer && { writer }) };
+    const { serviceAccount } = facts;
+    return { kind: 'sidecar', ...pod, ...state, ...(writer && { writer, serviceAccount }) };
   }
   const { message = '', finishedAt } = status?.state?.terminated ?? {};
   // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.

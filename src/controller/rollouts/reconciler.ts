@@ -5,11 +5,14 @@ import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
+import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { pace } from './decide/pacing.ts';
 import { roundRobin } from './decide/round-robin.ts';
+import type { Unversioned } from './decide/unversioned.ts';
 import type { Progress, WorkloadStatus } from './decide/workload-status.ts';
 import type { GrantSettings } from './granted-paths.ts';
+import { RealSecrets, type Writer } from './real-secrets.ts';
 import { Recorder, type RecorderDeps } from './recorder.ts';
 import { EventReporter } from './report/event-reporter.ts';
 import type { RolloutPod } from './rollout-pod.ts';
@@ -26,13 +29,15 @@ import {
 
 export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
   readonly settings: GrantSettings;
+  /** Whether the controllers have found that the token of the pod with this UID no longer exists. */
+  readonly isTokenGone: (uid: string) => boolean;
   /** Is called for each rollout that has been started. */
   readonly onStart: (cause: Change['kind']) => void;
 }
 
 const TICK_MS = 1_000;
 /**
- * Every this many ticks, idle workloads are evaluated too, because a certificate nears its expiry without any event.
+ * Every this many ticks, idle workloads are evaluated too, because a certificate or a lease nears its expiry without any event.
  */
 const RESYNC_EVERY_TICKS = 15;
 /** Workloads without pods are dropped after a while, even if no pod changes. */
@@ -57,9 +62,12 @@ export class Reconciler implements Disposable {
   readonly #poller: VersionPoller;
   readonly #events: EventReporter;
   readonly #recorder: Recorder;
+  readonly #realSecrets: RealSecrets;
+  readonly #unversioned: Unversioned;
   readonly #loop: Disposable;
   readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped));
   #havePodsChanged = true;
+  #haveSecretsChanged = false;
 
   constructor(deps: ReconcilerDeps, pods: ReadonlyMap<string, RolloutPod>, term: Term) {
     this.#deps = deps;
@@ -68,11 +76,26 @@ export class Reconciler implements Disposable {
     this.#poller = new VersionPoller(deps);
     this.#events = new EventReporter(deps);
     this.#recorder = new Recorder(deps);
+    this.#realSecrets = new RealSecrets(deps);
+    this.#unversioned = {
+      minLifetimeMs: deps.settings.rollouts.minLifetimeMs,
+      hasLostToken: ({ uid }) => deps.isTokenGone(uid),
+      lastChange: (secret) => this.#realSecrets.lastChange(secret),
+      whyUnfollowed: (pod) => this.#realSecrets.whyUnfollowed(pod),
+    };
     this.#loop = inBackground((signal) => this.#run(signal));
   }
 
   markPodsChanged(): void {
     this.#havePodsChanged = true;
+  }
+
+  takeChanges(writer: Writer, changes: SecretChanges): void {
+    // A new leader may hear from a writer before its first tick.
+    if (this.#havePodsChanged) this.#realSecrets.setPods(this.#pods.values());
+    void this.#realSecrets.take(writer, changes).then((hasNews) => {
+      this.#haveSecretsChanged ||= hasNews;
+    });
   }
 
   workloads(): TrackedWorkload[] {
@@ -95,7 +118,9 @@ export class Reconciler implements Disposable {
           this.#fetchWorkloads(signal),
         ]);
 
-        const isResync = hasNewVersions || tick % RESYNC_EVERY_TICKS === 0;
+        const isResync =
+          hasNewVersions || this.#haveSecretsChanged || tick % RESYNC_EVERY_TICKS === 0;
+        this.#haveSecretsChanged = false;
         const workloads = this.#workloads
           .all()
           .filter((workload) => isResync || !workload.isIdle());
@@ -132,6 +157,7 @@ export class Reconciler implements Disposable {
     const { settings, clock } = this.#deps;
     this.#workloads.setPods(this.#pods.values(), settings, clock.wallClock());
     this.#poller.setPaths(this.#workloads.pathsByNamespace());
+    this.#realSecrets.setPods(this.#pods.values());
   }
 
   /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */
@@ -199,7 +225,7 @@ export class Reconciler implements Disposable {
     const now = this.#deps.clock.wallClock();
     const previous = workload.revisions.at(-1);
     if (workload.updateRevisions(lookUp, now)) this.#recorder.markChanged(workload.owner.namespace);
-    const status = evaluate(workload, lookUp, now);
+    const status = evaluate(workload, lookUp, this.#unversioned, now);
     const current = workload.revisions.at(-1);
     if (current && current.hash !== previous?.hash)
       this.#events.revisionChanged(workload, current, status.vault);

@@ -1,7 +1,9 @@
 import type { Term } from '../../shared/base/term.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import { grantedVersions } from './granted-paths.ts';
+import type { Writer } from './real-secrets.ts';
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
@@ -21,6 +23,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   /** Returns undefined unless this controller is the leader and has listed all pods. */
   workloads(): readonly TrackedWorkload[] | undefined {
     return this.work?.workloads();
+  }
+
+  /** Takes what a writer has said about its real Secrets. */
+  takeChanges(writer: Writer, changes: SecretChanges): void {
+    this.work?.takeChanges(writer, changes);
   }
 
   protected startWork(term: Term): Reconciler {

@@ -4,6 +4,7 @@ import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
+import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -15,7 +16,9 @@ import type {
   PodStatus,
 } from '../../shared/wire/kubernetes.ts';
 import { isRevisionHash } from '../../shared/wire/revision-record.ts';
+import { parseToken } from '../../shared/wire/termination.ts';
 import { type ParsedVersionReport, parseVersions } from '../../shared/wire/versions.ts';
+import type { PodWithTokenClaim } from '../tokens/claim.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
@@ -43,6 +46,14 @@ export interface RolloutPod {
   readonly readyAfterMs: number | undefined;
   /** Until this time, one of the pod's containers counts as failing repeatedly with its secrets. It is 0 if none does. */
   readonly crashingUntil: number;
+  /** When the first of its running containers was started, or Infinity. */
+  readonly runningSince: number;
+  /** The Secrets that its containers use, as `NAMESPACE/NAME`. A writer may keep any of them. */
+  readonly realSecrets: readonly string[];
+  /** The pod asks for no init container. It counts as one whose init container has read nothing. */
+  readonly hasOnlyRealSecrets: boolean;
+  /** From `initFinishedAt` until its first lease ends, by itself or with the token. Undefined without leases. */
+  readonly leaseLifetimeMs: number | undefined;
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
   /** The secret versions that the init container listed in its termination message. */
@@ -57,14 +68,28 @@ export interface RolloutPod {
 const CRASHING_AFTER_RESTARTS = 2;
 /** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
 const CRASH_LOOP_MS = 600_000;
+/** A pod can report any number, and the lease's end must be a valid date. */
+const LONGEST_LEASE_SECONDS = 100 * 365 * 24 * 3_600;
+
+const SECRET_NAME = /^[a-z0-9.-]{1,253}$/;
+
+const EMPTY_REPORT: ParsedVersionReport = {
+  vaultNamespace: undefined,
+  replaceAfterSeconds: undefined,
+  unfollowed: [],
+  versions: [],
+  isComplete: true,
+};
 
 /**
  * Decodes the fields that come from the pod itself. The RolloutController adds `grantedVersions` and `reportSeenAt`
  * when it stores the pod. Returns undefined if the pod does not ask for rollouts, or has ended.
+ * @param keepsTokensAlive the setting `tokens.keepAlive`
  */
 export function decodeRolloutPod(
-  facts: PodFacts,
-  { metadata = {}, status = {} }: Pod,
+  facts: PodWithTokenClaim,
+  { metadata = {}, spec, status = {} }: Pod,
+  keepsTokensAlive: boolean,
 ): Omit<RolloutPod, 'grantedVersions' | 'reportSeenAt'> | undefined {
   if (!asksForRollouts(metadata) || hasEnded(facts)) return undefined;
   const createdAt = time(metadata.creationTimestamp) ?? 0;
@@ -73,13 +98,21 @@ export function decodeRolloutPod(
   const isPodReady = ready?.status === 'True';
   const transitionAt = time(ready?.lastTransitionTime) ?? createdAt;
 
-  const initSucceeded = hasSucceeded(facts.initState);
+  const hasOnlyRealSecrets = facts.initState.kind === 'absent' && !roleOf(facts) && !facts.unserved;
+  const initSucceeded = hasOnlyRealSecrets || hasSucceeded(facts.initState);
   const init = findByName(facts.initContainer, status.initContainerStatuses);
   const initEnd = initSucceeded ? init?.state?.terminated : undefined;
   const initRejectsValue =
     !initSucceeded && ['secret-unusable', 'secret-missing'].includes(facts.failure?.reason ?? '');
   const hasReadSecrets = initSucceeded || initRejectsValue;
   const startedAt = hasReadSecrets && !isPodReady ? firstUnreadyStart(status) : Infinity;
+
+  const message = initEnd?.message ?? '';
+  const versionReport = hasOnlyRealSecrets ? EMPTY_REPORT : parseVersions(message);
+  const isKeptAlive = keepsTokensAlive && typeof facts.claim === 'object';
+  // A TTL of 0 means that the token never expires.
+  const tokenSeconds = (!isKeptAlive && parseToken(message)?.ttlSeconds) || Infinity;
+  const leases = versionReport?.leases;
 
   return {
     uid: facts.uid,
@@ -94,10 +127,18 @@ export function decodeRolloutPod(
     tryingSince: startedAt === Infinity ? undefined : Math.max(transitionAt, startedAt),
     readyAfterMs: isPodReady ? Math.max(0, transitionAt - createdAt) : undefined,
     crashingUntil: hasReadSecrets ? crashingUntil(status) : 0,
+    runningSince: allStatuses(status).reduce(
+      (earliest, one) => Math.min(earliest, runningSinceOf(one) ?? Infinity),
+      Infinity,
+    ),
+    realSecrets: realSecretsOf(facts, spec),
+    hasOnlyRealSecrets,
+    leaseLifetimeMs:
+      leases && Math.min(leases.seconds, tokenSeconds, LONGEST_LEASE_SECONDS) * 1_000,
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(initEnd?.finishedAt) ?? 0, createdAt) : undefined,
-    versionReport: parseVersions(initEnd?.message ?? ''),
+    versionReport,
   };
 }
 
@@ -117,6 +158,16 @@ export function isReady({ unreadySince }: RolloutPod): boolean {
 /** The containers of a terminating pod are meant to stop, so such a pod never counts. */
 export function isCrashing({ isTerminating, crashingUntil }: RolloutPod, now: number): boolean {
   return !isTerminating && now < crashingUntil;
+}
+
+/** Our init container's own Secret is left out, because nothing uses it once the app has started. */
+function realSecretsOf({ namespace, initContainer }: PodFacts, spec: Pod['spec']): string[] {
+  const initContainers = (spec?.initContainers ?? []).filter(({ name }) => name !== initContainer);
+  // The API server doesn't check the name in a volume.
+  const names = namedSecrets(spec && { ...spec, initContainers }).filter((name) =>
+    SECRET_NAME.test(name),
+  );
+  return bounded([...new Set(names)].map((name) => `${namespace}/${name}`));
 }
 
 function revisionOf({ labels = {} }: ObjectMeta): string {

@@ -7,12 +7,14 @@ import { LONGEST_TEXT } from '../../shared/base/bounded.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ObjectMeta } from '../../shared/wire/kubernetes.ts';
 import type { RecordedVersion } from '../../shared/wire/revision-record.ts';
+import type { SecretChange } from '../../shared/wire/secret-changes.ts';
 import { displayPath, type KvVersion } from '../../shared/wire/versions.ts';
 import type { GrantedVersion } from './granted-paths.ts';
+import { listed } from './listed.ts';
 
-/** A reason to replace a pod: a secret has a new version, or a certificate is getting old. */
+/** A reason to replace a pod: a secret has a new version, a certificate or lease is getting old, or a real Secret has changed. */
 export interface Change {
-  readonly kind: 'version' | 'certificate';
+  readonly kind: 'version' | 'certificate' | 'lease' | 'secret';
   /** The line that identifies this change in the annotation. */
   readonly id: string;
   /** The text for Events and logs, such as `secret/shop/api has version 3`. */
@@ -21,9 +23,9 @@ export interface Change {
   readonly time: number;
   /** False while the secret was written so recently that more writes may follow. */
   readonly isSettled: boolean;
-  /** The new version. Undefined for a certificate. */
+  /** The new version. Undefined for the other kinds. */
   readonly secret?: RecordedVersion;
-  /** The secret's path as users write it. Undefined for a certificate. */
+  /** The secret's path as users write it. Undefined for the other kinds. */
   readonly name?: string;
 }
 
@@ -40,12 +42,39 @@ export function versionsIn(changes: readonly Change[]): RecordedVersion[] {
   return changes.flatMap(({ secret }) => secret ?? []);
 }
 
-export const CERTIFICATE_LINE = 'certificate due at ';
+/** Whether the annotation lists a change that has no version. */
+export function listsUnversioned(versionsAnnotation: string): boolean {
+  return /^(certificate due at|lease due at|Secret) /m.test(versionsAnnotation);
+}
 
 export function certificateChange(dueAt: number): Change {
-  const id = `${CERTIFICATE_LINE}${new Date(dueAt).toISOString()}`;
+  const id = `certificate due at ${new Date(dueAt).toISOString()}`;
   const description = 'a certificate has passed two thirds of its life';
   return { kind: 'certificate', id, description, time: dueAt, isSettled: true };
+}
+
+/** @param isLost whether the lease has ended early. The ID is the same, so that no second rollout follows when it is due. */
+export function leaseChange(dueAt: number, paths: readonly string[], isLost: boolean): Change {
+  const id = `lease due at ${new Date(dueAt).toISOString()}`;
+  const state = isLost ? "has ended with its pod's token" : 'has passed two thirds of its life';
+  const description = `the lease of ${listed(paths)} ${state}`;
+  return { kind: 'lease', id, description, time: dueAt, isSettled: true };
+}
+
+/** @param secret `NAMESPACE/NAME` */
+export function realSecretChange(
+  secret: string,
+  { changedAt, isNew }: SecretChange,
+  isSettled: boolean,
+): Change {
+  const id = `Secret ${secret} changed at ${new Date(changedAt).toISOString()}`;
+  const description = `the Secret ${secret} has ${isNew ? 'been created' : 'changed'}`;
+  return { kind: 'secret', id, description, time: changedAt, isSettled };
+}
+
+/** Returns the real Secrets whose changes the annotation lists. A tenant can write it, so other text is skipped. */
+export function realSecretsIn(versionsAnnotation: string): string[] {
+  return versionsAnnotation.match(/(?<=^Secret )[a-z0-9./-]+(?= changed at )/gm) ?? [];
 }
 
 /**

@@ -8,6 +8,7 @@ import type { Secret } from '../../shared/base/secret.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
+import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import type { VersionReport } from '../../shared/wire/versions.ts';
 import type { LocalProblem } from '../base/problems.ts';
@@ -117,6 +118,8 @@ export interface SecretRotation {
    * Returns the problems that keep the secrets from being current, including those that begin in the future.
    */
   problems(): LocalProblem[];
+  /** Returns when each of a writer's Secrets last changed. */
+  realSecrets?(): SecretChanges;
   requiredCapabilities?(): RequiredCapability[];
   /** Returns whether any secret would become invalid if the token expired or was revoked. */
   dependsOnToken?(): boolean;

@@ -17,7 +17,7 @@ import type { SecretAnswer } from './read/answer.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
-import { isRevocable } from './refresh/leases.ts';
+import { extendLeases, isRevocable } from './refresh/leases.ts';
 import { reportVersions } from './refresh/report-versions.ts';
 import { Restarts } from './refresh/restarts.ts';
 import { Rotation } from './refresh/rotation.ts';
@@ -134,10 +134,11 @@ async function writeSecrets(
   else if (!settings.keepRenewing) save(outputs);
 
   const answers = answersIn(outputs);
+  if (settings.reportVersions) await extendLeases(deps, reader.access, answers);
   const reportFrom = clock.now();
-  // A lease from before a wait can have less than its TTL left.
+  // A lease has less than its TTL left after a wait, and more after an extension.
   const ttlOf = ({ lifetime: { ms }, endsAt }: SecretAnswer) =>
-    endsAt - reportFrom < ms - STALE_AFTER_MS ? endsAt - reportFrom : ms;
+    Math.abs(endsAt - reportFrom - ms) > STALE_AFTER_MS ? endsAt - reportFrom : ms;
   return {
     summary: {
       shortestTtlMs: Math.min(...answers.map(ttlOf)),
@@ -149,7 +150,7 @@ async function writeSecrets(
         reportFrom,
       })),
       versions: settings.reportVersions
-        ? reportVersions(outputs, reader.mounts, settings)
+        ? reportVersions(outputs, reader.mounts, settings, reportFrom)
         : undefined,
     },
     keepFresh: (tokenState, signal) =>

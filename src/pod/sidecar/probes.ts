@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { pause } from '../../shared/base/clock.ts';
 import { EXPIRY_PATH, type Expiry, FROM_LEADER_HEADER } from '../../shared/wire/expiry.ts';
+import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import { currentProblems, type LocalProblem, readinessOf } from '../base/problems.ts';
@@ -105,7 +106,9 @@ export function serveProbes(
       };
       updateConnector();
     }
-    return { status: 200, type: 'application/json', body: JSON.stringify(expiry) };
+    const secrets = LIST_SECRETS_HEADER in headers ? expiry.secrets : undefined;
+    const body = JSON.stringify({ ...expiry, secrets: secrets && encodeChanges(secrets) });
+    return { status: 200, type: 'application/json', body };
   };
   const answerLiveness = async (request: IncomingMessage): Promise<HttpReply> => {
     const failure = await secrets?.answerProbe(pathOf(request).slice('/livez/'.length), request);
@@ -151,10 +154,14 @@ function awaitsPoll(expiry: Expiry, last: Poll | undefined, now: number): boolea
   return last.wasReverse || now - last.at > POLL_OVERDUE_MS;
 }
 
-/** Sums up a report without its times, which change all the time. It is empty if all is well. */
-function troublesIn({ tokenMs, secretMs, problems = [] }: Expiry): string {
+/** Sums up a report without its times, which change all the time. It is empty if the leader needs to hear nothing. */
+function troublesIn({ tokenMs, secretMs, problems = [], secrets }: Expiry): string {
   const overdue = (tokenMs ?? secretMs) === undefined ? [] : ['overdue'];
-  return [...overdue, ...problems.map(({ reason }) => reason)].join();
+  return [
+    ...overdue,
+    ...problems.map(({ reason }) => reason),
+    ...(secrets ? ['secrets'] : []),
+  ].join();
 }
 
 function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {

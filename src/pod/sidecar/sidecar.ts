@@ -189,6 +189,7 @@ function keepTokenFresh(
     expiry: () => ({
       tokenMs: renewal.overdueExpiresInMs(),
       secretMs: rotation?.overdueExpiresInMs(),
+      secrets: rotation?.realSecrets?.(),
     }),
     stop(outcome: TokenOutcome): void {
       controller.abort();

@@ -24,6 +24,7 @@ export interface ControllerSettings {
   readonly rollouts: {
     readonly enabled: boolean;
     readonly intervalMs: number;
+    readonly minLifetimeMs: number;
     readonly paths: Readonly<ValidConfiguration['rollouts']['paths']>;
   };
   readonly healing: { readonly enabled: boolean };
@@ -48,7 +49,7 @@ export interface RaftSettings {
 /** Converts a configuration that has passed all checks. */
 export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): ControllerSettings {
   const { kubernetes, namespaceRoles, tokens, health, status, peerPort, raftDir } = config;
-  const { interval: intervalMs, ...rollouts } = config.rollouts;
+  const { interval: intervalMs, minLifetime: minLifetimeMs, ...rollouts } = config.rollouts;
   const { gossipPort, raftPort } = config.cluster;
   return {
     vault: vaultSettings(config.vault, files),
@@ -60,7 +61,7 @@ export function toSettings(config: ValidConfiguration, files: ConfiguredFiles): 
     },
     authorization: config.authorization?.rules,
     namespaceRoles,
-    rollouts: { ...rollouts, intervalMs },
+    rollouts: { ...rollouts, intervalMs, minLifetimeMs },
     healing: config.healing,
     tokens,
     prometheus: prometheusSettings(config.prometheus),

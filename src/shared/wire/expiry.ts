@@ -1,5 +1,6 @@
 import { bounded } from '../base/bounded.ts';
 import { fieldsIn } from '../base/json.ts';
+import { parseChanges, type SecretChanges } from './secret-changes.ts';
 import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
 /** Where a native sidecar says what it has failed to renew. Anyone can ask, so the answer has only times and names. */
@@ -14,6 +15,8 @@ export interface Expiry {
   readonly secretMs?: number | undefined;
   /** At most one for each reason, the worst first. Missing if there is none, and before 1.0.0-alpha.5. */
   readonly problems?: readonly SecretProblem[] | undefined;
+  /** Only a writer has these, and lists them only if it is asked to. */
+  readonly secrets?: SecretChanges | undefined;
 }
 
 const WEEK_MS = 7 * 24 * 3_600_000;
@@ -26,9 +29,13 @@ export function expiresSoon(leftMs: number, lifetimeMs: number): boolean {
 
 /** The pod can answer anything. What is no plausible time counts as missing. */
 export function parseExpiry(body: string): Expiry {
-  const { tokenMs, secretMs, problems } = fieldsIn(body);
+  const { tokenMs, secretMs, problems, secrets } = fieldsIn(body);
   const plausible = (ms: unknown) =>
     typeof ms === 'number' && Math.abs(ms) < TEN_YEARS_MS ? ms : undefined;
-  const times = { tokenMs: plausible(tokenMs), secretMs: plausible(secretMs) };
-  return problems === undefined ? times : { ...times, problems: bounded(parseProblems(problems)) };
+  return {
+    tokenMs: plausible(tokenMs),
+    secretMs: plausible(secretMs),
+    ...(problems !== undefined && { problems: bounded(parseProblems(problems)) }),
+    ...(secrets !== undefined && { secrets: parseChanges(secrets) }),
+  };
 }

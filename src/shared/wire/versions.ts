@@ -47,6 +47,8 @@ export interface VersionReport {
   readonly vaultNamespace: string | undefined;
   /** The time from the init container's exit until the first certificate reaches two thirds of its lifetime. */
   readonly replaceAfterSeconds: number | undefined;
+  /** The leased secrets, and the time from the init container's exit until the first ends, if its token is kept alive. */
+  readonly leases?: { readonly paths: readonly string[]; readonly seconds: number };
   readonly unfollowed: readonly Unfollowed[];
   readonly versions: readonly SecretVersion[];
 }
@@ -74,9 +76,11 @@ const MAX_PATHS_BYTES = 200;
  * @param bytes the room that is left in the termination message
  */
 export function encodeVersions(report: VersionReport, bytes: number): string {
-  const { vaultNamespace, replaceAfterSeconds, unfollowed, versions } = report;
+  const { vaultNamespace, replaceAfterSeconds, leases, unfollowed, versions } = report;
   const rows = [
     ['versions', vaultNamespace, replaceAfterSeconds],
+    // Leaders up to 1.0.0-rc.2 ignore the seconds, and warn that they don't follow the lease.
+    ...(leases ? [['lease', fitNames(leases.paths, MAX_PATHS_BYTES), leases.seconds]] : []),
     ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, MAX_PATHS_BYTES)]),
     ...versions.map((kv) => ['kv', kv.mount, kv.name, kv.version, kv.createdAt, kv.isOptional]),
     ['end'],
@@ -103,12 +107,14 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
   const lines = report.split('\n', MOST_ELEMENTS);
   const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(valueIn).map(elements);
   const seconds = count(replaceAfter);
+  const leases = rows.find(([kind, , life]) => kind === 'lease' && count(life) !== undefined);
   return {
     vaultNamespace: typeof vaultNamespace === 'string' ? vaultNamespace : undefined,
     replaceAfterSeconds:
       seconds === undefined ? undefined : Math.max(seconds, MIN_REPLACE_AFTER_SECONDS),
+    ...(leases && { leases: { paths: parseNames(leases[1]), seconds: Number(leases[2]) } }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
-      const row = rows.find(([kind]) => kind === reason);
+      const row = rows.find((one) => one[0] === reason && one !== leases);
       return row === undefined ? [] : { reason, paths: parseNames(row[1]) };
     }),
     versions: rows.flatMap((row) => parseSecretVersion(row) ?? []),

@@ -6,6 +6,7 @@ import { pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
 import type { VersionReport } from '../../../src/shared/wire/versions.ts';
 import type { ModelKv } from './model-kv.ts';
+import type { ModelSecrets } from './model-secrets.ts';
 
 export interface WorkloadSpec {
   readonly kind: string;
@@ -14,6 +15,8 @@ export interface WorkloadSpec {
   readonly replicas: number;
   /** Below `secret/`. A `?` at the end makes one optional. */
   readonly secrets: readonly string[];
+  /** A real Secret in `envFrom`. A pod with this and no `secrets` has no init container. */
+  readonly realSecret?: string;
   /** From a pod's creation until its init container reads, and until it is ready. */
   readonly readsAfterMs: number;
   readonly readyAfterMs: number;
@@ -47,6 +50,7 @@ interface ModelledPod {
 export interface ModelDeps {
   readonly clock: Clock;
   readonly kv: ModelKv;
+  readonly secrets: ModelSecrets;
   /** The text of each namespace's record of revisions. */
   readonly records: ReadonlyMap<string, string>;
 }
@@ -60,6 +64,8 @@ const STARTERS = {
   restartedAt: 'kubectl.kubernetes.io/restartedAt',
 };
 type Starter = keyof typeof STARTERS;
+
+const LOGIN = { [ANNOTATION.approle]: 'web', [ANNOTATION.initContainer]: 'kubernetes-vault' };
 
 const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
@@ -259,6 +265,9 @@ export class ModelWorkload {
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
     const ended = init && { exitCode: 0, message: init.message, finishedAt: iso(init.at) };
     const initStatus = ended ? { ready: true, state: { terminated: ended } } : statusOf(pod);
+    const { realSecret, secrets } = this.spec;
+    const isOurs = realSecret === undefined || secrets.length > 0;
+    const envFrom = realSecret && [{ secretRef: { name: realSecret } }];
     return {
       metadata: {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
@@ -266,11 +275,14 @@ export class ModelWorkload {
           [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']:
             kind === 'Pod' ? undefined : hash,
         },
-        annotations: annotationsOf(template),
+        annotations: { ...annotationsOf(template), ...(isOurs && LOGIN) },
         ownerReferences:
           kind === 'Pod' || this.hasOrphans ? [] : [{ ...owner, apiVersion, controller: true }],
       },
-      spec: { initContainers: [{ name: 'kubernetes-vault' }] },
+      spec: {
+        initContainers: isOurs ? [{ name: 'kubernetes-vault' }] : [],
+        containers: [{ name: 'app', envFrom }],
+      },
       status: {
         phase: init ? 'Running' : 'Pending',
         conditions: [
@@ -280,7 +292,7 @@ export class ModelWorkload {
             lastTransitionTime: iso(stateSince),
           },
         ],
-        initContainerStatuses: [{ name: 'kubernetes-vault', ...initStatus }],
+        initContainerStatuses: isOurs ? [{ name: 'kubernetes-vault', ...initStatus }] : [],
         containerStatuses: init ? [{ name: 'app', ...statusOf(pod) }] : [],
       },
     };
@@ -312,7 +324,11 @@ export class ModelWorkload {
   }
 
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
-    const { kv, records } = this.#deps;
+    const { kv, records, secrets } = this.#deps;
+    const { namespace, realSecret } = this.spec;
+    const real = realSecret && secrets.values.get(`${namespace}/${realSecret}`);
+    // The kubelet waits for a missing Secret.
+    if (realSecret && real === undefined) return;
     const pins = pinnedVersions(
       records.get(this.spec.namespace) ?? '',
       this.hashOf(pod.template),
@@ -331,7 +347,8 @@ export class ModelWorkload {
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
     const token = { accessor: 'a', ttlSeconds: 3_600, use: 'none' } as const;
     const message = encodeToken(token, { ...nothing, versions, ...this.spec.report });
-    const values = versions.map(({ value }) => value).join() || 'none';
+    const values =
+      [...versions.map(({ value }) => value), ...(real ? [real] : [])].join() || 'none';
     pod.init = { at: this.#now(), message, values };
   }
 
@@ -366,8 +383,6 @@ function statusOf({ state, stateSince, restarts, init }: ModelledPod): object {
 
 function annotationsOf({ versionsAnnotation, restartedAt }: Template) {
   return {
-    [ANNOTATION.approle]: 'web',
-    [ANNOTATION.initContainer]: 'kubernetes-vault',
     [ANNOTATION.onChange]: 'rollout',
     [ANNOTATION.versions]: versionsAnnotation,
     [STARTERS.restartedAt]: restartedAt,

@@ -16,6 +16,7 @@ import { asPod } from '../kube/pod-json.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { ModelKv } from './model-kv.ts';
+import { ModelSecrets } from './model-secrets.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
@@ -40,7 +41,7 @@ export function grants(vaultNamespace?: string): GrantSettings {
       reversePort: 0,
       managedBy: 'script',
     },
-    rollouts: { enabled: true, intervalMs: 60_000, paths },
+    rollouts: { enabled: true, intervalMs: 60_000, minLifetimeMs: 59 * 60_000, paths },
   };
 }
 
@@ -61,6 +62,11 @@ export class RolloutWorld {
   /** All requests to the API server, by their names. */
   readonly requests: string[] = [];
   hasGuard = true;
+  /** The setting `tokens.keepAlive`. */
+  keepsTokensAlive = true;
+  /** The UIDs of the pods whose tokens the controllers have found to be gone. */
+  readonly lostTokens = new Set<string>();
+  readonly secrets = new ModelSecrets(this.clock);
   /** Sees each request to the API server first, and may throw. */
   intercept = (_request: KubeRequest): void => {};
   readonly #intervalMs: number;
@@ -76,6 +82,10 @@ export class RolloutWorld {
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
       this.#sendPodEvents();
+    });
+    every(this.clock, 30_000, () => {
+      for (const [writer, changes] of this.secrets.reports())
+        this.#rollouts?.takeChanges(writer, changes);
     });
     this.newLeader();
   }
@@ -114,6 +124,7 @@ export class RolloutWorld {
         stream: (request) => this.#listRecords(request),
       },
       write: (notice) => void this.notices.push(notice),
+      isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
     registerRolloutMetrics(metrics, this.#rollouts);
@@ -171,7 +182,13 @@ export class RolloutWorld {
         if (this.#sentPods.get(uid) === state) continue;
         this.#sentPods.set(uid, state);
         const facts =
-          decodeWatchedPod(asPod(workload.podJson(pod)), ANY_POD, true) ?? assert.fail();
+          decodeWatchedPod(
+            asPod(workload.podJson(pod)),
+            ANY_POD,
+            true,
+            false,
+            this.keepsTokensAlive,
+          ) ?? assert.fail();
         this.#rollouts?.take({ kind: 'pod', facts });
       }
     }
@@ -195,6 +212,8 @@ export class RolloutWorld {
     this.intercept(request);
     this.requests.push(request.name);
     const applied: KubeObject = request.body?.value ?? {};
+    if (applied.kind === 'LocalSubjectAccessReview')
+      return { status: { allowed: this.secrets.allows(applied.spec) } };
     if (applied.kind === 'ConfigMap') {
       if (applied.data) this.records.set(applied.metadata.namespace, applied.data.revisions);
       return applied;

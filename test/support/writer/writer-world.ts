@@ -1,6 +1,7 @@
 import { stoppable } from '../../../src/shared/base/clock.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
 import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
+import { LIST_SECRETS_HEADER } from '../../../src/shared/wire/secret-changes.ts';
 import type { Api } from '../../../src/writer/api.ts';
 import type { Entry } from '../../../src/writer/list.ts';
 import { Writer } from '../../../src/writer/writer.ts';
@@ -146,6 +147,12 @@ export class WriterPod {
 
   async isReady(): Promise<boolean> {
     return (await this.#run.get('/livez/secrets')).status === 200;
+  }
+
+  /** What the leader hears about the Secrets' changes. */
+  async changes(headers: object = { [LIST_SECRETS_HEADER]: 'true' }) {
+    const { secrets } = parseExpiry((await this.#run.get('/expiry', headers)).body);
+    return secrets && Object.fromEntries(secrets);
   }
 
   /** Each as its reason, followed by its names, keys and editors. */

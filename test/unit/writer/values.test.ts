@@ -25,7 +25,9 @@ test('a Secret follows Vault, names its sources, and does not change while Vault
   world.vault.kv.set('db', TWO);
   await world.passes(60);
   assert.deepEqual(world.valuesOf('db'), TWO);
-  assert.deepEqual(world.api.secrets.get('shop/db')?.annotations, first?.annotations);
+  const withoutTime = (secret = first) =>
+    JSON.stringify(secret?.annotations).replace(/\w+At\\":.*?Z/, '');
+  assert.equal(withoutTime(world.api.secrets.get('shop/db')), withoutTime(), 'no trace of a value');
 });
 
 for (const exists of [true, false]) {

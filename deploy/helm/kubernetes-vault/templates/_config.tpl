@@ -33,7 +33,7 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- $_ := set $config "namespaceRoles" $roles -}}
 {{- end -}}
 {{- if (.Values.rollouts).enabled -}}
-{{- $_ := set $config "rollouts" .Values.rollouts -}}
+{{- $_ := set $config "rollouts" (ternary (omit .Values.rollouts "minLifetime") .Values.rollouts (empty .Values.rollouts.minLifetime)) -}}
 {{- end -}}
 {{- if include "kubernetes-vault.heals" . -}}
 {{- $_ := set $config "healing" (dict "enabled" true) -}}

@@ -3,5 +3,7 @@
 {{- if and (.Values.rollouts).enabled (include "kubernetes-vault.problems.rollouts" . | fromJsonArray | empty) -}}
 {{- $workloadsRule := dict "apiGroups" (list "apps") "resources" (list "deployments" "statefulsets" "daemonsets") "verbs" (list "get" "patch") -}}
 {{- $recordRule := dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list "kubernetes-vault-versions") "verbs" (list "list" "create" "patch") -}}
-{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule) "-record" (list $recordRule))) }}
+{{- /* The leader asks whether a writer may write the Secret that it reports. That changes nothing, so it needs no guard. */ -}}
+{{- $reviewRule := dict "apiGroups" (list "authorization.k8s.io") "resources" (list "localsubjectaccessreviews") "verbs" (list "create") -}}
+{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule) "-record" (list $recordRule $reviewRule))) }}
 {{- end }}

@@ -15,7 +15,6 @@ import type { LookUp } from '../version-poller.ts';
 import {
   annotationLines,
   type Change,
-  certificateChange,
   MAX_CHANGES,
   versionChange,
   versionsIn,
@@ -31,6 +30,7 @@ import {
   presentPods,
   STUCK_AFTER_MS,
 } from './revisions.ts';
+import { type Unversioned, unversionedChanges } from './unversioned.ts';
 import { findLostVersion, findWarnings, findWrongVersion } from './warnings.ts';
 import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
 
@@ -58,7 +58,12 @@ export interface ObservedWorkload extends SecretUser {
 }
 
 /** @param now milliseconds since the Unix epoch */
-export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number): WorkloadStatus {
+export function evaluate(
+  workload: ObservedWorkload,
+  lookUp: LookUp,
+  unversioned: Unversioned,
+  now: number,
+): WorkloadStatus {
   const { facts, revisions, blocker } = workload;
   const versionsAnnotation = (facts ?? newestPod(workload.pods))?.versionsAnnotation ?? '';
   const current = currentRevision(revisions, facts);
@@ -68,7 +73,12 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
       ? pod.revision === current.hash
       : mayHavePods && pod.versionsAnnotation === versionsAnnotation;
   const pods = presentPods(workload.pods, isCurrent);
-  const changes = findChanges(pods, revisions, lookUp, now);
+  const changesOf = (some: readonly RolloutPod[]) =>
+    newestFirst([
+      ...versionChanges(some, revisions, lookUp),
+      ...unversionedChanges(some, unversioned, now),
+    ]);
+  const changes = changesOf(pods);
   const crashing = pods.find((pod) => isCurrent(pod) && isCrashing(pod, now));
   const comparison = compareRevisions(revisions, current, crashing);
   const vault = viewOfVault(workload, lookUp);
@@ -76,7 +86,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     progress,
     changes,
     warnings: [
-      ...findWarnings(pods, lookUp),
+      ...findWarnings(pods, lookUp, unversioned),
       ...findLostVersion(pods, vault, progress),
       ...findWrongVersion(pods, revisions, vault, now),
     ],
@@ -105,7 +115,7 @@ export function evaluate(workload: ObservedWorkload, lookUp: LookUp, now: number
     isCurrent(pod) &&
     (pod.initFinishedAt === undefined
       ? isCrashing(pod, now) && !(current && hasFailedWith(current, newChanges))
-      : findChanges([pod], revisions, lookUp, now).length > 0);
+      : changesOf([pod]).length > 0);
   if (newChanges.length === 0 || !pods.some(needsReplacement)) {
     if (ongoing !== undefined) return status(ongoing);
     if (changes.length === 0) return status({ state: 'current' });
@@ -161,8 +171,9 @@ function whyNotDue(
       ({ unreadySince = Infinity }) => unreadySince + STUCK_AFTER_MS <= now,
     );
     const earlier = revisions.filter((one) => one !== current);
-    const hasCertificate = changes.some(({ kind }) => kind === 'certificate');
-    if (!isDown && !hasCertificate && isHeldBack(earlier, current.release, versionsIn(changes))) {
+    // A secret without versions may expire, or have been replaced already, so it can't wait.
+    const canWait = changes.every(({ kind }) => kind === 'version');
+    if (!isDown && canWait && isHeldBack(earlier, current.release, versionsIn(changes))) {
       const lost = current.pins.find((one) => isLost(one, vault.get(one.path)));
       return { state: 'outdated', reason: 'held-back', detail: lost?.path ?? '' };
     }
@@ -186,19 +197,19 @@ export function hasFailedWith(
   return hasFailed && changes.every(({ secret }) => secret && includesVersion(versions, secret));
 }
 
-/** Returns the changes that at least one of the pods does not have, newest first. */
-function findChanges(
+function newestFirst(changes: Change[]): Change[] {
+  return changes.sort((a, b) => b.time - a.time || (a.id < b.id ? -1 : 1)).slice(0, MAX_CHANGES);
+}
+
+/** Returns the versions that at least one of the pods does not have. */
+function versionChanges(
   pods: readonly RolloutPod[],
   revisions: readonly Revision[],
   lookUp: LookUp,
-  now: number,
 ): Change[] {
   const changesByPath = new Map<string, Change>();
-  let certificateDueAt = Infinity;
   for (const pod of pods) {
-    const { grantedVersions, reportSeenAt, initFinishedAt = Infinity, versionReport } = pod;
-    const replaceAfterMs = (versionReport?.replaceAfterSeconds ?? Infinity) * 1_000;
-    certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
+    const { grantedVersions, reportSeenAt } = pod;
     for (const secret of grantedVersions) {
       const latest = lookUp(secret.metadataPath);
       if (latest?.kind !== 'read') continue;
@@ -214,9 +225,7 @@ function findChanges(
       changesByPath.set(secret.metadataPath, versionChange(secret, latest, latest.isSettled));
     }
   }
-  const changes = [...changesByPath.values()];
-  if (certificateDueAt <= now) changes.push(certificateChange(certificateDueAt));
-  return changes.sort((a, b) => b.time - a.time || (a.id < b.id ? -1 : 1)).slice(0, MAX_CHANGES);
+  return [...changesByPath.values()];
 }
 
 function isPinnedTo(

@@ -1,7 +1,7 @@
 /** Judges a rollout that has started: whether it goes on or is stuck, and whether the secrets or the release are new. */
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { isCrashing, isReady, type RolloutPod } from '../rollout-pod.ts';
-import { CERTIFICATE_LINE, type Change } from '../versions-annotation.ts';
+import { type Change, listsUnversioned } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workloads-api.ts';
 import {
   differingVersions,
@@ -90,12 +90,11 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
 /** A release with the same versions as the one before it is none of our business, however it goes. */
 function bringsNewSecrets({ pods, facts, comparison, changes }: Rollout): boolean {
   const annotation = (facts ?? pods[0])?.versionsAnnotation ?? '';
-  const bringsCertificate =
-    comparison?.isSameRelease === true && annotation.includes(CERTIFICATE_LINE);
+  const bringsUnversioned = comparison?.isSameRelease === true && listsUnversioned(annotation);
   return (
     changes.length > 0 ||
     (comparison?.secrets.length ?? 0) > 0 ||
-    bringsCertificate ||
+    bringsUnversioned ||
     pods.some(({ versionsAnnotation }) => versionsAnnotation !== annotation)
   );
 }

@@ -100,9 +100,9 @@ export function pace<Workload extends EvaluatedWorkload>(
     const triggers = changes.filter(
       ({ id, isSettled }) => isSettled && !versionsAnnotation.includes(id),
     );
-    // Certificates are exempt from the limits, because they could expire while waiting for other workloads.
+    // Certificates and leases are exempt from the limits, because they could expire while waiting for other workloads.
     const mayStart = ({ kind, id }: Change) =>
-      kind === 'certificate' || counterOf(id).hasRoomFor(namespace);
+      kind === 'certificate' || kind === 'lease' || counterOf(id).hasRoomFor(namespace);
     if (started < MAX_STARTS_PER_SECOND && triggers.some(mayStart)) {
       started += 1;
       for (const { id } of changes) counterOf(id).add(namespace, 'active');

@@ -7,14 +7,22 @@ import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { LookUp } from '../version-poller.ts';
 import { hasVersionsOf } from './revisions.ts';
+import { type Unversioned, unversionedWarning } from './unversioned.ts';
 import type { Progress, SecretWarning } from './workload-status.ts';
 
 /** Returns at most one warning for each reason. */
-export function findWarnings(pods: readonly RolloutPod[], lookUp: LookUp): SecretWarning[] {
+export function findWarnings(
+  pods: readonly RolloutPod[],
+  lookUp: LookUp,
+  unversioned: Unversioned,
+): SecretWarning[] {
   const warnings = new Map<SecretWarning['reason'], SecretWarning>();
   const warn = (reason: SecretWarning['reason'], detail = '') =>
     warnings.set(reason, { reason, detail });
-  for (const { initFinishedAt, versionReport, grantedVersions, reportSeenAt } of pods) {
+  for (const pod of pods) {
+    const { initFinishedAt, versionReport, grantedVersions, reportSeenAt } = pod;
+    const warning = unversionedWarning(pod, unversioned);
+    if (warning) warn(warning.reason, warning.detail);
     if (versionReport === undefined) {
       if (initFinishedAt !== undefined) warn('no-report');
       continue;

@@ -18,6 +18,10 @@ export type Blocker = Cause<BlockingSetting | 'no-workload' | 'job' | 'refused'>
 /** Warns that a change to a secret would not start a rollout (and why), or that pods have a version which they should not. */
 export type SecretWarning = Cause<
   | Unfollowed['reason']
+  | 'short-lease'
+  | 'short-token'
+  | 'no-writer'
+  | 'writer-unverified'
   | 'no-report'
   | 'report-cut'
   | 'not-granted'

@@ -11,15 +11,16 @@ import {
 } from '../decide/pacing.ts';
 import type {
   Cause,
-  Comparison,
   Progress,
   RecordProblem,
   SecretWarning,
+  WorkloadStatus,
 } from '../decide/workload-status.ts';
 import { listed } from '../listed.ts';
+import { REVIEW_RBAC_RULE } from '../real-secrets.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { MAX_PATHS_PER_NAMESPACE } from '../version-poller.ts';
-import type { Change } from '../versions-annotation.ts';
+import { type Change, realSecretsIn } from '../versions-annotation.ts';
 import { WORKLOADS_RBAC_RULE } from '../workloads-api.ts';
 import { type Commands, commandsFor } from './commands.ts';
 import { describeRefusal, remedyForRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
@@ -155,7 +156,26 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the latest version of ${path} is deleted or destroyed, and the running pods keep the value that they have`,
     advise`before a new pod needs the secret, ${restoreSecret(path)}`,
   ],
-  lease: (paths) => [`nothing renews the lease of ${paths}`, USE_RESTART_REMEDY],
+  lease: (paths) => [
+    `nothing renews the lease of ${paths}, because the pod's init container is too old`,
+    `update its image and replace the pods, or ${USE_RESTART_REMEDY}`,
+  ],
+  'short-lease': (pathsAndEnd) => [
+    `the lease of ${pathsAndEnd}, which is too short for rollouts`,
+    `raise the max_ttl of its role in Vault, and that of the pod's token if it has one, or ${USE_RESTART_REMEDY}`,
+  ],
+  'short-token': (pathsAndEnd) => [
+    `nothing renews the pod's token, so the lease of ${pathsAndEnd}, which is too short for rollouts`,
+    `raise the token_ttl of the pod's role, or set tokens.keepAlive if that is an AppRole, or ${USE_RESTART_REMEDY}`,
+  ],
+  'no-writer': () => [
+    'a change starts no rollout, because no writer has reported any of the Secrets that the pods use',
+    advise`upgrade the chart vault-secrets, and check its writer with ${runnable('kubernetes-vault status')}; if no writer keeps these Secrets, remove the annotation vault-on-change`,
+  ],
+  'writer-unverified': (error) => [
+    `a changed Secret starts no rollout, because the controllers cannot check who may write it (${describeRefusal(error)})`,
+    `give the controllers the RBAC rule ${REVIEW_RBAC_RULE}`,
+  ],
   'static-role': (paths) => [
     `the password of ${paths} stops working before a rollout could replace it`,
     USE_RESTART_REMEDY,
@@ -230,7 +250,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     const isAboutNewPod = progress.reason === 'pod-unready';
     return [
       isAboutNewPod
-        ? withSuspect(condition, status.comparison, commands)
+        ? withSuspect(condition, status, commands)
         : { ...condition, subject: progress.detail ?? '' },
       ...warnings,
     ];
@@ -256,10 +276,17 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
 /** Adds whether the secrets or the release are new in the failing revision, and the way back. */
 function withSuspect(
   stuck: Condition,
-  comparison: Comparison | undefined,
+  { comparison, versionsAnnotation }: WorkloadStatus,
   { goBack, fixSecret, fixSecretOfRelease }: Commands,
 ): Condition {
-  if (comparison === undefined || comparison.secrets.length === 0) return stuck;
+  if (comparison === undefined) return stuck;
+  if (comparison.secrets.length === 0) {
+    const changed = listed(comparison.isSameRelease ? realSecretsIn(versionsAnnotation) : []);
+    if (changed === '') return stuck;
+    const message = `${stuck.message}, and the only change is that of the Secret ${changed}`;
+    const remedy = advise`${stuck.remedy}, and correct the value in Vault soon: an undo doesn't restore a Secret, and an old container that restarts gets the new value too`;
+    return { ...stuck, message, remedy, subject: changed };
+  }
   const versions = listed(
     comparison.secrets.map(({ path, version }) => `${path} has version ${version}`),
   );

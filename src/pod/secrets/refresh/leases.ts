@@ -1,10 +1,12 @@
 /** Renews the leases of a pod's secrets, and finds out whether they have been revoked and how long they can last. */
 
 import { type Fields, isObject, text } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import { ask, type VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { FinalVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../../../shared/vault/token.ts';
+import { type RetryDeps, retryUntilDeadline } from '../../base/retry.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
 import { denialOf } from '../../credential/renewal.ts';
 import type { SecretAnswer } from '../read/answer.ts';
@@ -13,6 +15,8 @@ import { boundedTimeout } from '../read/sender.ts';
 
 /** A renewal for this long exceeds any realistic max TTL. */
 const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
+/** How long a starting pod retries the extension of its leases. */
+const EXTEND_FOR_MS = 10_000;
 
 export type LeaseRenewal =
   /** Near the max TTL, Vault grants a shorter TTL than before. */
@@ -126,6 +130,34 @@ export async function maxLeaseTtlMs(
   if (cappedRenewal?.kind !== 'renewed') return cappedRenewal && answer.lifetime.ms;
   await ignoreVaultError(renewLease(access, answer));
   return cappedRenewal.ttlMs;
+}
+
+/**
+ * Renews each lease to its max TTL, for a pod that has no sidecar to renew it later. Afterwards, each answer's `endsAt`
+ * includes the max TTL of the token. A lease that Vault doesn't renew stays as it is, and the pod is replaced sooner.
+ */
+export async function extendLeases(
+  deps: RetryDeps,
+  access: VaultAccess,
+  answers: readonly SecretAnswer[],
+): Promise<void> {
+  const leased = [...new Set(answers)].filter(({ lifetime }) => lifetime.kind === 'leased');
+  // The last use of a token would revoke its leases.
+  if (leased.length === 0 || access.login.uses > 0) return;
+  const startedAt = deps.clock.now();
+  const retries = { deadlineAt: startedAt + EXTEND_FOR_MS, secrets: [access.login.token] };
+  const tokenEndsAt = startedAt + (await maxTokenTtlMs(access));
+  for (const answer of leased) {
+    const renew = () => renewLease(access, answer, TEN_YEARS_MS);
+    const renewal = await ignoreVaultError(retryUntilDeadline(deps, retries, renew));
+    if (renewal?.kind === 'renewed') answer.endsAt = startedAt + renewal.ttlMs;
+    else if (answer.json['renewable'])
+      deps.log.warn(
+        { path: sanitize(answer.request.path) },
+        "Vault has not extended this lease to its max TTL, so it ends sooner: see Vault's log",
+      );
+    answer.endsAt = Math.min(answer.endsAt, tokenEndsAt);
+  }
 }
 
 /**

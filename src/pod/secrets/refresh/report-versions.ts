@@ -25,6 +25,7 @@ type Engines = Pick<Mounts, 'cached'>;
 type Tracking =
   | { readonly kind: 'by-version'; readonly version: SecretVersion }
   | { readonly kind: 'by-expiry'; readonly lifetimeMs: number }
+  | { readonly kind: 'by-lease'; readonly endsAt: number }
   /** The leader cannot tell, for the given reason. */
   | { readonly kind: 'unfollowed'; readonly reason: Unfollowed['reason'] }
   /** The secret never becomes outdated. */
@@ -33,19 +34,26 @@ type Tracking =
 /**
  * Builds the report from which the leader decides when to roll out a workload. It lists the secret versions in the
  * pod's files and variables, and the secrets whose changes the leader cannot follow.
+ * @param now on the monotonic clock
  */
 export function reportVersions(
   outputs: readonly Output[],
   engines: Engines,
   { pinnedVault }: Pick<Settings, 'pinnedVault'>,
+  now: number,
 ): VersionReport {
   const versions = new Map<string, SecretVersion>();
   const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
   let shortestMs = Infinity;
+  const leasedPaths = new Set<string>();
+  let leasesEndAt = Infinity;
   for (const source of outputs.flatMap(({ sources }) => sources)) {
     const tracking = trackingOf(source, engines);
     if (tracking.kind === 'by-expiry') {
       shortestMs = Math.min(shortestMs, tracking.lifetimeMs);
+    } else if (tracking.kind === 'by-lease') {
+      leasedPaths.add(source.request.path);
+      leasesEndAt = Math.min(leasesEndAt, tracking.endsAt);
     } else if (tracking.kind === 'unfollowed') {
       unfollowed.push({ reason: tracking.reason, path: source.request.path });
     } else if (tracking.kind === 'by-version') {
@@ -57,11 +65,13 @@ export function reportVersions(
       versions.set(path, { ...older, isOptional: current.isOptional && other.isOptional });
     }
   }
+  const seconds = Math.max(0, Math.round((leasesEndAt - now) / 1_000));
   return {
     vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
     // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
+    ...(leasesEndAt < Infinity && { leases: { paths: [...leasedPaths], seconds } }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
       const paths = new Set(
         unfollowed.filter((entry) => entry.reason === reason).map(({ path }) => path),
@@ -85,7 +95,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
     return { kind: 'by-version', version: { ...path, ...NO_VERSION, isOptional: true } };
   }
   const { kind, ms } = answer.lifetime;
-  if (kind === 'leased') return unfollowed('lease');
+  if (kind === 'leased') return { kind: 'by-lease', endsAt: answer.endsAt };
   if (kind === 'rotated') return unfollowed('static-role');
   if (kind === 'expiring') {
     if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');

@@ -289,9 +289,13 @@ const ROLLOUT_PATHS = section('', {
 });
 
 const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.', {
-  enabled: toggle('Starts a rollout when a secret has a new version.'),
+  enabled: toggle('Starts a rollout when a secret has changed, or will expire.'),
   interval: withDefault(durationOfAtLeast(5), '1m', {
     description: 'How often the leader asks Vault for the version of each secret. At least 5s.',
+  }),
+  minLifetime: withDefault(durationOfAtLeast(30), '59m', {
+    description:
+      'A lease with a shorter max TTL gets a warning instead of rollouts, which would hardly ever stop. At least 30s.',
   }),
   paths: key(z._default(z.array(ROLLOUT_PATHS), []), {
     title: 'list of entries',

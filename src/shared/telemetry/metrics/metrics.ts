@@ -207,7 +207,7 @@ function rolloutMetrics() {
   return {
     started: counter(
       'rollouts_started_total',
-      'Rollouts that this controller has started, for a new version or for a certificate',
+      'Rollouts that this controller has started. version: a KV secret has changed; secret: a real Secret has; certificate or lease: it will expire',
       ['cause'],
     ),
     workloads: gauge(

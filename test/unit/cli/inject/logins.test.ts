@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { parse } from 'yaml';
 import { envOf, inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import {
   ENV,
@@ -97,9 +98,20 @@ test('each mistake is named', async () => {
     [ourPod({ approle: 'shop-eu' }), "or remove vault-approle to use the namespace's own role"],
     [podAskingFor({ role: '' }), 'vault-role is empty'],
     [podAskingFor({ renew: 'true' }), 'the pod asks for no secrets'],
+    [
+      workload('Deployment', podAskingFor({ 'on-change': 'rollout' })),
+      'the pod asks for no secrets',
+    ],
     [PODS.role, 'vault-role is not switched on', withoutLogin],
   ] as const) {
     const { stderr } = await inject(by, pod);
     assert.ok(stderr.includes(warning), `${warning}\n${stderr}`);
   }
+});
+
+test('a workload that only follows a real Secret gets no container, and no warning', async () => {
+  const containers = [{ name: 'app', image: 'app', envFrom: [{ secretRef: { name: 'db' } }] }];
+  const web = workload('Deployment', podAskingFor({ 'on-change': 'rollout' }, { containers }));
+  const { stdout, stderr } = await inject(policy, web);
+  assert.deepEqual([parse(stdout), stderr], [web, '']);
 });

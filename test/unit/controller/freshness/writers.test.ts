@@ -318,3 +318,13 @@ test("a tenant's many writers with long texts do not hide other tenants' writers
   assert.ok(events.some((event) => event.startsWith('secrets-writer ')));
   assert.ok(events.every((event) => event.length < 500 && !event.includes('\u001b')));
 });
+
+test("a writer's list of Secrets reaches rollouts twice a minute, however many sidecars there are", async () => {
+  const writer = inWriter(aSidecarPod(2_000).build());
+  const status = { ...writer.status, conditions: [{ type: 'Ready', status: 'True' }] };
+  const rig = new Rig([...sidecarPods(2_000), { ...writer, status }]);
+  rig.answer = () => JSON.stringify({ secrets: [['shop/db', 1, 0], ['shop/odd', -1], 7] });
+  rig.leads();
+  await rig.passes(70);
+  assert.deepEqual(rig.reports, Array(3).fill('shop/default shop/db'));
+});

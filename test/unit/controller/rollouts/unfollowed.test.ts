@@ -107,7 +107,7 @@ test('the init container reports a static role as such, however long its passwor
     sources: [{ request, optional: false, answer }],
   };
   assert.deepEqual(
-    reportVersions([output], { cached: () => undefined }, { pinnedVault: undefined }),
+    reportVersions([output], { cached: () => undefined }, { pinnedVault: undefined }, 0),
     {
       ...NOTHING,
       unfollowed: [{ reason: 'static-role', paths: [request.path] }],

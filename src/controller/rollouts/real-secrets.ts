@@ -1,0 +1,108 @@
+/**
+ * What the leader knows about the real Secrets that pods with rollouts use. The controllers have no right to any Secret,
+ * so they rely on the writers' reports, and ask the API server whether each writer may write what it reports.
+ */
+import type { Clock } from '../../shared/base/clock.ts';
+import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
+import type { AccessReview } from '../../shared/wire/kubernetes.ts';
+import type { SecretChange, SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { SecretWarning } from './decide/workload-status.ts';
+import type { RolloutPod } from './rollout-pod.ts';
+import type { Kube } from './workloads-api.ts';
+
+export const REVIEW_RBAC_RULE =
+  '{apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create]}';
+
+/** The leader polls each writer twice a minute, but a writer may be deployed a little later than its app. */
+const FIRST_REPORT_MS = 180_000;
+
+/** The service account of a pod that claims to be a writer. */
+export interface Writer {
+  readonly namespace: string;
+  readonly serviceAccount: string;
+}
+
+/** What is known about a Secret that some pod uses. */
+interface Known {
+  change?: SecretChange;
+  /** Why the API server has refused to review the last report about it. */
+  refusal?: string | undefined;
+}
+
+export class RealSecrets {
+  readonly #kube: Kube;
+  readonly #clock: Clock;
+  readonly #startedAt: number;
+  /** By `NAMESPACE/NAME`. */
+  #secrets = new Map<string, Known>();
+
+  constructor({ kube, clock }: { readonly kube: Kube; readonly clock: Clock }) {
+    this.#kube = kube;
+    this.#clock = clock;
+    this.#startedAt = clock.now();
+  }
+
+  /** Reports about other Secrets are dropped. A writer repeats its report at each poll. */
+  setPods(pods: Iterable<RolloutPod>): void {
+    const used = Array.from(pods, ({ realSecrets }) => realSecrets).flat();
+    this.#secrets = new Map(used.map((secret) => [secret, this.#secrets.get(secret) ?? {}]));
+  }
+
+  lastChange(secret: string): SecretChange | undefined {
+    return this.#secrets.get(secret)?.change;
+  }
+
+  whyUnfollowed(pod: RolloutPod): SecretWarning | undefined {
+    const known = pod.realSecrets.flatMap((secret) => this.#secrets.get(secret) ?? []);
+    const detail = known.find(({ refusal }) => refusal)?.refusal;
+    if (detail !== undefined) return { reason: 'writer-unverified', detail };
+    // A pod that also reads from Vault may well use Secrets that no writer keeps.
+    if (!pod.hasOnlyRealSecrets || known.some(({ change }) => change)) return undefined;
+    const waitedMs = this.#clock.now() - Math.max(pod.reportSeenAt, this.#startedAt);
+    return waitedMs < FIRST_REPORT_MS ? undefined : { reason: 'no-writer' };
+  }
+
+  /**
+   * Takes a writer's report, and returns whether it had any news. After one false claim, the rest is ignored, so an
+   * impostor costs one request for each poll.
+   */
+  async take(writer: Writer, reported: SecretChanges): Promise<boolean> {
+    const news = [...reported].flatMap(([secret, change]) => {
+      const known = this.#secrets.get(secret);
+      return known && isNewer(change, known) ? { secret, change, known } : [];
+    });
+    for (const [index, { secret, change, known }] of news.entries()) {
+      const review = await this.#mayWrite(writer, secret).catch(asKubeError);
+      const refusal = isKubeError(review) && !review.retryable ? review.detail : undefined;
+      for (const one of refusal ? news : [{ known }]) one.known.refusal = refusal;
+      if (review !== true) return index > 0 || refusal !== undefined;
+      // Another report may have arrived during the request.
+      if (isNewer(change, known)) known.change = change;
+    }
+    return news.length > 0;
+  }
+
+  /** @throws KubeError */
+  async #mayWrite(writer: Writer, secret: string): Promise<boolean> {
+    const [namespace, name] = secret.split('/');
+    const accounts = 'system:serviceaccounts';
+    const spec = {
+      user: `system:serviceaccount:${writer.namespace}:${writer.serviceAccount}`,
+      groups: [accounts, `${accounts}:${writer.namespace}`, 'system:authenticated'],
+      resourceAttributes: { namespace, verb: 'patch', resource: 'secrets', name },
+    };
+    const apiVersion = 'authorization.k8s.io/v1';
+    const value = { apiVersion, kind: 'LocalSubjectAccessReview', metadata: { namespace }, spec };
+    const { status } = await this.#kube.json<AccessReview>({
+      name: 'review whether a writer may write a Secret',
+      method: 'POST',
+      path: `/apis/${apiVersion}/namespaces/${namespace}/localsubjectaccessreviews`,
+      body: { contentType: 'application/json', value },
+    });
+    return status?.allowed === true;
+  }
+}
+
+function isNewer({ changedAt }: SecretChange, { change }: Known): boolean {
+  return change === undefined || changedAt > change.changedAt;
+}

@@ -1,0 +1,45 @@
+/** A writer tells the leader when the data of each of its real Secrets last changed, so that the leader can start rollouts. */
+import { count, elements, text } from '../base/json.ts';
+
+/** With this header, the answer at `/expiry` lists the Secrets. Leaders up to 1.0.0-rc.2 couldn't read such a long answer. */
+export const LIST_SECRETS_HEADER = 'x-list-secrets';
+/** Room for about 4,000 Secrets. */
+export const LARGEST_LIST_BYTES = 200_000;
+
+export interface SecretChange {
+  /** By the API server's clock, in milliseconds since the Unix epoch. It is 0 if no change is known. */
+  readonly changedAt: number;
+  /** The Secret didn't exist before. */
+  readonly isNew: boolean;
+}
+
+export const NO_CHANGE: SecretChange = { changedAt: 0, isNew: false };
+
+/** The keys are `NAMESPACE/NAME`. */
+export type SecretChanges = ReadonlyMap<string, SecretChange>;
+
+/** If the list is too long, the oldest changes are left out. */
+export function encodeChanges(changes: SecretChanges): unknown[] {
+  let room = LARGEST_LIST_BYTES;
+  return [...changes]
+    .sort(([, a], [, b]) => b.changedAt - a.changedAt)
+    .map(([secret, { changedAt, isNew }]) => [secret, changedAt, Number(isNew)])
+    .filter((row) => {
+      room -= JSON.stringify(row).length + 1;
+      return room >= 0;
+    });
+}
+
+/** The latest time that a Date can hold. */
+const LAST_TIME = 8.64e15;
+
+/** Any pod can claim to be a writer, so invalid rows are skipped. */
+export function parseChanges(rows: unknown): SecretChanges {
+  const changes = new Map<string, SecretChange>();
+  for (const row of elements(rows).map(elements)) {
+    const [secret, changedAt] = [text(row[0]), count(row[1])];
+    if (secret && changedAt !== undefined && changedAt <= LAST_TIME)
+      changes.set(secret, { changedAt, isNew: row[2] === 1 });
+  }
+  return changes;
+}

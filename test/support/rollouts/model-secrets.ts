@@ -1,0 +1,35 @@
+import type { Writer } from '../../../src/controller/rollouts/real-secrets.ts';
+import type { Clock } from '../../../src/shared/base/clock.ts';
+import type { SecretChange, SecretChanges } from '../../../src/shared/wire/secret-changes.ts';
+import type { KubeObject } from '../chart/rendered-chart.ts';
+
+const WRITER = { namespace: 'platform', serviceAccount: 'writer' };
+
+/** Real Secrets, and the one writer that may write them. The keys are `NAMESPACE/NAME`. */
+export class ModelSecrets {
+  readonly values = new Map<string, string>();
+  readonly changes = new Map<string, SecretChange>();
+  /** What other pods claim, before the writer answers. */
+  readonly claims: [Writer, SecretChanges][] = [];
+  /** A writer of 1.0.0-rc.2 doesn't. */
+  isReporting = true;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  write(secret: string, value: string): void {
+    const isNew = !this.values.has(secret);
+    this.changes.set(secret, { changedAt: this.#clock.wallClock(), isNew });
+    this.values.set(secret, value);
+  }
+
+  reports(): [Writer, SecretChanges][] {
+    return this.isReporting ? [...this.claims, [WRITER, new Map(this.changes)]] : this.claims;
+  }
+
+  allows({ user }: KubeObject): boolean {
+    return user === `system:serviceaccount:${WRITER.namespace}:${WRITER.serviceAccount}`;
+  }
+}
