@@ -1,4 +1,4 @@
-/** docs/how-to/database.md as it is typed, on the installation by `setup` and a real PostgreSQL. */
+/** docs/how-to/database.md and restart.md as they are typed, on the installation by `setup` and a real PostgreSQL. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -162,7 +162,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
   test('the app follows a new database user and a rotated password: it alone restarts, with its grace period', async () => {
     await reader.typed(`vault write database/roles/shop.web default_ttl=50s max_ttl=50s
       kubectl delete ${SHOP} deployment/web --cascade=foreground
-      kubectl apply -f web.yaml`);
+      sed 's/on-change: rollout/on-change: restart/' web.yaml | kubectl apply -f -`);
     const expiring = await environmentOf(await readyPod());
     const next = await environmentOf(await readyPod('0 1'));
     assert.notEqual(next.DB_USER, expiring.DB_USER);
@@ -170,7 +170,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
     const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
     reader.writes('web.yaml', manifestOf(shownIn(EACH_POD), { livenessProbe }));
-    await reader.types(guide('how-to/database', 'One fixed user'));
+    await reader.types(guide('how-to/restart', 'One fixed user'));
     const pod = await readyPod();
     const first = await environmentOf(pod);
     await logIn(first);

@@ -30,7 +30,8 @@ function examplesIn(text: string, heading: string): KubeObject[] {
 
 /** Applies the admission policy to a pod template in the namespace `shop`. Fails if the policy warns of anything. */
 function admit({ metadata, spec }: KubeObject): Promise<KubeObject> {
-  const named = { ...metadata, name: 'web', namespace: 'shop' };
+  const labels = { 'pod-template-hash': '5f6c8d7b' };
+  const named = { labels, ...metadata, name: 'web', namespace: 'shop' };
   return injected(policy, { kind: 'Pod', metadata: named, spec });
 }
 

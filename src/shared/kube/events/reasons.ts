@@ -67,7 +67,7 @@ const TABLE = {
   VaultRolloutStarted: {
     type: 'Normal',
     object: 'workload',
-    meaning: 'A secret has a new version, or a certificate is due. The message names it',
+    meaning: 'A secret has changed, or a certificate or lease is due. The message names it',
   },
   VaultRolloutComplete: {
     type: 'Normal',

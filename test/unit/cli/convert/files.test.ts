@@ -114,7 +114,7 @@ test('each kind of difference is explained once, above all that it concerns', as
   ]);
   assert.equal(code, 0);
   assert.match(printed, /deletionPolicy.*\n.* shop\/a\n.* shop\/b\n/);
-  assert.match(printed, /Reloader.*\n {4}- VaultStaticSecret shop\/app\n/);
+  assert.match(printed, /vault-on-change: rollout.*\n {4}- VaultStaticSecret shop\/app\n/);
   assert.match(printed, /whole secrets.*\n {4}- secret\/shared\/mail for shop\n\n/);
 });
 
