@@ -33,9 +33,10 @@ export const systemClock: Clock = {
   wallClock: () => Date.now(),
   callAt(at, wake) {
     let timer: NodeJS.Timeout;
-    // Node's timers can fire up to a millisecond early, and have a longest time.
+    // Node's timers can fire up to a millisecond early, and have a longest time. Node also rounds a delay down,
+    // so without `ceil`, nearly every timer would wake the process twice.
     const wait = () => {
-      const delay = Math.min(Math.max(0, at - uptimeMs()), LONGEST_TIMER_MS);
+      const delay = Math.min(Math.max(0, Math.ceil(at - uptimeMs())), LONGEST_TIMER_MS);
       timer = setTimeout(() => (uptimeMs() < at ? wait() : wake()), delay);
     };
     wait();
