@@ -17,7 +17,7 @@
 #   spec.imagePullSecrets: Adds the pull secrets of the settings, if there are any.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
-#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
+#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets, and vault-refresh-at for a sidecar.
 #   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
 #   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.

@@ -10,6 +10,7 @@ import type {
   VaultAccess,
 } from '../pod/context/pod-secrets.ts';
 import { SecretReader } from '../pod/secrets/read/reader.ts';
+import { RefreshRequests } from '../pod/secrets/refresh/refresh-requests.ts';
 import { pause } from '../shared/base/clock.ts';
 import { type Api, connectToApi } from './api.ts';
 import { EntryKeeper, type KeeperDeps } from './entry-keeper.ts';
@@ -22,6 +23,7 @@ const LIST_CHECK_MS = 10_000;
 export class Writer implements PodSecrets {
   readonly #deps: KeeperDeps;
   readonly #listFile: string;
+  readonly #requests: RefreshRequests;
   #listText = '';
   /** By the JSON of their entries, so that an unchanged entry keeps what it remembers. */
   #keepers = new Map<string, EntryKeeper>();
@@ -36,12 +38,14 @@ export class Writer implements PodSecrets {
       isReplaced(api, entry, { file: listFile, text: this.#listText });
     this.#deps = { ...deps, api, isListReplaced };
     this.#listFile = listFile;
+    this.#requests = new RefreshRequests(deps);
     this.#useList(deps.readFile(listFile));
   }
 
   /** The sidecar starts without waiting for any Secret, because the leader hears only of a started sidecar's problems. */
   readonly write: PodSecrets['write'] = async (access) => ({
     keepFresh: (token, signal) => {
+      this.#requests.follow(signal);
       this.#followList(access, token, signal).catch((error: unknown) => {
         if (!signal.aborted) throw error;
       });
@@ -92,6 +96,7 @@ export class Writer implements PodSecrets {
     const { serviceAccountLogin } = settings;
     const reader = new SecretReader(this.#deps, { ...access, serviceAccountLogin });
     const reading = { reader, seen: new Map() };
+    const pauseUntilRequest = this.#requests.pauseFor(signal);
     for (;;) {
       const nextAt = await inTurn(() => {
         signal.throwIfAborted();
@@ -100,7 +105,7 @@ export class Writer implements PodSecrets {
       // The token may have been revoked. If it is valid, one entry's denial is no reason to restart the writer.
       if (keeper.problems.all().some(({ reason }) => reason === 'denied'))
         await token.onDenial(async () => false);
-      await pause(clock, nextAt - clock.now(), signal);
+      await pauseUntilRequest(nextAt - clock.now());
     }
   }
 

@@ -200,7 +200,7 @@ injection:
     audience: ''
   # Pods that ask for secrets get a sidecar that renews them, unless their annotation vault-renew says otherwise.
   renew: true
-  # The shortest time that a pod can ask for with the annotation vault-refresh.
+  # The shortest time that a pod can ask for with the annotation vault-refresh. It also limits vault-refresh-at.
   minRefresh: 30s
   # The service mesh of the apps, istio or linkerd. The policies then exclude our container's port and Vault's from it:
   # docs/how-to/meshes.md.

@@ -43,10 +43,12 @@
       c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
 - name: isInjected
   expression: size(variables.injectedEnv) > 0
+# The annotations that our container needs. It also has a file for vault-refresh-at, which may stay empty.
 - name: projectedAnnotations
   expression: |-
     variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
       .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
+      .filter(path, path != 'pod.boostport.com/vault-refresh-at')
 # The apps, without the containers that others have added to the pod after ours.
 - name: injectedApps
   expression: |-
@@ -121,7 +123,7 @@
 - name: followsRealSecrets
   expression: |-
     variables.rollsOutOnChange && size(variables.namedSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations) &&
-    variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'refresh-at', 'warnings'])
+    variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'warnings'])
 # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
 - name: needsNoExplanation
   expression: |-

@@ -1,8 +1,13 @@
+# A sidecar with secrets also follows vault-refresh-at. Its file is empty until someone annotates the running pod.
+- name: annotationFiles
+  expression: |-
+    variables.projectedAnnotations +
+    (variables.isSidecar && variables.initEnv.ANNOTATIONS_PATH != '' ? ['pod.boostport.com/vault-refresh-at'] : [])
 # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
 - name: privateVolumes
   expression: |-
-    (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
-      variables.projectedAnnotations.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+    (size(variables.annotationFiles) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+      variables.annotationFiles.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
     })}]) +
     // The ConfigMap is optional so that our container reports it if it is missing. The kubelet would wait forever.
     (!('templates' in variables.ourAnnotations) ? [] : [{'name': dyn('kubernetes-vault-templates'),

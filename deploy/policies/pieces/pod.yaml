@@ -12,9 +12,11 @@
 - name: annotations
   expression: variables.pod.?metadata.?annotations.orValue({})
 # The annotations pod.boostport.com/vault-*, without that prefix.
+# vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
 - name: ourAnnotations
   expression: |-
-    variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+    variables.annotations.map(key, string(key))
+      .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
       .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
 - name: podOs
   expression: variables.pod.spec.?os.?name.orValue('')

@@ -18,6 +18,7 @@ import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
 import { extendLeases, isRevocable } from './refresh/leases.ts';
+import { RefreshRequests } from './refresh/refresh-requests.ts';
 import { reportVersions } from './refresh/report-versions.ts';
 import { Restarts } from './refresh/restarts.ts';
 import { Rotation } from './refresh/rotation.ts';
@@ -47,7 +48,8 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const kept = loadKeptVersions(deps);
   const store = secretsStore(deps);
-  const writeDeps = { ...deps, plan, kept, restarts, store, run: { hasWritten: false } };
+  const requests = new RefreshRequests(deps);
+  const writeDeps = { ...deps, plan, kept, restarts, requests, store, run: { hasWritten: false } };
   holdAppsBack(writeDeps);
   return {
     write: (...args) => writeSecrets(writeDeps, ...args),
@@ -67,6 +69,7 @@ interface WriteDeps extends PodSecretsDeps {
   readonly plan: SecretPlan;
   readonly kept: KeptVersions;
   readonly restarts: Restarts;
+  readonly requests: RefreshRequests;
   readonly store: SecretsStore;
   /** Whether this run of the container has written the files, with any token. */
   readonly run: { hasWritten: boolean };

@@ -41,6 +41,8 @@ export interface Settings extends LoginSettings {
   readonly revision: RevisionSettings | undefined;
   /** How often the sidecar reads secrets again, and checks that its token and leases are not revoked. */
   readonly refreshMs: number;
+  /** In the long run, the annotation `vault-refresh-at` causes at most one refresh in this time. */
+  readonly minRefreshMs: number;
   /** A directory that the app does not mount. A sidecar saves its token and leases there, to resume after a restart. */
   readonly statePath: string | undefined;
   /** Whether a secret or field that doesn't exist is waited for until the timeout, instead of ending the container. */
@@ -76,6 +78,8 @@ const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 /** After a run of more than ten minutes, the kubelet restarts a container without any back-off. */
 const WAITING_TIMEOUT_MS = 30 * 60_000;
 const DEFAULT_REFRESH_MS = 5 * 60_000;
+/** The admission policy sets SECRETS_MIN_REFRESH only if `injection.minRefresh` differs from this. */
+const DEFAULT_MIN_REFRESH_MS = 30_000;
 const NO_TOKEN = 'no token is retrieved (RETRIEVE_TOKEN is false)';
 const NO_VAULT_ADDR_WARNING =
   'VAULT_ADDR is not set: anyone who can reach this port can choose the Vault that gets the role_id and gives the app its secrets';
@@ -119,6 +123,7 @@ export function readSettings(
     reportVersions,
     waitForSecrets,
     refreshMs: readRefreshMs(environment),
+    minRefreshMs: reader.parsed('SECRETS_MIN_REFRESH', parseTimeout) ?? DEFAULT_MIN_REFRESH_MS,
     statePath: reader.text('STATE_PATH'),
     timeoutMs:
       reader.parsed('TIMEOUT', parseTimeout) ??

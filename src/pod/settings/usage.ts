@@ -48,6 +48,7 @@ Secrets as files:
   WRITE_TOKEN          whether to write vault-token (true without secrets, false with them)
   WAIT_FOR_SECRETS     true: wait for a missing secret or field until TIMEOUT, by default 30m then (false)
   SECRETS_REFRESH      KEEP_RENEWING: how often secrets are read again, or checked for revocation (5m)
+  SECRETS_MIN_REFRESH  KEEP_RENEWING: time between refreshes if vault-refresh-at keeps changing (30s)
   NOTIFY_URL           KEEP_RENEWING: address in this pod that gets a POST when a file has changed
   REPORT_VERSIONS      true: name the secrets' versions in the termination message, for rollouts (false)
   VERSIONS_PATH        REPORT_VERSIONS: directory of the ConfigMap kubernetes-vault-versions; the versions

@@ -124,6 +124,13 @@ const TABLE = {
     format: 'duration',
     isSilentOnWorkload: true,
   },
+  refreshAt: {
+    name: 'vault-refresh-at',
+    topic: 'changes',
+    value: 'Any new value, such as the time',
+    effect: 'On a running pod, [checks its secrets now](#refresh-now)',
+    worksWithInjector: true,
+  },
   keepAlive: {
     name: 'vault-keep-alive',
     topic: 'changes',
@@ -244,6 +251,7 @@ export const SPELLING_HINTS: readonly (readonly [AnnotationName, RegExp?])[] = [
   ['vault-limits-memory', /mem|limit/],
   ['vault-folder', /fold|dir|path|mount/],
   ['vault-templates', /templ|config.?map/],
+  ['vault-refresh-at', /refr.*(at|now)$/],
   ['vault-refresh', /refr|interval/],
   ['vault-on-change', /rollout/],
   ['vault-as-secret', /as.?sec/],

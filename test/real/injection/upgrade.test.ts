@@ -160,7 +160,8 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
 
 /**
  * What that release did not add to a pod: a sidecar's state, Velero's annotation, the empty defaults of variables, the
- * note for the doctor about the image's tag, the log level, and the variable and probes of a pod that waits.
+ * note for the doctor about the image's tag, the log level, the variable and probes of a pod that waits, and the file
+ * for vault-refresh-at.
  */
 function withoutAdditions(pod: KubeObject): KubeObject {
   const names = [
@@ -173,7 +174,9 @@ function withoutAdditions(pod: KubeObject): KubeObject {
     'WAIT_FOR_SECRETS',
   ];
   const isAdded = (one: KubeObject) =>
-    names.includes(one.name) || Object.keys(one).join() === 'name';
+    names.includes(one.name) ||
+    one.path === 'pod.boostport.com/vault-refresh-at' ||
+    Object.keys(one).join() === 'name';
   const annotations = { ...pod.annotations, 'backup.velero.io/backup-volumes-excludes': undefined };
   return JSON.parse(JSON.stringify({ ...pod, annotations }), (key, value) => {
     if (key === 'timeoutSeconds' || key === 'httpHeaders') return undefined;

@@ -82,7 +82,7 @@ export function prepareInitContainer(
   const projected = spec.volumes.flatMap((volume: KubeObject) => volume.downwardAPI?.items ?? []);
   for (const { path } of projected) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), metadata.annotations[path]);
+    writeFileSync(join(folder, path), metadata.annotations[path] ?? '');
   }
   const env = envOf(spec.initContainers[0]);
   if ('STATE_PATH' in env) {

@@ -166,6 +166,12 @@ export const SERVED = {
     { ...agentPod().metadata.annotations, 'pod.boostport.com/vault-keep-alive': 'false' },
     {},
   ),
+  refreshed: ourPod({ env: ENV, 'refresh-at': '2026-12-30 12:00' }),
+  agentRefreshed: pod(
+    '',
+    { ...agentPod().metadata.annotations, 'pod.boostport.com/vault-refresh-at': 'now' },
+    {},
+  ),
   agentOnce: agentPod(
     {
       'agent-pre-populate-only': 'true',

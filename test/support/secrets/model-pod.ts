@@ -15,6 +15,8 @@ export interface ModelPodSpec {
   readonly secrets?: string;
   /** The annotation vault-as-secret. */
   readonly asSecret?: string;
+  /** The annotation vault-refresh-at. If this is undefined, it has no file, as under an older policy. */
+  readonly refreshAt?: string;
   /** Volumes that replace Secrets, besides that of the variables. SECRET_REFERENCES in `environment` describes them. */
   readonly volumes?: readonly string[];
   /** Whether the pod has the annotation vault-on-change: restart. */
@@ -71,6 +73,7 @@ export class ModelPod implements Disposable {
     if (spec.env) writeFileSync(join(annotations, 'vault-env'), spec.env);
     if (spec.secrets) writeFileSync(join(annotations, 'vault-secrets'), spec.secrets);
     if (spec.asSecret) writeFileSync(join(annotations, 'vault-as-secret'), spec.asSecret);
+    if (spec.refreshAt !== undefined) this.setRefreshAt(spec.refreshAt);
     for (const name of spec.volumes ? ['kubernetes-vault-env', ...spec.volumes] : [])
       mkdirSync(this.path(`volumes/${name}`), { recursive: true });
     writeFileSync(this.path('jwt'), vault.acceptedJwt);
@@ -99,6 +102,10 @@ export class ModelPod implements Disposable {
   file(name: string): string | undefined {
     const path = this.path(`volume/${name}`);
     return existsSync(path) ? readFileSync(path, 'utf8') : undefined;
+  }
+
+  setRefreshAt(value: string): void {
+    writeFileSync(this.path('annotations/pod.boostport.com/vault-refresh-at'), value);
   }
 
   /** What a container would get if it started now. */

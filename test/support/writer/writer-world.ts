@@ -1,3 +1,5 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { stoppable } from '../../../src/shared/base/clock.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
 import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
@@ -128,11 +130,18 @@ export class WriterPod {
 
   constructor(world: WriterWorld, syncVolume: () => string) {
     [this.#world, this.syncVolume, this.#listFile] = [world, syncVolume, syncVolume()];
+    this.setRefreshAt('');
     this.#run = this.#start();
   }
 
   get log(): string {
     return JSON.stringify(this.#run.lines);
+  }
+
+  setRefreshAt(value: string): void {
+    const folder = join(dirname(this.#listFile), 'pod.boostport.com');
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(join(folder, 'vault-refresh-at'), value);
   }
 
   /** Requests that are on their way still arrive. */
@@ -180,6 +189,7 @@ export class WriterPod {
       environment: {
         KEEP_RENEWING: 'true',
         SECRETS_REFRESH: '1m',
+        ANNOTATIONS_PATH: volume,
         TEMPLATES_PATH: volume,
         CREDENTIALS_PATH: volume,
       },

@@ -18,6 +18,7 @@ import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
 import { createsSecret, dueInMs, endNow } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
+import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
 
 export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 /** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
@@ -25,6 +26,7 @@ export const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherDeps extends PodSecretsDeps {
   readonly reader: SecretReader;
+  readonly requests: RefreshRequests;
   /** The state of the Vault token that reads the secret. */
   readonly tokenState: TokenState;
   /** The answers whose leases were revoked before they expired. */
@@ -48,6 +50,7 @@ export class SecretRefresher {
   requested: RequestedSecret;
   readonly #deps: RefresherDeps;
   readonly #signal: AbortSignal;
+  readonly #pauseUntilRequest: PauseUntilRequest;
   #failure: UnnamedProblem | undefined;
   #renewalDenied: UnnamedProblem | undefined;
   /** Whether Vault has served this secret to this refresher. An answer restored from saved state does not count. */
@@ -57,6 +60,7 @@ export class SecretRefresher {
     this.#deps = deps;
     this.requested = requested;
     this.#signal = signal;
+    this.#pauseUntilRequest = deps.requests.pauseFor(signal);
   }
 
   /** Returns this secret's problems, attributed to the file or variable `name` that uses the secret. */
@@ -117,7 +121,14 @@ export class SecretRefresher {
       checkAt =
         clock.now() + Math.min(refreshDelayMs(this.#deps), this.#failure ? RECHECK_MS : Infinity);
     }
-    await pause(clock, dueAt - clock.now(), this.#signal);
+    await this.#pauseBeforeRead(dueAt - clock.now());
+  }
+
+  /** The annotation `vault-refresh-at` ends this pause, unless the read would issue a lease or a certificate. */
+  #pauseBeforeRead(ms: number): Promise<void> {
+    return this.#createsSecret()
+      ? pause(this.#deps.clock, ms, this.#signal)
+      : this.#pauseUntilRequest(ms);
   }
 
   /**
@@ -213,7 +224,7 @@ export class SecretRefresher {
           error instanceof RetryableVaultError && error.status === 500 && this.#createsSecret();
         this.#recordFailure(hasEngineFailed ? 'rejected' : problemReasonOf(explained), time);
       }
-      await pause(clock, backoffDelay(RETRY_BACKOFF, failures, random()), this.#signal);
+      await this.#pauseBeforeRead(backoffDelay(RETRY_BACKOFF, failures, random()));
     }
   }
 

@@ -29,6 +29,7 @@ import { AppVariables, emptyVariables, type ReplacedValue } from './app-variable
 import { expiresAt } from './due-time.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
+import type { RefreshRequests } from './refresh-requests.ts';
 import { problemReasonOf, SecretRefresher } from './refresher.ts';
 import type { Restarts } from './restarts.ts';
 import type { SecretsState, SecretsStore } from './saved-secrets.ts';
@@ -36,6 +37,7 @@ import type { SecretsState, SecretsStore } from './saved-secrets.ts';
 interface RotationDeps extends PodSecretsDeps, OutputDeps {
   readonly plan: SecretPlan;
   readonly restarts: Restarts;
+  readonly requests: RefreshRequests;
   /** The state of the Vault token that reads the secrets. */
   readonly tokenState: TokenState;
   readonly store: SecretsStore;
@@ -88,6 +90,7 @@ export class Rotation implements SecretRotation {
     setMaxListeners(0, signal);
     // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
     signal.addEventListener('abort', () => this.#cancelExpiryTimer?.());
+    deps.requests.follow(signal);
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
     this.#recordOutputs(rendered, outputs, { fromSavedState: restored.outputs.length > 0 });
     if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());

@@ -20,6 +20,7 @@ import {
   LOGINS,
   MISTAKES,
   ourPod,
+  podAskingFor,
   RESTART,
   SERVED,
   SERVED_WITH_LOGINS,
@@ -33,6 +34,7 @@ const roleIds = [
   { approle: 'billing', namespaces: '^billing$', roleId: 'id-of-billing' },
 ];
 const policy = policyWith({ roleIds });
+const FROM_VAULT = { name: 'from-vault.db', key: 'password' };
 const names = (list: { name: string }[] = []) => list.map(({ name }) => name);
 const initOf = async (pod: object, by = policy) => (await injected(by, pod)).spec.initContainers[0];
 
@@ -69,6 +71,42 @@ test('containers that vault-containers leaves out get neither variables nor file
   const [a, b, c] = (await injected(policy, SERVED.chosen)).spec.containers;
   assert.deepEqual(a, SERVED.chosen.spec.containers[0]);
   assert.deepEqual(names([...b.env, ...c.env]), ['DB_PASSWORD', 'DB_PASSWORD']);
+});
+
+test('a sidecar with secrets gets a file for vault-refresh-at, whether or not the pod has it yet', async () => {
+  for (const [pod, hasFile] of [
+    [SERVED.files, true],
+    [SERVED.refreshed, true],
+    [SERVED.agent, true],
+    [SERVED.agentRefreshed, true],
+    [ourPod({}, withApp({ env: [{ name: 'A', valueFrom: { secretKeyRef: FROM_VAULT } }] })), true],
+    [SERVED.once, false],
+    [SERVED.agentOnce, false],
+    [SERVED.renewedToken, false],
+  ] as const) {
+    const by = policyWith({ roleIds, fromVault: 'secret/apps/{namespace}' });
+    const { volumes } = (await injected(by, pod)).spec;
+    assert.equal(JSON.stringify(volumes).includes('vault-refresh-at'), hasFile);
+  }
+});
+
+test('vault-refresh-at causes no warning, even on a pod that asks for nothing', async () => {
+  const unrelated = podAskingFor({ 'refresh-at': 'now' });
+  for (const pod of [SERVED.refreshed, SERVED.agentRefreshed, unrelated])
+    assert.equal((await inject(policy, pod, { agentAnnotations: true })).stderr, '');
+});
+
+test('a sidecar learns injection.minRefresh, unless that is its default', async () => {
+  for (const [minRefresh, expected] of [
+    ['30s', undefined],
+    ['2m', '2m'],
+    ['0s', '1s'],
+  ] as const) {
+    for (const pod of [SERVED.files, SERVED.agent]) {
+      const init = await initOf(pod, policyWith({ roleIds, minRefresh }));
+      assert.equal(envOf(init).SECRETS_MIN_REFRESH, expected);
+    }
+  }
 });
 
 test('secrets get a sidecar, unless the pod or the settings say otherwise', async () => {

@@ -19,7 +19,7 @@
 #   spec.imagePullSecrets: Adds the pull secrets of the settings, if there are any.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
-#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets.
+#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets, and vault-refresh-at for a sidecar.
 #   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
 #   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
@@ -164,9 +164,11 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
+    # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+        variables.annotations.map(key, string(key))
+          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
     - name: podOs
       expression: variables.pod.spec.?os.?name.orValue('')
@@ -242,7 +244,7 @@ spec:
         request.kind.kind == 'Event'
           ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
         : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
-          variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
 
     # The references in `env`, with their positions, and the volumes that have a reference.
@@ -699,6 +701,9 @@ spec:
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
+          // The image's default is 30s, and it accepts no 0s.
+          'SECRETS_MIN_REFRESH': !variables.isSidecar || variables.minRefresh == '30s' ? ''
+            : duration(variables.minRefresh) < duration('1s') ? '1s' : variables.minRefresh,
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'CONTROLLERS_ADDRESS': variables.loginMethod == 'namespace' && !variables.pod.spec.?hostNetwork.orValue(false)
             ? string(variables.namespaceRoles[?'controllers'].orValue('')) : '',
@@ -785,11 +790,16 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
+    # A sidecar with secrets also follows vault-refresh-at. Its file is empty until someone annotates the running pod.
+    - name: annotationFiles
+      expression: |-
+        variables.projectedAnnotations +
+        (variables.isSidecar && variables.initEnv.ANNOTATIONS_PATH != '' ? ['pod.boostport.com/vault-refresh-at'] : [])
     # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
-        (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
-          variables.projectedAnnotations.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+        (size(variables.annotationFiles) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+          variables.annotationFiles.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
         })}]) +
         // The ConfigMap is optional so that our container reports it if it is missing. The kubelet would wait forever.
         (!('templates' in variables.ourAnnotations) ? [] : [{'name': dyn('kubernetes-vault-templates'),

@@ -101,9 +101,11 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
+    # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+        variables.annotations.map(key, string(key))
+          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
     - name: podOs
       expression: variables.pod.spec.?os.?name.orValue('')
@@ -142,7 +144,7 @@ spec:
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: asksAgent
       expression: |-
-        variables.canInject && variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
         'agent-inject' in variables.agentFlags && variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: role
@@ -503,6 +505,9 @@ spec:
           'KEEP_RENEWING': variables.isSidecar ? 'true' : '',
           // A restarted sidecar gets no push that names Vault, so it can resume only if the settings have VAULT_ADDR.
           'STATE_PATH': variables.isSidecar && 'VAULT_ADDR' in variables.env ? '/var/run/kubernetes-vault/state' : '',
+          // The image's default is 30s, and it accepts no 0s.
+          'SECRETS_MIN_REFRESH': !variables.isSidecar || variables.minRefresh == '30s' ? ''
+            : duration(variables.minRefresh) < duration('1s') ? '1s' : variables.minRefresh,
           'LISTEN_PORT': variables.port == variables.defaultPort ? '' : string(variables.port),
           'CONTROLLERS_ADDRESS': variables.loginMethod == 'namespace' && !variables.pod.spec.?hostNetwork.orValue(false)
             ? string(variables.namespaceRoles[?'controllers'].orValue('')) : '',
@@ -597,11 +602,16 @@ spec:
         : dyn(['requests', 'limits'].filter(kind, variables.finalSizes.exists(final, final[kind] != '')).transformMapEntry(i, kind, {kind:
           variables.finalSizes.filter(final, final[kind] != '').transformMapEntry(j, final, {final.name: final[kind]})}))
 
+    # A sidecar with secrets also follows vault-refresh-at. Its file is empty until someone annotates the running pod.
+    - name: annotationFiles
+      expression: |-
+        variables.projectedAnnotations +
+        (variables.isSidecar && variables.initEnv.ANNOTATIONS_PATH != '' ? ['pod.boostport.com/vault-refresh-at'] : [])
     # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
-        (size(variables.projectedAnnotations) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
-          variables.projectedAnnotations.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
+        (size(variables.annotationFiles) == 0 ? [] : [{'name': dyn('kubernetes-vault-annotations'), 'downwardAPI': dyn({'items':
+          variables.annotationFiles.map(key, {'path': dyn(key), 'fieldRef': dyn({'fieldPath': "metadata.annotations['" + key + "']"})})
         })}]) +
         // The ConfigMap is optional so that our container reports it if it is missing. The kubelet would wait forever.
         (!('templates' in variables.ourAnnotations) ? [] : [{'name': dyn('kubernetes-vault-templates'),

@@ -105,9 +105,11 @@ spec:
     - name: annotations
       expression: variables.pod.?metadata.?annotations.orValue({})
     # The annotations pod.boostport.com/vault-*, without that prefix.
+    # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
     - name: ourAnnotations
       expression: |-
-        variables.annotations.map(key, string(key)).filter(key, key.startsWith('pod.boostport.com/vault-'))
+        variables.annotations.map(key, string(key))
+          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
           .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
     - name: podOs
       expression: variables.pod.spec.?os.?name.orValue('')
@@ -178,7 +180,7 @@ spec:
         request.kind.kind == 'Event'
           ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
         : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
-          variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
 
     - name: volumeReferences
@@ -356,7 +358,7 @@ spec:
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: injector_asksAgent
       expression: |-
-        variables.canInject && variables.ourAnnotations.all(key, key in ['keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
         'agent-inject' in variables.injector_agentFlags && variables.injector_agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: injector_role
@@ -686,12 +688,12 @@ spec:
             'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
             'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
             'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh',
-            'pod.boostport.com/vault-keep-alive', 'pod.boostport.com/vault-requests-cpu',
-            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
-            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
-            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
-            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
-            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+            'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
+            'pod.boostport.com/vault-requests-cpu', 'pod.boostport.com/vault-limits-cpu',
+            'pod.boostport.com/vault-requests-memory', 'pod.boostport.com/vault-limits-memory',
+            'pod.boostport.com/vault-requests-ephemeral-storage', 'pod.boostport.com/vault-limits-ephemeral-storage',
+            'pod.boostport.com/vault-init-port', 'pod.boostport.com/vault-agent-annotations',
+            'pod.boostport.com/vault-init-container', 'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
@@ -701,10 +703,10 @@ spec:
         [
           ['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
-          ['templates', 'templ|config.?map'], ['refresh', 'refr|interval'], ['on-change', 'rollout'],
-          ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'],
-          ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
-          ['containers', 'con|ainer'], ['init-port', 'port']
+          ['templates', 'templ|config.?map'], ['refresh-at', 'refr.*(at|now)$'], ['refresh', 'refr|interval'],
+          ['on-change', 'rollout'], ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'],
+          ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'],
+          ['init-container', 'init.*con'], ['containers', 'con|ainer'], ['init-port', 'port']
         ]
     - name: unknownAnnotations
       expression: |-
@@ -721,10 +723,12 @@ spec:
           c.spec.?volumeMounts.orValue([]).exists(one, one.name == 'kubernetes-vault')).map(c, c.spec.env).flatten()
     - name: isInjected
       expression: size(variables.injectedEnv) > 0
+    # The annotations that our container needs. It also has a file for vault-refresh-at, which may stay empty.
     - name: projectedAnnotations
       expression: |-
         variables.pod.spec.?volumes.orValue([]).filter(one, one.name == 'kubernetes-vault-annotations')
           .map(one, one.?downwardAPI.?items.orValue([]).map(item, item.path)).flatten()
+          .filter(path, path != 'pod.boostport.com/vault-refresh-at')
     # The apps, without the containers that others have added to the pod after ours.
     - name: injectedApps
       expression: |-
@@ -799,7 +803,7 @@ spec:
     - name: followsRealSecrets
       expression: |-
         variables.rollsOutOnChange && size(variables.namedSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations) &&
-        variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'refresh-at', 'warnings'])
+        variables.ourAnnotations.all(key, key in ['on-change', 'versions', 'warnings'])
     # The pod is about to be served, asks for nothing, has a warning about a reference already, or has opted out.
     - name: needsNoExplanation
       expression: |-
