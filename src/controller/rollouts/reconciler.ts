@@ -18,6 +18,7 @@ import { EventReporter } from './report/event-reporter.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { TrackedWorkloads } from './tracked-workloads.ts';
+import { secretsOf } from './vault-view.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import {
@@ -66,6 +67,8 @@ export class Reconciler implements Disposable {
   readonly #unversioned: Unversioned;
   readonly #loop: Disposable;
   readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped));
+  /** The UIDs of the pods whose annotation `vault-refresh-at` has changed since the last tick. */
+  readonly #requestingPods = new Set<string>();
   #havePodsChanged = true;
   #haveSecretsChanged = false;
 
@@ -98,6 +101,10 @@ export class Reconciler implements Disposable {
     });
   }
 
+  requestCheck(uid: string): void {
+    this.#requestingPods.add(uid);
+  }
+
   workloads(): TrackedWorkload[] {
     return this.#workloads.all().filter((workload) => workload.isReportable());
   }
@@ -113,6 +120,7 @@ export class Reconciler implements Disposable {
       const nextTickAt = clock.now() + TICK_MS;
       if (this.#term.isValid(clock.now())) {
         if (this.#havePodsChanged || tick % REGROUP_EVERY_TICKS === 0) this.#groupPodsByOwner();
+        if (this.#requestingPods.size > 0) this.#passOnRequests();
         const [hasNewVersions] = await Promise.all([
           this.#poller.poll(signal),
           this.#fetchWorkloads(signal),
@@ -158,6 +166,16 @@ export class Reconciler implements Disposable {
     this.#workloads.setPods(this.#pods.values(), settings, clock.wallClock());
     this.#poller.setPaths(this.#workloads.pathsByNamespace());
     this.#realSecrets.setPods(this.#pods.values());
+  }
+
+  /** A request covers the pod's whole workload, because a pod that fails on a wrong value reports no secrets. */
+  #passOnRequests(): void {
+    for (const workload of this.#workloads.all()) {
+      if (!workload.pods.some(({ uid }) => this.#requestingPods.has(uid))) continue;
+      const paths = secretsOf(workload).map(({ metadataPath }) => metadataPath);
+      this.#poller.request(workload.owner.namespace, paths);
+    }
+    this.#requestingPods.clear();
   }
 
   /** Workloads that are not up to date go first, beginning with the one that was fetched longest ago. */

@@ -50,6 +50,9 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });
     this.work?.markPodsChanged();
+    // Only a change is a request. A new pod has just read its secrets, and a new leader polls all paths anyway.
+    if (previous && pod.refreshRequest && pod.refreshRequest !== previous.refreshRequest)
+      this.work?.requestCheck(uid);
   }
 
   protected forget(uid: string): void {

@@ -1,5 +1,6 @@
 import type { Clock } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
+import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -49,11 +50,20 @@ interface PolledSecret {
   hasFailed?: boolean;
 }
 
+/** What one namespace has asked for with the annotation `vault-refresh-at`. */
+interface Requests {
+  readonly waiting: Set<PolledSecret>;
+  readonly limit: TokenBucket;
+}
+
 /**
  * Rollouts may send Vault 10 requests a second in total. One of those is reserved for the check of Vault's health that
  * precedes a rollout, which leaves 9 for polling.
  */
 const MAX_READS_PER_SECOND = 9;
+/** Requested reads come on top of those, so that they never delay another namespace's regular polls. */
+const MAX_REQUESTED_READS_PER_SECOND = 5;
+const REQUESTED_READS_PER_NAMESPACE = { burst: 30, perSecond: 1 / 5 };
 export const MAX_PATHS_PER_NAMESPACE = 1_000;
 /**
  * Several writes in a row should cause one rollout. So a version has settled only when it has been the latest for
@@ -68,6 +78,8 @@ const RETRY_MS = 5_000;
 export class VersionPoller {
   readonly #deps: PollerDeps;
   #secrets = new Map<string, PolledSecret>();
+  /** By namespace, in the order of their turns. */
+  readonly #requests = new Map<string, Requests>();
   /** The most recent request, for whichever secret, failed with a temporary error. */
   #isVaultFailing = false;
 
@@ -95,6 +107,27 @@ export class VersionPoller {
         this.#secrets.set(path, previous.get(path) ?? added);
       }
     }
+    for (const [namespace, { waiting }] of this.#requests) {
+      if (!pathsByNamespace.has(namespace)) this.#requests.delete(namespace);
+      for (const secret of waiting) if (!this.#secrets.has(secret.path)) waiting.delete(secret);
+    }
+  }
+
+  /** Has these paths read ahead of their time. If the namespace has asked for too much, they wait. */
+  request(namespace: string, paths: readonly string[]): void {
+    const { burst, perSecond } = REQUESTED_READS_PER_NAMESPACE;
+    const requests = this.#requests.get(namespace) ?? {
+      waiting: new Set(),
+      limit: new TokenBucket(perSecond, burst),
+    };
+    this.#requests.set(namespace, requests);
+    const { waiting } = requests;
+    const before = waiting.size;
+    for (const secret of paths.flatMap((path) => this.#secrets.get(path) ?? []))
+      waiting.add(secret);
+    if (waiting.size === before) return;
+    const message = 'vault-refresh-at has changed: checking for new versions of secrets';
+    this.#deps.logger.info({ namespace, secrets: waiting.size }, message);
   }
 
   /**
@@ -106,10 +139,37 @@ export class VersionPoller {
     const now = this.#deps.clock.now();
     const due = [...this.#secrets.values()].filter(({ nextPollAt }) => nextPollAt <= now);
     due.sort((a, b) => a.nextPollAt - b.nextPollAt);
-    const batch = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
+    const regular = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
+    const requested = this.#takeRequested(now);
+    const batch = [...new Set([...regular, ...requested.map(({ secret }) => secret)])];
     const before = batch.map(({ result }) => fingerprint(result));
     await Promise.all(batch.map((secret) => this.#read(secret, signal)));
+    // A rollout needs a second read once the version has settled, which must not queue behind the regular polls.
+    for (const { secret, waiting } of requested)
+      if (secret.unsettledSince !== undefined) waiting.add(secret);
     return batch.some(({ result }, index) => fingerprint(result) !== before[index]);
+  }
+
+  /** Takes one secret from each namespace in turn. */
+  #takeRequested(now: number): { secret: PolledSecret; waiting: Set<PolledSecret> }[] {
+    const taken = [];
+    // An early read that finds the same version would count it as settled.
+    const isReadable = ({ unsettledSince, nextPollAt }: PolledSecret) =>
+      unsettledSince === undefined || nextPollAt <= now;
+    for (const [namespace, requests] of this.#requests) {
+      if (taken.length === MAX_REQUESTED_READS_PER_SECOND) break;
+      const { waiting, limit } = requests;
+      if (limit.allowsAt(now) > now) continue;
+      const secret = [...waiting].find(isReadable);
+      if (secret === undefined) continue;
+      limit.take(now);
+      waiting.delete(secret);
+      taken.push({ secret, waiting });
+      // This moves the namespace to the end, where the loop reaches it again.
+      this.#requests.delete(namespace);
+      this.#requests.set(namespace, requests);
+    }
+    return taken;
   }
 
   async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {

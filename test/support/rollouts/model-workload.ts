@@ -45,6 +45,7 @@ interface ModelledPod {
   state: 'pending' | 'starting' | 'ready' | 'crashing';
   stateSince: number;
   restarts: number;
+  refreshAt?: string | undefined;
 }
 
 export interface ModelDeps {
@@ -112,6 +113,11 @@ export class ModelWorkload {
     if (!isByController) return;
     this.patchedAt = this.#now();
     this.ofKubectl.delete('versionsAnnotation');
+  }
+
+  /** `kubectl annotate pods` */
+  setRefreshAt(value: string | undefined, pods = this.pods): void {
+    for (const pod of pods) pod.refreshAt = value;
   }
 
   /** `kubectl apply` */
@@ -275,7 +281,11 @@ export class ModelWorkload {
           [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']:
             kind === 'Pod' ? undefined : hash,
         },
-        annotations: { ...annotationsOf(template), ...(isOurs && LOGIN) },
+        annotations: {
+          ...annotationsOf(template),
+          ...(isOurs && LOGIN),
+          [ANNOTATION.refreshAt]: pod.refreshAt,
+        },
         ownerReferences:
           kind === 'Pod' || this.hasOrphans ? [] : [{ ...owner, apiVersion, controller: true }],
       },

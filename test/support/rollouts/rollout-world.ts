@@ -177,7 +177,7 @@ export class RolloutWorld {
     for (const workload of this.workloads) {
       for (const pod of workload.pods) {
         const uid = `${workload.spec.namespace}/${pod.name}`;
-        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans}`;
+        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans} ${pod.refreshAt}`;
         gone.delete(uid);
         if (this.#sentPods.get(uid) === state) continue;
         this.#sentPods.set(uid, state);
