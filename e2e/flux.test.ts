@@ -164,7 +164,7 @@ describe('Flux', {
     await step('1. Write a new value, and destroy the old ones');
     await app.event(/^VaultVersionLost/);
     // `status` exits with 1 while there is a problem.
-    const status = () => step('2. See who still has the old value').catch(String);
+    const status = () => step('3. See who still has the old value').catch(String);
     const holder = (await app.pods()).find(isReady)?.metadata.name;
     assert.match(
       await status(),
@@ -174,7 +174,7 @@ describe('Flux', {
       await app.event(FAILING_RELEASE),
       adviceFor('VaultRolloutBlocked', 'failing-release, new release, from Git'),
     );
-    await step('3. Delete the pods that remain');
+    await step('4. Delete the pods that remain');
     await lasts(app, 'new-value', 1);
     assert.doesNotMatch(await status(), messageFor('VaultVersionLost', 'version-lost', app.secret));
     await release(app, {});
