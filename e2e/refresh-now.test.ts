@@ -106,8 +106,10 @@ describe('refresh now', { skip: !isOwnCluster() && "changes the node's packet fi
     await step('1. Write a new value, and destroy the old ones');
     const startedAt = Date.now();
     await step('2. Tell the pods');
+    // On a busy machine, kubectl takes seconds to start, so the times count from its end.
+    const annotatedAt = Date.now();
     await web.until('the rollout starts', async () => (await web.generation()) > 1);
-    const rolloutMs = Date.now() - startedAt;
+    const rolloutMs = Date.now() - annotatedAt;
     t.diagnostic(`rollout: ${rolloutMs} ms`);
 
     const timeInLog = (target: string, time: RegExp) =>
@@ -123,8 +125,8 @@ describe('refresh now', { skip: !isOwnCluster() && "changes the node's packet fi
     ]);
     for (const name of Object.keys(PODS))
       times.set(name, await timeInLog(name, /has the new value/));
-    for (const [name, at] of times) t.diagnostic(`${name}: ${at - startedAt} ms`);
-    const late = [...times].filter(([, at]) => at - startedAt > 5_000).map(([name]) => name);
+    for (const [name, at] of times) t.diagnostic(`${name}: ${at - annotatedAt} ms`);
+    const late = [...times].filter(([, at]) => at - annotatedAt > 5_000).map(([name]) => name);
     assert.deepEqual(rolloutMs > 15_000 ? [...late, 'rollout'] : late, []);
 
     const value = await kubectl('get', 'secret/api', SHOP, '-o=jsonpath={.data.key}');

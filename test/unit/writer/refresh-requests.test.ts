@@ -5,14 +5,14 @@ import { WriterWorld } from '../../support/writer/writer-world.ts';
 
 const DB = { from: ['secret/db'] };
 
-test('a request updates every Secret within 2 s, and issues no certificate', async () => {
+test('a request updates every Secret within 3 s, and issues no certificate', async () => {
   using world = new WriterWorld();
   world.vault.kv.set('db', { password: 'one' });
   const keys = { 'tls.crt': 'pki/issue/web#certificate common_name=a.test' };
   const pod = await world.start({ db: DB, tls: { ...DB, keys } });
   world.vault.kv.set('db', { password: 'two' });
   pod.setRefreshAt('12:00');
-  await world.passes(2);
+  await world.passes(3);
   const passwords = ['db', 'tls'].map((name) => world.valuesOf(name)?.['password']);
   assert.deepEqual([passwords, world.certificatesIssued], [['two', 'two'], 1]);
   assert.match(pod.log, /vault-refresh-at has changed/);

@@ -11,9 +11,10 @@ import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
 const ANNOTATION: AnnotationName = 'vault-refresh-at';
 /**
  * The file is polled, because a watch would take an inotify instance. Linux allows each user 128 of those on the whole
- * node by default, and all sidecars run as the same user, or share theirs with the apps.
+ * node by default, and all sidecars run as the same user, or share theirs with the apps. The kubelet needs up to a
+ * second to write the file, so this time keeps a refresh within 5 s. At 2 s, an idle sidecar's CPU grew by about a tenth.
  */
-const CHECK_MS = 2_000;
+const CHECK_MS = 3_000;
 /** Someone who corrects a mistake may ask again at once. Further requests are served one per SECRETS_MIN_REFRESH. */
 const BURST = 3;
 
@@ -85,7 +86,6 @@ export class RefreshRequests {
     for (const listener of this.#listeners) listener();
   }
 
-  /** With an encoding, Node reads the file in one native call. That costs an idle sidecar far less than `readFile`. */
   #read(): string | undefined {
     const file = this.#file;
     return file ? tryOr(undefined, () => readFileSync(file, 'utf8')) : undefined;

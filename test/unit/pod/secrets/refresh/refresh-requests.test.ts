@@ -18,11 +18,11 @@ async function anIdlePod(spec: ModelPodSpec = {}) {
   });
 }
 
-test('a new value updates the files within 2 s, and asks nothing about a lease', async () => {
+test('a new value updates the files within 3 s, and asks nothing about a lease', async () => {
   using it = await anIdlePod({ secrets: `a = ${KV}#a\n${USER_FILE}` });
   it.change('two');
   it.pod.setRefreshAt('12:00');
-  await it.passes(2);
+  await it.passes(3);
   assert.deepEqual([it.pod.file('a'), it.pod.file('user')], ['two', 'user-1']);
   await it.passes(300);
   assert.deepEqual(it.vault.requests, [KV]);
@@ -36,7 +36,7 @@ test('neither a value from the template nor its removal is a request', async () 
   await it.passes(60);
   assert.equal(it.reads(), 0);
   it.pod.setRefreshAt('old');
-  await it.passes(2);
+  await it.passes(3);
   assert.equal(it.reads(), 1);
 });
 
@@ -74,22 +74,21 @@ for (const moment of ['first', 'requested']) {
     assert.equal(it.reads(), 1);
     it.change('two');
     it.pod.setRefreshAt('2');
-    await it.passes(2);
+    await it.passes(3);
     answered.resolve();
-    await it.passes(2);
+    await it.passes(3);
     assert.equal(it.pod.file('a'), 'two');
   });
 }
 
 test('a request ends the wait before a failed read is repeated', async () => {
-  using it = await anIdlePod();
+  using it = await anIdlePod({ environment: { SECRETS_REFRESH: '1m' } });
   it.vault.kv.delete('app');
-  it.pod.setRefreshAt('1');
   await it.passes(200);
   for (const reads = it.reads(); it.reads() === reads; ) await it.passes(1);
   it.change('restored');
   it.pod.setRefreshAt('2');
-  await it.passes(2);
+  await it.passes(3);
   assert.equal(it.pod.file('a'), 'restored');
 });
 
@@ -101,7 +100,7 @@ test('a restarted sidecar serves a request that it has missed, once, and hears t
   await it.passes(100);
   assert.deepEqual([it.pod.file('a'), it.reads()], ['two', 1]);
   it.pod.setRefreshAt('2');
-  await it.passes(2);
+  await it.passes(3);
   assert.equal(it.reads(), 2);
 });
 
