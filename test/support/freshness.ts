@@ -68,7 +68,7 @@ export class FreshnessRig {
     tokens: undefined,
     write: (notice) => void this.notices.push(notice),
     onSecrets: ({ namespace, serviceAccount }, secrets) =>
-      void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()]}`),
+      void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()].join()}`),
     ask: ({ ip }) => {
       this.questions.push(ip);
       const body = this.answer(ip);

@@ -64,6 +64,8 @@ export interface Findings {
 const RESYNC_MS = 15_000;
 /** The limits for polls and Events are per second. */
 const TICK_MS = 1_000;
+/** A writer needs up to 5 s to follow `vault-refresh-at`. The second poll is for one that is slow. */
+const POLLS_AFTER_REFRESH_MS = [5_000, 10_000];
 
 /**
  * Polls the sidecars, and keeps a list of the problems of all running pods, for as long as this controller is the
@@ -109,10 +111,7 @@ export class Checker implements Disposable {
       if (pod.kind === 'sidecar' && (!pod.isReady || pod.writer)) this.#schedule.pollSoon(pod);
     }
     this.#isFirstPass = this.#schedule.notYetPolled > 0;
-    const onWarning = (uid: string) => {
-      const pod = this.#podWithSidecar(uid);
-      if (pod !== undefined) this.#schedule.pollSoon(pod);
-    };
+    const onWarning = (uid: string) => this.#pollSoon(uid);
     this.#cleanup.use(every(clock, RESYNC_MS, () => this.#resync()));
     this.#cleanup.use(inBackground((signal) => followWarnings(onWarning, signal)));
     const writerPods = () => Array.from(this.#writerPods.values(), (pod) => this.#asWriterPod(pod));
@@ -127,6 +126,8 @@ export class Checker implements Disposable {
       if (old !== undefined && old.role !== pod.role) this.#schedule.remove(old);
       if (old?.role !== pod.role) this.#schedule.add(pod);
       if (old !== undefined && needsUrgentPoll(pod, old)) this.#schedule.pollSoon(pod);
+      if (old !== undefined && old.refreshRequest !== pod.refreshRequest)
+        this.#pollAfterRefresh(pod.uid);
       if (pod.writer === undefined) this.#writerPods.delete(pod.uid);
       else this.#writerPods.set(pod.uid, pod);
       this.#planTick();
@@ -158,6 +159,17 @@ export class Checker implements Disposable {
 
   [Symbol.dispose](): void {
     this.#cleanup.dispose();
+  }
+
+  #pollAfterRefresh(uid: string): void {
+    const { clock } = this.#deps;
+    for (const delayMs of POLLS_AFTER_REFRESH_MS)
+      clock.callAt(clock.now() + delayMs, () => this.#pollSoon(uid));
+  }
+
+  #pollSoon(uid: string): void {
+    const pod = this.#podWithSidecar(uid);
+    if (pod !== undefined) this.#schedule.pollSoon(pod);
   }
 
   /** Without sidecars or Events there are no ticks, because waking up is most of what an idle process costs. */

@@ -8,6 +8,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers, allStatuses } from '../../shared/kube/containers.ts';
 import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
 import type { Container, EnvVar, Pod } from '../../shared/wire/kubernetes.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
 import { hasVersions } from '../../shared/wire/versions.ts';
@@ -41,8 +42,9 @@ export interface PodWithSidecar extends PodIdentity {
   readonly appStartedAt: number;
   /** The name of the pod's Deployment, if the pod is a writer of real Secrets. */
   readonly writer?: string;
-  /** Only for a writer. */
+  /** These two are set only for a writer. */
   readonly serviceAccount?: string;
+  readonly refreshRequest?: string | undefined;
 }
 
 /** The init container has exited, so its termination message is all that the leader can learn from this pod. */
@@ -93,7 +95,12 @@ export function decodeRunningPod(
     const writer = writerOf(facts, json.metadata);
     const state = { target, isReady, restartCount, appStartedAt };
     const { serviceAccount } = facts;
-    return { kind: 'sidecar', ...pod, ...state, ...(writer && { writer, serviceAccount }) };
+    const asWriter = writer && {
+      writer,
+      serviceAccount,
+      refreshRequest: refreshRequestOf(json.metadata),
+    };
+    return { kind: 'sidecar', ...pod, ...state, ...asWriter };
   }
   const { message = '', finishedAt } = status?.state?.terminated ?? {};
   // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.

@@ -1,13 +1,13 @@
 /** Decodes what a controller stores about a pod with `vault-on-change: rollout`. */
-import { hash as digest } from 'node:crypto';
 import { bounded } from '../../shared/base/bounded.ts';
-import { text, time } from '../../shared/base/json.ts';
+import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
+import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type {
   ContainerEnd,
@@ -32,7 +32,7 @@ export interface RolloutPod {
   readonly role: string;
   /** The annotation `vault-versions`, which the pod inherited from its template. It shows which rollout created the pod. */
   readonly versionsAnnotation: string;
-  /** A digest of the annotation `vault-refresh-at`, whose value can have any length. */
+  /** It changes with the annotation `vault-refresh-at`. */
   readonly refreshRequest?: string | undefined;
   /** The hash of the pod's template, from the label that its workload has set. It is '' without that label. */
   readonly revision: string;
@@ -96,7 +96,6 @@ export function decodeRolloutPod(
 ): Omit<RolloutPod, 'grantedVersions' | 'reportSeenAt'> | undefined {
   if (!asksForRollouts(metadata) || hasEnded(facts)) return undefined;
   const createdAt = time(metadata.creationTimestamp) ?? 0;
-  const refreshAt = text(metadata.annotations?.[ANNOTATION.refreshAt]);
 
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const isPodReady = ready?.status === 'True';
@@ -124,7 +123,7 @@ export function decodeRolloutPod(
     owner: bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
     role: sanitize(roleOf(facts) ?? ''),
     versionsAnnotation: readVersionsAnnotation(metadata),
-    refreshRequest: refreshAt ? digest('sha256', refreshAt, 'base64') : undefined,
+    refreshRequest: refreshRequestOf(metadata),
     revision: revisionOf(metadata),
     createdAt,
     isTerminating: facts.deleting,

@@ -327,4 +327,9 @@ test("a writer's list of Secrets reaches rollouts twice a minute, however many s
   rig.leads();
   await rig.passes(70);
   assert.deepEqual(rig.reports, Array(3).fill('shop/default shop/db'));
+
+  const annotations = { ...writer.metadata.annotations, 'pod.boostport.com/vault-refresh-at': '1' };
+  rig.sees({ ...writer, status, metadata: { ...writer.metadata, annotations } });
+  await rig.passes(7);
+  assert.equal(rig.reports.length, 4, 'and soon after a request to refresh');
 });

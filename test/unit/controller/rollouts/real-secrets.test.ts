@@ -8,9 +8,12 @@ import { API, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 
 const REVIEW = 'review whether a writer may write a Secret';
 
-async function aWorkload(spec: Partial<WorkloadSpec> = {}, prepare = (_: RolloutWorld) => {}) {
+async function aWorkload(
+  spec: Partial<WorkloadSpec> = {},
+  prepare?: (world: RolloutWorld) => void,
+) {
   const world = new RolloutWorld();
-  prepare(world);
+  prepare?.(world);
   world.secrets.write('shop/db', 'first');
   const web = world.add({ secrets: [], realSecret: 'db', ...spec });
   await world.passes(100);

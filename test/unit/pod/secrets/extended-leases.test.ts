@@ -10,10 +10,10 @@ import { virtualClock } from '../../../support/virtual-clock.ts';
 const CREDS = 'database/creds/web';
 const [HOUR, DAY] = [3_600, 86_400];
 
-async function start(maxToken: number, prepare = (_: ModelVault) => {}) {
+async function start(maxToken: number, prepare?: (vault: ModelVault) => void) {
   const clock = virtualClock();
   const vault = new ModelVault(clock, { lease: HOUR, maxLease: DAY, token: HOUR, maxToken });
-  prepare(vault);
+  prepare?.(vault);
   using pod = new ModelPod(clock, vault, {
     env: `USER = ${CREDS}#username\nPASSWORD = ${CREDS}#password`,
     environment: { KEEP_RENEWING: 'false', STATE_PATH: '', REPORT_VERSIONS: 'true' },
