@@ -110,6 +110,21 @@ func main() {
   });
 }
 
+/** A program of Argo Rollouts, with the CRDs that its controller needs. */
+function ofArgoRollouts(name: string, command: string, takes: string): Server {
+  const [folder, module] = ['argo-rollouts', 'github.com/argoproj/argo-rollouts'];
+  const analyses = ['analysis-run', 'analysis-template', 'cluster-analysis-template'];
+  const kept = ['rollout', 'experiment', ...analyses].map(
+    (kind) => `manifests/crds/${kind}-crd.yaml`,
+  );
+  return ofGo(name, goModuleVersion(folder, module), [takes, 4_000], {
+    folder,
+    package: `./cmd/${command}`,
+    isUnoptimized: true,
+    copy: { module, replaced: {}, kept },
+  });
+}
+
 /** A controller of Flux, with its CRDs. One tools module builds all three. */
 function ofFlux(name: string, takes: string): Server {
   const module = `github.com/fluxcd/${name}`;
@@ -281,6 +296,17 @@ export const servers = {
   'external-secrets': ofExternalSecrets('external-secrets'),
   /** In no group. Its CRDs, and a script that its repo server runs, are beside the program. */
   'argo-cd': ofArgoCd('argo-cd'),
+  /** These two are in no group. */
+  'argo-rollouts': ofArgoRollouts(
+    'argo-rollouts',
+    'rollouts-controller',
+    'about 6 minutes the first time',
+  ),
+  'kubectl-argo-rollouts': ofArgoRollouts(
+    'kubectl-argo-rollouts',
+    'kubectl-argo-rollouts',
+    'about a minute after argo-rollouts',
+  ),
   /** Argo CD's cache, in no group. The program is a link to a file of redis-tools. */
   'redis-server': ofDebian('REDIS_SERVER', 'usr/bin/redis-server', {
     package: 'redis-server',
