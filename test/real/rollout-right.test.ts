@@ -20,6 +20,7 @@ import {
 import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { execute } from '../support/execute.ts';
 import { shared } from '../support/installation/shared.ts';
+import { defineRollouts, ROLLOUT_DEFINITION } from '../support/real/argo-rollouts.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
@@ -132,7 +133,7 @@ async function grantedDuring(steps: () => Promise<void>): Promise<string[]> {
     else objects.set(key, object);
     for (const { roleRef, subjects } of objects.values()) {
       const rules: KubeObject[] = objects.get(`${roleRef?.kind} ${roleRef?.name}`)?.rules ?? [];
-      for (const resource of ['deployments', 'configmaps']) {
+      for (const resource of ['deployments', 'configmaps', 'rollouts']) {
         if (!rules.some((rule) => rule.resources.includes(resource) && !findsWriters(rule)))
           continue;
         const [{ name }] = subjects;
@@ -248,6 +249,30 @@ test('an upgrade from a guard that covers only workloads grants the record only 
     assert.ok(!(await mayWrite()));
     await upgrade('replicas=2');
     await until('the right is there', mayWrite);
+    await helm.run('rollback', '1');
+  });
+});
+
+test('an upgrade from a guard without Argo Rollouts grants them only behind their own policy', async (t) => {
+  const known = ['', '-first', '-record', '-record-first'].map((suffix) => GUARD + suffix);
+  const limited = helmOn(
+    kube,
+    await installerWho(may([...ROLES, BINDINGS]), may([POLICIES], ['*'], known)),
+  );
+  const right = { verb: 'patch', group: 'argoproj.io', resource: 'rollouts', namespace: 'shop' };
+  await grantedDuring(async () => {
+    await helm.install('token', ON);
+    assert.doesNotMatch(`${await objectsOfReleases(kube)}`, /argo/);
+    await defineRollouts(kube);
+    t.after(() => kube.request('DELETE', ROLLOUT_DEFINITION));
+    await assert.rejects(upgrade('replicas=2', limited), /is forbidden/);
+    await assert.rejects(
+      limited.run('upgrade', CHART, '--reuse-values', '--no-hooks'),
+      /is forbidden/,
+    );
+    assert.ok(!(await isAllowed(kube, ACCOUNT, right)));
+    await upgrade('replicas=2');
+    await until('the right is there', () => isAllowed(kube, ACCOUNT, right));
     await helm.run('rollback', '1');
   });
 });
