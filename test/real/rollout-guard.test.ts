@@ -26,6 +26,7 @@ import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
+import { apiVersionOf } from '../../src/shared/kube/owner.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
@@ -35,12 +36,13 @@ import { inShort } from '../support/doctor/findings.ts';
 import { ourPod, workload } from '../support/inject/pods.ts';
 import { shared } from '../support/installation/shared.ts';
 import { adviceFor } from '../support/messages.ts';
+import { defineRollouts } from '../support/real/argo-rollouts.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { createAll } from '../support/real/kube-objects.ts';
 import { until } from '../support/until.ts';
 import { composed, kubectl } from './manifests/kubectl.ts';
 
-const KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
+const KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
 const ACCOUNT = 'kv-kubernetes-vault';
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 const ON = ['--set=rollouts.enabled=true'];
@@ -49,14 +51,15 @@ const { signal } = new AbortController();
 
 const kube = await shared(startControlPlane());
 await prepareForChart(kube);
+await defineRollouts(kube);
 const helm = helmOn(kube);
 const ownerOf = (kind: string, name = 'web') => ({ namespace: 'default', kind, name });
 const pathOf = (kind: string, name = 'web') =>
-  `/apis/apps/v1/namespaces/default/${kind.toLowerCase()}s/${name}`;
+  `/apis/${apiVersionOf(kind)}/namespaces/default/${kind.toLowerCase()}s/${name}`;
 
 function manifestOf(kind: string, name = 'web', onChange = 'rollout'): KubeObject {
   const object = workload(kind, ourPod({ 'on-change': onChange }));
-  return { ...object, metadata: { namespace: 'default', name } };
+  return { ...object, apiVersion: apiVersionOf(kind), metadata: { namespace: 'default', name } };
 }
 
 const asAdministrator = (object: object, ...args: string[]) =>
@@ -75,6 +78,7 @@ const controller = await clientOf(ACCOUNT);
 const guarded = (client = controller) => isGuarded(client, ownerOf('Deployment'), signal);
 await until('the guard is enforced', () => guarded());
 await until('also for the record', () => isRecordGuarded(controller, 'default'));
+await until('also for Rollouts', () => isGuarded(controller, ownerOf('Rollout')));
 
 function patch(path: string, value: object, method: 'PATCH' | 'DELETE' = 'PATCH') {
   const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
@@ -163,6 +167,35 @@ test('they cannot touch a workload that has not asked, nor one that has changed 
   });
 });
 
+test('in a Rollout, they can neither promote nor restart, nor give it a template or take one away', async () => {
+  const manifest = manifestOf('Rollout', 'referring');
+  const workloadRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'other' };
+  await asAdministrator({ ...manifest, spec: { workloadRef } }, 'apply');
+  await asAdministrator(manifestOf('Rollout', 'other', 'restart'), 'apply');
+  for (const name of ['referring', 'other'])
+    await assert.rejects(setAnnotation('Rollout', 'one', name), { detail: REFUSED });
+  await edit('Rollout', 'web', { status: { abort: true } }, '--subresource=status');
+  for (const spec of [
+    { strategy: { canary: { steps: [] } } },
+    { restartAt: '2030-01-01T00:00:00Z' },
+    { paused: true },
+    { replicas: 2 },
+    { template: null },
+    { workloadRef },
+  ])
+    await assert.rejects(
+      patch(pathOf('Rollout'), { spec }),
+      { detail: REFUSED },
+      JSON.stringify(spec),
+    );
+  // The API server drops the status from this patch.
+  await patch(pathOf('Rollout'), { status: { abort: false } });
+  await setAnnotation('Rollout', 'with a status');
+  assert.deepEqual((await kube.request<KubeObject>('GET', pathOf('Rollout'))).status, {
+    abort: true,
+  });
+});
+
 test('kubectl apply keeps the annotation, also on the server, and kubectl replace removes it', async () => {
   const currentAnnotation = async () =>
     (await getWorkload(controller, ownerOf('Deployment'), signal)).versionsAnnotation;
@@ -193,18 +226,19 @@ for (const kind of KINDS) {
       const restart = patch(pathOf(kind), annotated({ [RESTARTED_AT]: value }));
       await assert.rejects(restart, { detail: REFUSED });
     }
-    await run('rollout', 'restart', kind, 'web');
+    if (kind === 'Rollout') await edit(kind, 'web', annotated({ [RESTARTED_AT]: 'now' }));
+    else await run('rollout', 'restart', kind, 'web');
     assert.ok((await getWorkload(controller, owner, signal)).annotationsToClaim);
   });
 }
 
 test('the right ends at the watched namespace, and the guard also holds where another role grants more', async () => {
   assert.ok(!(await isAllowed(kube, ACCOUNT, { ...PATCH, namespace: 'shop' })));
-  const attempts = [
-    () => patch(`${pathOf('Deployment')}/scale`, { spec: { replicas: 0 } }),
-    () => patch(`${pathOf('Deployment')}/status`, { status: { replicas: 9 } }),
-    () => patch(pathOf('Deployment'), {}, 'DELETE'),
-  ];
+  const attempts = ['Deployment', 'Rollout'].flatMap((kind) => [
+    () => patch(`${pathOf(kind)}/scale`, { spec: { replicas: 0 } }),
+    () => patch(`${pathOf(kind)}/status`, { status: { replicas: 9 } }),
+    () => patch(pathOf(kind), {}, 'DELETE'),
+  ]);
   for (const attempt of attempts) await assert.rejects(attempt(), { kind: 'forbidden' });
   const account = `--serviceaccount=${RELEASE.namespace}:${ACCOUNT}`;
   await kubectl(
@@ -490,6 +524,17 @@ test('the doctor proves the guard, and fails without it', async () => {
   const own = { ...metadata, namespace: 'default', ownerReferences: [owner] };
   await kube.request('POST', '/api/v1/namespaces/default/pods', { metadata: own, spec });
   assert.match(await doctorSays(), /^ok .*DaemonSet default\/web, it refuses another .* accepts/);
+  for (const [name, finding] of [
+    ['referring', /\nok .*Rollout default\/referring, which has workloadRef/],
+    ['web', /\nok .*Rollout default\/web, it refuses another .* accepts/],
+  ] as const) {
+    await run('delete', 'pod', 'of-rollout', '--ignore-not-found');
+    const labels = { 'rollouts-pod-template-hash': 'abc' };
+    const ownerReferences = [{ ...owner, kind: 'ReplicaSet', name: `${name}-abc` }];
+    const pod = { metadata: { ...own, name: 'of-rollout', labels, ownerReferences }, spec };
+    await kube.request('POST', '/api/v1/namespaces/default/pods', pod);
+    assert.match(await doctorSays(), finding);
+  }
   assert.equal(await doctorSays(false), '');
   assert.equal(await doctorOnRecord(false), '');
   await kubectl(['delete', 'validatingadmissionpolicybindings', '--all'], kube.laptop());
@@ -508,6 +553,8 @@ test('the doctor proves the guard, and fails without it', async () => {
     await doctorSays(false),
     /^warning .*rollouts are off, but .* DaemonSet default\/web/,
   );
+  assert.match(await doctorSays(), /\nfailed .*could change anything in the Rollout/);
+  assert.match(await doctorSays(false), /\nwarning .*Rollout default\/web → .*argoproj.io/);
   assert.deepEqual(await kube.request('GET', pathOf('DaemonSet')), before);
   await helm.uninstall();
 });
@@ -523,6 +570,14 @@ test("the kustomize component gives the base's service account the right and the
   assert.deepEqual(role.rules.at(-1), parse(RECORDS_RBAC_RULE));
   await until('also for the record', () => isRecordGuarded(client, role.metadata.namespace));
   await writeRecord(client, role.metadata.namespace, 'text', signal);
+  const argo = await composed('components/argo-rollouts');
+  await asAdministrator({ apiVersion: 'v1', kind: 'List', items: argo }, 'apply');
+  const rollout = manifestOf('Rollout');
+  rollout.metadata.namespace = role.metadata.namespace;
+  await asAdministrator(rollout, 'apply');
+  await until('also for Rollouts', () =>
+    isGuarded(client, { ...rollout.metadata, kind: 'Rollout' }),
+  );
   client.close();
   controller.close();
 });

@@ -12,7 +12,9 @@ const DAY = 24 * HOUR;
 const STATEFUL = 'apps/v1 StatefulSet';
 const DAEMONS = 'apps/v1 DaemonSet';
 const JOB = 'batch/v1 Job';
-const KINDS = [{}, { kind: STATEFUL }, { kind: DAEMONS }, { kind: 'apps/v1 ReplicaSet' }];
+const REPLICAS = { kind: 'apps/v1 ReplicaSet' };
+const OF_ARGO = { ...REPLICAS, name: 'web-abc', labels: { 'rollouts-pod-template-hash': 'abc' } };
+const KINDS = [{}, { kind: STATEFUL }, { kind: DAEMONS }, REPLICAS, OF_ARGO];
 
 /** The apps have run for `ageMs` without the policy, which takes effect now. */
 async function missedFor(ageMs: number, ...apps: App[]): Promise<HealingWorld> {

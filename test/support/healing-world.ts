@@ -24,6 +24,7 @@ export interface App {
   kind?: string;
   replicas?: number;
   annotations?: Record<string, string>;
+  labels?: Record<string, string>;
   /** What becomes of a pod without our container. By default, it becomes ready. */
   missed?: 'stuck' | 'unready';
   /** What becomes of a pod with our container. By default, it becomes ready. */
@@ -218,7 +219,7 @@ function jsonOf(pod: SimPod): KubeObject {
       resourceVersion: `${pod.version}`,
       creationTimestamp: iso(pod.createdAt),
       deletionTimestamp: iso(pod.endsAt),
-      labels: { app: app.name, 'pod-template-hash': 'hash' },
+      labels: { app: app.name, 'pod-template-hash': 'hash', ...app.labels },
       annotations: {
         ...(app.annotations ?? { [ANNOTATION.env]: 'KEY = secret/apps/shop/api#key' }),
         ...(isServed && { [ANNOTATION.initContainer]: 'kubernetes-vault' }),

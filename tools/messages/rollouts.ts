@@ -34,21 +34,34 @@ const ROLLED_BACK: Sample = {
   facts: { release: 'second', syncedBy: 'Argo CD' },
   hasFailedBefore: true,
 };
+const ARGO = {
+  variant: 'Argo Rollout',
+  facts: { argo: { stableRevision: sampleRevision(SHOP, 2).hash, update: undefined } },
+} satisfies Sample;
+const ARGO_RELEASE: Sample = {
+  variant: 'new release of an Argo Rollout',
+  facts: { ...ARGO.facts, release: 'second' },
+};
 const LOST: Sample = { inVault: { readable: [3] } };
 const DELETED: Sample = {
   inVault: { version: 2, createdAt: 2, isDeleted: true, canUndelete: true },
 };
 
 const BLOCKERS: Samples<Blocker['reason']> = {
-  paused: [{}, { ...FROM_GIT, variant: 'from Git' }],
+  paused: [{}, { ...FROM_GIT, variant: 'from Git' }, ARGO],
   recreate: [{}],
   'on-delete': [{}],
   partition: [{}],
   'not-asked': [{}],
+  'workload-ref': [{ facts: ARGO.facts }],
   'no-workload': [{}],
   job: [{}],
   refused: [
     { detail: '403 deployments.apps "web" is forbidden: User "controller" cannot get resource' },
+    {
+      ...ARGO,
+      detail: '403 rollouts.argoproj.io "web" is forbidden: User "controller" cannot get resource',
+    },
   ],
 };
 
@@ -155,6 +168,7 @@ function stuck(names: Names): Samples<StuckReason> {
     NEW_RELEASE,
     FROM_GIT,
     ROLLED_BACK,
+    ARGO,
   ];
   return {
     'pod-unready': [
@@ -177,7 +191,8 @@ function blocked({ paths: [path] }: Names): Samples<BlockedReason> {
     ],
     'needs-deleted': [{ detail: 'secret/apps/shop/db' }],
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],
-    'failing-release': [NEW_RELEASE, FROM_GIT],
+    aborted: [{ facts: ARGO.facts }],
+    'failing-release': [NEW_RELEASE, FROM_GIT, ARGO_RELEASE],
     undone: [{}],
     owned: [{ detail: 'Kafka/main' }],
     'too-often': [{}],

@@ -16,7 +16,7 @@ export interface Names {
 
 export interface Situation extends Partial<Pick<TrackedWorkload, 'blocker' | 'recordProblem'>> {
   readonly status?: Partial<WorkloadStatus>;
-  readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy'>>;
+  readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy' | 'argo'>>;
   readonly inVault?: Partial<KvMetadata>;
   /** The last good release has failed with version 3 too. */
   readonly hasFailedBefore?: boolean;
@@ -39,16 +39,23 @@ export function sampleWorkload(
   names: Names,
   { status, facts, inVault, hasFailedBefore, ...problems }: Situation = {},
 ): TrackedWorkload {
-  const owner = { namespace: names.namespace, kind: 'Deployment', name: names.workload };
+  const kind = facts?.argo ? 'Rollout' : 'Deployment';
+  const owner = { namespace: names.namespace, kind, name: names.workload };
   const workload = Object.assign(new TrackedWorkload(owner, 0), problems);
-  const { release = 'first', syncedBy } = facts ?? {};
+  const { release = 'first', syncedBy, argo } = facts ?? {};
   const inUse = versionsOf(names, 2);
   const lastGood = sampleRevision(names, 2);
   const failed = { ...sampleRevision(names, 3), release, hasFailed: true };
   const between = hasFailedBefore ? [{ ...failed, hash: '6b7d9f4c8', release: 'first' }] : [];
   workload.revisions = [lastGood, ...between, failed];
   // The messages depend on no other fields of the workload and its pods.
-  workload.facts = { uid: 'uid', template: failed.template, release, syncedBy } as WorkloadFacts;
+  workload.facts = {
+    uid: 'uid',
+    template: failed.template,
+    release,
+    syncedBy,
+    argo,
+  } as WorkloadFacts;
   workload.pods = [
     { name: `${names.workload}-${lastGood.hash}-q7m4z`, grantedVersions: inUse } as RolloutPod,
   ];

@@ -251,16 +251,16 @@ export class Reconciler implements Disposable {
   }
 
   #setStatus(workload: TrackedWorkload, status: WorkloadStatus): void {
-    const {
-      progress: { state: previousState },
-      hasCompleted,
-    } = workload.status;
+    const { progress: previous, hasCompleted } = workload.status;
     const { state } = status.progress;
     workload.status = status;
     workload.isDirty = false;
-    if (state === previousState) return;
+    if (state === previous.state) return;
     workload.lastTransitionAt = this.#deps.clock.wallClock();
-    const wasInProgress = previousState === 'rolling' || previousState === 'stuck';
+    const wasInProgress =
+      previous.state === 'rolling' ||
+      previous.state === 'stuck' ||
+      (previous.state === 'waiting' && previous.reason === 'promotion');
     const isComplete = state === 'current' && status.isComplete && workload.blocker === undefined;
     if (wasInProgress && isComplete && !hasCompleted) this.#events.rolloutCompleted(workload);
   }

@@ -5,7 +5,12 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
-import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
+import {
+  ARGO_ROLLOUT,
+  MAX_OWNER_NAME_LENGTH,
+  type Owner,
+  workloadOf,
+} from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -120,7 +125,7 @@ export function decodeRolloutPod(
   return {
     uid: facts.uid,
     name: facts.name,
-    owner: bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
+    owner: bounded(workloadOf(facts, metadata), MAX_OWNER_NAME_LENGTH),
     role: sanitize(roleOf(facts) ?? ''),
     versionsAnnotation: readVersionsAnnotation(metadata),
     refreshRequest: refreshRequestOf(metadata),
@@ -175,7 +180,10 @@ function realSecretsOf({ namespace, initContainer }: PodFacts, spec: Pod['spec']
 }
 
 function revisionOf({ labels = {} }: ObjectMeta): string {
-  const hash = labels['pod-template-hash'] ?? labels['controller-revision-hash'];
+  const hash =
+    labels['pod-template-hash'] ??
+    labels['controller-revision-hash'] ??
+    labels[ARGO_ROLLOUT.hashLabel];
   return isRevisionHash(hash) ? hash : '';
 }
 

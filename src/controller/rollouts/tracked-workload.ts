@@ -110,7 +110,9 @@ export class TrackedWorkload implements ObservedWorkload {
     // A workload that was deleted and created again lacks the annotation, although nobody has taken a rollout back.
     const isAnother = this.facts !== undefined && this.facts.uid !== facts.uid;
     if (isAnother && this.backoff?.changeIds !== undefined) this.backoff = undefined;
-    this.facts = facts;
+    // A Rollout's status lags behind each change of its spec, such as by an autoscaler, but only a new template outdates it.
+    const argo = this.facts?.template === facts.template ? this.facts.argo : undefined;
+    this.facts = argo && !facts.argo?.update ? { ...facts, argo } : facts;
     this.isDirty = true;
     this.blocker = facts.blockedBy && { reason: facts.blockedBy };
     this.#missing = undefined;

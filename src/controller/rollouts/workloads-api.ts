@@ -1,5 +1,5 @@
 /**
- * Gets and patches Deployments, StatefulSets and DaemonSets. RBAC cannot limit a patch to one field, so a
+ * Gets and patches Deployments, StatefulSets, DaemonSets and Argo Rollouts. RBAC cannot limit a patch to one field, so a
  * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
  */
 import { hash } from 'node:crypto';
@@ -9,7 +9,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
-import type { Owner } from '../../shared/kube/owner.ts';
+import { ARGO_ROLLOUT, apiVersionOf, isArgoRollout, type Owner } from '../../shared/kube/owner.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type {
   DaemonSet,
@@ -22,14 +22,28 @@ import type {
   StringMap,
 } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
+import {
+  type ArgoFacts,
+  type ArgoRollout,
+  decodeArgoFacts,
+  isBeforePromotion,
+  isStatusCurrent,
+} from './argo-rollout.ts';
 import { asksForRollouts } from './rollout-pod.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
 /**
  * A setting that keeps Kubernetes from replacing the pods gradually after a patch. `not-asked` means that the pod
- * template lacks `vault-on-change: rollout`, so the guard would refuse the patch.
+ * template lacks `vault-on-change: rollout`, so the guard would refuse the patch. `workload-ref` means that an
+ * Argo Rollout takes its template from another object.
  */
-export type BlockingSetting = 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked';
+export type BlockingSetting =
+  | 'paused'
+  | 'recreate'
+  | 'on-delete'
+  | 'partition'
+  | 'not-asked'
+  | 'workload-ref';
 
 export interface WorkloadFacts {
   readonly uid: string;
@@ -58,21 +72,25 @@ export interface WorkloadFacts {
   readonly blockedBy: BlockingSetting | undefined;
   /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
   readonly isOrderedStatefulSet: boolean;
+  /** Only an Argo Rollout has this. */
+  readonly argo?: ArgoFacts;
 }
 
 export type Kube = Pick<KubeClient, 'json'>;
 
-/** Has the fields of all three kinds. */
-interface Workload {
+/** Has the fields of all kinds. */
+type Workload = ArgoRollout & BuiltInWorkload;
+
+interface BuiltInWorkload {
   readonly metadata?: ObjectMeta;
   readonly spec?: Partial<Deployment['spec'] & StatefulSet['spec']>;
   readonly status?: Partial<Deployment['status'] & StatefulSet['status'] & DaemonSet['status']>;
 }
 
-const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet'];
+const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', ARGO_ROLLOUT.kind];
 export const FIELD_MANAGER = 'kubernetes-vault';
 /** The annotation that `kubectl rollout restart` sets. */
-const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
+export const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 /** The field managers of the GitOps tools. */
 const SYNC_TOOLS = new Map<unknown, WorkloadFacts['syncedBy']>([
   ['kustomize-controller', 'Flux'],
@@ -83,6 +101,11 @@ export const DRY_RUN = { dryRun: 'All' };
 
 export const WORKLOADS_RBAC_RULE =
   '{apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch]}';
+const ARGO_RBAC_RULE = '{apiGroups: [argoproj.io], resources: [rollouts], verbs: [get, patch]}';
+
+export function rbacRuleFor(owner: Owner): string {
+  return isArgoRollout(owner) ? ARGO_RBAC_RULE : WORKLOADS_RBAC_RULE;
+}
 
 export function isSupportedKind({ kind }: Owner): boolean {
   return SUPPORTED_KINDS.includes(kind);
@@ -95,7 +118,7 @@ export function isSupportedKind({ kind }: Owner): boolean {
 export async function getWorkload(
   kube: Kube,
   owner: Owner,
-  signal: AbortSignal,
+  signal?: AbortSignal,
 ): Promise<WorkloadFacts> {
   const request = { name: `get a ${owner.kind}`, path: apiPath(owner) };
   return decodeWorkload(owner, await kube.json({ ...request, parse: parseTenantJson, signal }));
@@ -151,7 +174,7 @@ export async function claimAnnotations(
   signal: AbortSignal,
 ): Promise<WorkloadFacts> {
   const applied = {
-    apiVersion: 'apps/v1',
+    apiVersion: apiVersionOf(owner.kind),
     kind: owner.kind,
     metadata: { name: owner.name, resourceVersion },
     ...templateAnnotationsPatch(annotationsToClaim),
@@ -189,7 +212,7 @@ function patch(
  */
 function apiPath({ namespace, kind, name }: Owner): string {
   const segment = encodeURIComponent(name.toWellFormed().replace(/^\.+$/, '-'));
-  return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${segment}`;
+  return `/apis/${apiVersionOf(kind)}/namespaces/${namespace}/${kind.toLowerCase()}s/${segment}`;
 }
 
 function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
@@ -213,6 +236,7 @@ function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
     desiredPods: spec.replicas ?? status.desiredNumberScheduled ?? 1,
     blockedBy: findBlockingSetting(workload),
     isOrderedStatefulSet: kind === 'StatefulSet' && spec.podManagementPolicy !== 'Parallel',
+    ...(isArgoRollout({ kind }) && { argo: decodeArgoFacts(workload) }),
   });
 }
 
@@ -244,18 +268,22 @@ function digestsOf(template: PodTemplate = {}): Pick<WorkloadFacts, 'template' |
   return { release, template: digest(release, versions, restartedAt) };
 }
 
-function countUpdatedPods({ metadata, status = {} }: Workload): WorkloadFacts['updatedPods'] {
+function countUpdatedPods(workload: Workload): WorkloadFacts['updatedPods'] {
+  const { status = {} } = workload;
   const updated = status.updatedReplicas ?? status.updatedNumberScheduled;
   const total = status.replicas ?? status.currentNumberScheduled;
   if (!total) return 'unknown';
-  if (!updated || status.observedGeneration !== metadata?.generation) return 'none';
+  if (!updated || !isStatusCurrent(workload)) return 'none';
   return updated === total ? 'all' : 'some';
 }
 
-function findBlockingSetting({ spec = {} }: Workload): BlockingSetting | undefined {
+function findBlockingSetting(workload: Workload): BlockingSetting | undefined {
+  const { spec = {} } = workload;
+  if (spec.workloadRef) return 'workload-ref';
   if (!asksForRollouts(spec.template?.metadata)) return 'not-asked';
   if (spec.strategy?.type === 'Recreate') return 'recreate';
   if (spec.updateStrategy?.type === 'OnDelete') return 'on-delete';
   if (spec.updateStrategy?.rollingUpdate?.partition) return 'partition';
-  return spec.paused ? 'paused' : undefined;
+  // A canary that someone has paused is like one at a pause step: its revisions must keep their versions.
+  return spec.paused && !isBeforePromotion(workload) ? 'paused' : undefined;
 }

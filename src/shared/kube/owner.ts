@@ -8,6 +8,13 @@ export interface Owner {
   readonly name: string;
 }
 
+export const ARGO_ROLLOUT = {
+  apiVersion: 'argoproj.io/v1alpha1',
+  kind: 'Rollout',
+  /** The label that names a pod's revision. */
+  hashLabel: 'rollouts-pod-template-hash',
+} as const;
+
 /** The longest valid name of a workload. The API server accepts any text in ownerReferences, so cut longer ones. */
 export const MAX_OWNER_NAME_LENGTH = 253;
 
@@ -25,4 +32,26 @@ export function ownerOf({ namespace, name: podName }: PodFacts, metadata: Object
   return kind === 'ReplicaSet' && name.endsWith(suffix)
     ? { namespace, kind: 'Deployment', name: name.slice(0, -suffix.length) }
     : { namespace, kind, name };
+}
+
+/**
+ * Like `ownerOf`, but it also finds an Argo Rollout, which names its ReplicaSets as a Deployment does. Healing stays with
+ * the ReplicaSet, so that it needs no right to Argo's objects.
+ */
+export function workloadOf(facts: PodFacts, metadata: ObjectMeta = {}): Owner {
+  const owner = ownerOf(facts, metadata);
+  const suffix = `-${metadata.labels?.[ARGO_ROLLOUT.hashLabel]}`;
+  return owner.kind === 'ReplicaSet' && owner.name.endsWith(suffix)
+    ? { ...owner, kind: ARGO_ROLLOUT.kind, name: owner.name.slice(0, -suffix.length) }
+    : owner;
+}
+
+export function isArgoRollout({ kind }: Pick<Owner, 'kind'>): boolean {
+  return kind === ARGO_ROLLOUT.kind;
+}
+
+/** @param kind of a workload */
+export function apiVersionOf(kind: string): string {
+  if (isArgoRollout({ kind })) return ARGO_ROLLOUT.apiVersion;
+  return kind === 'Job' ? 'batch/v1' : 'apps/v1';
 }

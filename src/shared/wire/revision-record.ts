@@ -25,7 +25,7 @@ export interface RecordedVersion extends KvVersion {
 
 /** One pod template of a workload, and what the leader knows about its pods. */
 export interface Revision {
-  /** The value of its pods' label `pod-template-hash` or `controller-revision-hash`. */
+  /** The value of its pods' label `pod-template-hash`, `rollouts-pod-template-hash` or `controller-revision-hash`. */
   readonly hash: string;
   /** A digest of the pod template, or '' if the leader has never seen that template. */
   readonly template: string;

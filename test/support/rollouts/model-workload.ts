@@ -213,6 +213,10 @@ export class ModelWorkload {
   /** Simulates one second. */
   step(): void {
     for (const pod of this.pods) this.#runContainers(pod);
+    this.replacePods();
+  }
+
+  protected replacePods(): void {
     const { kind, replicas, spec } = this.spec;
     const isFrozen = spec !== undefined && /"paused":true|OnDelete/.test(JSON.stringify(spec));
     const old = isFrozen ? [] : this.pods.filter((pod) => !this.#isUpdated(pod));

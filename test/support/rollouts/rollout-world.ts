@@ -16,6 +16,7 @@ import { asPod } from '../kube/pod-json.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
 import { ModelKv } from './model-kv.ts';
+import { ModelRollout } from './model-rollout.ts';
 import { ModelSecrets } from './model-secrets.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
 
@@ -103,7 +104,7 @@ export class RolloutWorld {
     for (const name of all.secrets) {
       if (!name.endsWith('?') && !this.kv.latest.has(name)) this.kv.put(name, 'first');
     }
-    const workload = new ModelWorkload(this, all);
+    const workload = new (all.kind === 'Rollout' ? ModelRollout : ModelWorkload)(this, all);
     this.workloads.push(workload);
     return workload;
   }
@@ -220,8 +221,10 @@ export class RolloutWorld {
     }
     const refusal = (code: number, message: string) =>
       refusalError(request.name, { code, status: { message } });
-    const workload = this.workloads.find(({ spec: { kind, namespace, name } }) =>
-      request.path.endsWith(`/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`),
+    const workload = this.workloads.find(
+      ({ spec: { kind, namespace, name } }) =>
+        request.path ===
+        `/apis/${kind === 'Rollout' ? 'argoproj.io/v1alpha1' : 'apps/v1'}/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`,
     );
     if (workload === undefined || workload.isMissing) throw refusal(404, 'not found');
     if (request.method !== 'PATCH') return workload.json();

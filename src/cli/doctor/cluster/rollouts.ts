@@ -1,20 +1,21 @@
 import {
   GUARD_GUIDE,
-  remedyForRefusal,
+  remedyForRefusedPatch,
 } from '../../../controller/rollouts/report/refusal-remedies.ts';
 import { asksForRollouts } from '../../../controller/rollouts/rollout-pod.ts';
 import {
   dryRunVersionsPatch,
+  getWorkload,
   isGuarded,
   isSupportedKind,
-  WORKLOADS_RBAC_RULE,
+  rbacRuleFor,
 } from '../../../controller/rollouts/workloads-api.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { listAll } from '../../../shared/kube/collections.ts';
 import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
-import { type Owner, ownerOf } from '../../../shared/kube/owner.ts';
+import { isArgoRollout, type Owner, workloadOf } from '../../../shared/kube/owner.ts';
 import { decodePod } from '../../../shared/kube/pod-facts.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
@@ -52,10 +53,11 @@ export async function examineRollouts(
       it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
     ];
   }
-  const sample = await sampleOf(client, deps);
+  const { builtIn, argo } = await samplesOf(client, deps);
   return [
-    ...(await examineGuard(client, sample)),
-    ...(await examineRecord(client, settings.kubernetes, sample?.owner.namespace)),
+    ...(await examineGuard(client, builtIn)),
+    ...(argo?.asks ? await examineGuard(client, argo) : []),
+    ...(await examineRecord(client, settings.kubernetes, (builtIn ?? argo)?.owner.namespace)),
   ];
 }
 
@@ -69,13 +71,17 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
       const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUARD_GUIDE}`;
       return [it.failed(reason, remedy)];
     }
+    if (isArgoRollout(owner) && (await getWorkload(client, owner)).blockedBy === 'workload-ref')
+      return [
+        it.ok(`it refuses a dry run on the ${name}, which has workloadRef and so gets no rollouts`),
+      ];
     if (asks) await dryRunVersionsPatch(client, owner);
     const allowed = asks ? ', and accepts vault-versions' : '';
     return [it.ok(`in a dry run on the ${name}, it refuses another annotation${allowed}`)];
   } catch (error) {
     const { kind, detail } = asKubeError(error);
     if (kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];
-    const remedy = remedyForRefusal(detail, WORKLOADS_RBAC_RULE);
+    const remedy = remedyForRefusedPatch(detail, owner);
     return [it.failed(`a dry run on the ${name} has failed: ${detail}`, remedy)];
   }
 }
@@ -84,32 +90,39 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
 async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Promise<Finding[]> {
   const { watch } = deps.settings.kubernetes;
   const namespace = watch.kind === 'one' ? watch.name : undefined;
-  const right = { verb: 'patch', group: 'apps', resource: 'deployments', namespace };
-  if ((await examineRight(client, right)).result !== 'ok') return [];
-  const sample = await sampleOf(client, deps);
-  if (sample === undefined) return [];
-  const guarded = await isGuarded(client, sample.owner).catch(asKubeError);
-  if (guarded !== false) return [];
-  const reason = `rollouts are off, but the controllers could change anything in the ${nameOf(sample.owner)}`;
-  return [
-    it.warning(reason, `remove the rule ${WORKLOADS_RBAC_RULE} from their roles: ${GUARD_GUIDE}`),
-  ];
+  const mayPatch = async (group: string, resource: string) =>
+    (await examineRight(client, { verb: 'patch', group, resource, namespace })).result === 'ok';
+  if (!(await mayPatch('apps', 'deployments')) && !(await mayPatch('argoproj.io', 'rollouts')))
+    return [];
+  const { builtIn, argo } = await samplesOf(client, deps);
+  const findings: Finding[] = [];
+  for (const { owner } of [builtIn ?? [], argo ?? []].flat()) {
+    if ((await isGuarded(client, owner).catch(asKubeError)) !== false) continue;
+    const reason = `rollouts are off, but the controllers could change anything in the ${nameOf(owner)}`;
+    findings.push(
+      it.warning(reason, `remove the rule ${rbacRuleFor(owner)} from their roles: ${GUARD_GUIDE}`),
+    );
+  }
+  return findings;
 }
 
 function nameOf({ kind, namespace, name }: Owner): string {
   return sanitize(`${kind} ${namespace}/${name}`);
 }
 
-/** A workload that asks for rollouts, or else any other that the controllers have the right to patch. */
-async function sampleOf(
+/**
+ * A workload that asks for rollouts, or else any other that the controllers have the right to patch. Argo Rollouts have
+ * a right and a guard of their own, so they get a sample of their own.
+ */
+async function samplesOf(
   client: KubeClient,
   { settings }: RolloutDeps,
-): Promise<Sample | undefined> {
+): Promise<Record<'builtIn' | 'argo', Sample | undefined>> {
   const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
   const decode = (json: Pod) => {
     const pod = decodePod(json);
     if (pod === undefined || pod.deleting) return undefined;
-    const owner = ownerOf(pod, json.metadata);
+    const owner = workloadOf(pod, json.metadata);
     return isSupportedKind(owner) ? { owner, asks: asksForRollouts(json.metadata) } : undefined;
   };
   const pods = createPodsApi(client, podScope(watch), podSelector, decode);
@@ -118,5 +131,9 @@ async function sampleOf(
   const samples = isKubeError(listed) ? [] : listed;
   const own = { namespace: serviceNamespace, kind: 'Deployment', name: service };
   const last = watch.kind === 'one' ? undefined : { owner: own, asks: false };
-  return samples.find(({ asks }) => asks) ?? samples[0] ?? last;
+  const best = (some: Sample[] = []) => some.find(({ asks }) => asks) ?? some[0];
+  const { builtIn, argo } = Object.groupBy(samples, ({ owner }) =>
+    isArgoRollout(owner) ? 'argo' : 'builtIn',
+  );
+  return { builtIn: best(builtIn) ?? last, argo: best(argo) };
 }

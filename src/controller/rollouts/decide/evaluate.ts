@@ -20,7 +20,7 @@ import {
   versionsIn,
 } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workloads-api.ts';
-import { compareRevisions, ongoingRollout } from './ongoing-rollout.ts';
+import { compareRevisions, ongoingRollout, staysAfterAbort } from './ongoing-rollout.ts';
 import {
   currentRevision,
   hasAllPods,
@@ -112,7 +112,7 @@ export function evaluate(
   // A pod whose init container has not finished has reported no versions, so it counts only if it is crashing,
   // and has not crashed on these very changes.
   const needsReplacement = (pod: RolloutPod) =>
-    isCurrent(pod) &&
+    (isCurrent(pod) || staysAfterAbort(pod, workload)) &&
     (pod.initFinishedAt === undefined
       ? isCrashing(pod, now) && !(current && hasFailedWith(current, newChanges))
       : changesOf([pod]).length > 0);

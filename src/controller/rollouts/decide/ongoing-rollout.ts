@@ -6,6 +6,7 @@ import type { WorkloadFacts } from '../workloads-api.ts';
 import {
   differingVersions,
   hasAllPods,
+  isAborted,
   lastGoodRevision,
   overdueTest,
   STUCK_AFTER_MS,
@@ -40,6 +41,7 @@ interface Rollout {
   readonly isCurrent: (pod: RolloutPod) => boolean;
   readonly facts: WorkloadFacts | undefined;
   readonly templateChangedAt: number | undefined;
+  readonly revisions: readonly Revision[];
   readonly current: Revision | undefined;
   readonly comparison: Comparison | undefined;
   readonly changes: readonly Change[];
@@ -47,11 +49,17 @@ interface Rollout {
 
 /**
  * Returns `rolling` or `stuck` while a rollout of new secrets is incomplete or failing, and undefined otherwise.
+ * An Argo Rollout can also be `waiting` for its promotion, or `outdated` after an abort.
  * @param now milliseconds since the Unix epoch
  */
 export function ongoingRollout(rollout: Rollout, now: number): Progress | undefined {
   if (rollout.pods.length === 0 || !bringsNewSecrets(rollout)) return undefined;
-  const { pods, isCurrent, facts, current } = rollout;
+  const { pods, isCurrent, facts, current, changes } = rollout;
+  if (isAborted(facts)) {
+    const isOfSecrets = pods.some((pod) => staysAfterAbort(pod, rollout));
+    const reason = isOfSecrets ? 'aborted' : 'failing-release';
+    return changes.length > 0 ? { state: 'outdated', reason } : undefined;
+  }
   const newPods = pods.filter(isCurrent);
   const oldPods = pods.filter((pod) => !isCurrent(pod));
   const stuck = (reason: StuckReason, { name }: RolloutPod) =>
@@ -84,7 +92,24 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
   );
   if (blocking !== undefined && facts?.isOrderedStatefulSet)
     return stuck('pod-to-delete', blocking);
-  return isPastDeadline ? { state: 'stuck', reason: 'no-new-pod' } : { state: 'rolling' };
+  if (!isPastDeadline) return { state: 'rolling' };
+  // A canary may pause for days. While it is `waiting`, it no longer counts against the limits in pacing.ts.
+  return facts?.argo?.update?.state === 'on-course'
+    ? { state: 'waiting', reason: 'promotion' }
+    : { state: 'stuck', reason: 'no-new-pod' };
+}
+
+/**
+ * An aborted Rollout keeps its new template, but runs the pods of its stable revision, so only another patch replaces
+ * them. That starts the template again, which must not bring back a release that has been aborted.
+ */
+export function staysAfterAbort(
+  pod: RolloutPod,
+  { facts, revisions }: Pick<Rollout, 'facts' | 'revisions'>,
+): boolean {
+  const revision = revisions.find(({ hash }) => hash === pod.revision);
+  const isStable = pod.revision === facts?.argo?.stableRevision;
+  return isAborted(facts) && isStable && revision?.release === facts?.release;
 }
 
 /** A release with the same versions as the one before it is none of our business, however it goes. */

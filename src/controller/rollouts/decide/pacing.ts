@@ -78,7 +78,10 @@ export function pace<Workload extends EvaluatedWorkload>(
       const patchedAt = facts === undefined ? now : (facts.patchedAt ?? -Infinity);
       const isSlow = Math.abs(now - patchedAt) >= STUCK_AFTER_MS;
       for (const id of lines) counterOf(id).add(owner.namespace, isSlow ? 'slow' : 'active');
-    } else if (status.progress.state === 'outdated' && status.progress.reason === 'held-back') {
+    } else if (
+      status.progress.state === 'outdated' &&
+      ['held-back', 'aborted'].includes(status.progress.reason)
+    ) {
       // Taking a failed rollout back must not let the version go on to the next workloads.
       for (const { id } of status.changes) counterOf(id).add(owner.namespace, 'stuck');
     } else if (status.progress.state === 'stuck' && !lines.includes(WAS_UNREADY_LINE)) {

@@ -38,7 +38,10 @@ export function pinVersions(revisions: readonly Revision[], situation: Situation
     const pods = situation.pods.filter(
       (pod) => pod.revision === revision.hash && !pod.isTerminating,
     );
-    if (pods.length === 0) return newest(revision.versions, [...versionsOf(good), ...reverted]);
+    // An abort brings the stable revision back, even if a canary has replaced all of its pods.
+    const isFallback = revision !== current && revision.hash === facts.argo?.stableRevision;
+    if (pods.length === 0 && !isFallback)
+      return newest(revision.versions, [...versionsOf(good), ...reverted]);
 
     // After a return to a revision, its pins are ahead of its versions until the first new pod is ready.
     const isProven = pods.some((pod) => isReady(pod) && hasVersionsOf(pod, revision.versions));

@@ -103,8 +103,8 @@ export function isHeldBack(
 }
 
 /**
- * Adds the revisions that only the pods show, and moves the current one to the end. A workload does not name the hash
- * of its template. So a revision gets the template's digest when it first appears, and is later found by that digest.
+ * Adds the revisions that only the pods show, and moves the current one to the end. A built-in workload does not name
+ * the hash of its template. So a revision gets the template's digest when it first appears, and is later found by that digest.
  */
 function withCurrentLast(
   previous: readonly Revision[],
@@ -136,7 +136,13 @@ function withCurrentLast(
   const current = findCurrent({ all, running, added }, facts);
   if (current === undefined) return all;
   const completedAt = current === previous.at(-1) ? current.completedAt : undefined;
-  return [...all.filter((one) => one !== current), { ...current, template, release, completedAt }];
+  // Argo's undo copies the template from a ReplicaSet, with the API server's defaults, so the same release gets a new digest.
+  const isRenamed = (one: Revision) =>
+    facts.argo?.update !== undefined && current.template !== '' && one.release === current.release;
+  const others = all
+    .filter((one) => one !== current)
+    .map((one) => (isRenamed(one) ? { ...one, release } : one));
+  return [...others, { ...current, template, release, completedAt }];
 }
 
 /**
@@ -145,8 +151,9 @@ function withCurrentLast(
  */
 function findCurrent(
   { all, running, added }: Record<'all' | 'running' | 'added', readonly Revision[]>,
-  { template, updatedPods }: WorkloadFacts,
+  { template, updatedPods, argo }: WorkloadFacts,
 ): Revision | undefined {
+  if (argo?.update) return all.find(({ hash }) => hash === argo.update?.revision);
   const hasDigest = (one: Revision) => one.template === template;
   const known = running.findLast(hasDigest) ?? all.findLast(hasDigest);
   // While no pod has the template, a revision that has just been found is an earlier one.
@@ -198,6 +205,8 @@ function withReportedVersions(
 
 function withHealth(current: Revision, seen: Observation): Revision {
   const { pods, now } = seen;
+  // A person or an analysis has rejected the revision, even if its pods were ready.
+  if (isAborted(seen.facts)) return withFailure(current, seen);
   const isOwn = (pod: RolloutPod) => pod.revision === current.hash;
   const isOverdue = overdueTest(pods, now);
   const all = presentPods(pods, isOwn);
@@ -220,7 +229,14 @@ function withHealth(current: Revision, seen: Observation): Revision {
   const isServing = current.completedAt !== undefined && own.some(isReady);
   const isFailing = (pod: RolloutPod) =>
     isCrashing(pod, now) || (!isServing && isOverdue(pod.tryingSince));
-  if (!own.some(isFailing)) return current;
+  return own.some(isFailing) ? withFailure(current, seen) : current;
+}
+
+export function isAborted(facts: WorkloadFacts | undefined): boolean {
+  return facts?.argo?.update?.state === 'aborted';
+}
+
+function withFailure(current: Revision, seen: Observation): Revision {
   // An init container that fails reports nothing. It has tried the latest versions.
   const versions =
     current.versions.length > 0 || current.hasWorked ? current.versions : latestVersions(seen);
@@ -236,7 +252,9 @@ export function presentPods(
   isCurrent: (pod: RolloutPod) => boolean,
 ): RolloutPod[] {
   return pods.filter(
-    (pod) => !pod.isTerminating || (!isCurrent(pod) && pod.owner.kind !== 'Deployment'),
+    (pod) =>
+      !pod.isTerminating ||
+      (!isCurrent(pod) && ['StatefulSet', 'DaemonSet'].includes(pod.owner.kind)),
   );
 }
 

@@ -55,7 +55,8 @@ export function findLostVersion(
   vault: VaultView,
   progress: Progress,
 ): SecretWarning[] {
-  const isBehindRelease = progress.state === 'waiting' && progress.reason === 'release';
+  const isBehindRelease =
+    progress.state === 'waiting' && ['release', 'promotion'].includes(progress.reason);
   if (progress.state !== 'stuck' && progress.state !== 'outdated' && !isBehindRelease) return [];
   // These pods may use another Vault.
   if (progress.reason === 'read-again') return [];

@@ -41,18 +41,21 @@ export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
  * - `current`: the pods have the latest versions.
  * - `due`: a rollout should start now.
  * - `rolling`: Kubernetes is replacing the pods.
- * - `waiting`: a rollout is needed, and will start without anyone's help.
+ * - `waiting`: a rollout is needed, and will start without anyone's help. Or an Argo Rollout pauses on purpose.
  * - `stuck`: a rollout has started but makes no progress, so someone has to act.
  * - `outdated`: a rollout is needed but cannot start, so someone has to act.
  */
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
-  | ({ readonly state: 'waiting' } & Cause<'more-writes' | 'turn' | 'vault-away' | 'release'>)
+  | ({ readonly state: 'waiting' } & Cause<
+      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion'
+    >)
   | ({ readonly state: 'stuck' } & Cause<StuckReason>)
   | ({ readonly state: 'outdated' } & Cause<
       | Blocker['reason']
       | 'needs-deleted'
       | 'held-back'
+      | 'aborted'
       | 'failing-release'
       | 'undone'
       | 'owned'

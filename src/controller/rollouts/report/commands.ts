@@ -2,22 +2,27 @@
 
 import { type Advice, advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import type { Owner } from '../../../shared/kube/owner.ts';
+import { isArgoRollout, type Owner } from '../../../shared/kube/owner.ts';
 import {
   includesVersion,
   type RecordedVersion,
   type Revision,
 } from '../../../shared/wire/revision-record.ts';
 import { displayPath } from '../../../shared/wire/versions.ts';
-import { currentRevision, differingVersions } from '../decide/revisions.ts';
+import { currentRevision, differingVersions, isAborted } from '../decide/revisions.ts';
 import { isLost } from '../kv-metadata.ts';
 import { isReady } from '../rollout-pod.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { versionsIn } from '../versions-annotation.ts';
+import { RESTARTED_AT } from '../workloads-api.ts';
+import { remedyForRefusedPatch } from './refusal-remedies.ts';
 import { fixSecret, restoreSecret } from './vault-commands.ts';
 
 export interface Commands {
   readonly restart: Advice;
+  readonly follow: Advice;
+  /** Starts an aborted Argo Rollout again. */
+  readonly retry: Advice;
   readonly deletePod: (name: string) => Advice;
   // The others are whole clauses, because a command is not always the way.
   readonly resume: Advice;
@@ -27,6 +32,7 @@ export interface Commands {
   /** Like `fixSecret`, for a new release that fails. Undefined if nothing suggests that the secret is the cause. */
   readonly fixSecretOfRelease: Remedy | undefined;
   readonly restoreSecret: (path: string) => Remedy;
+  readonly remedyForRefusal: (error: string) => Remedy;
 }
 
 export function commandsFor(workload: TrackedWorkload): Commands {
@@ -34,12 +40,17 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   // Flux would remove the annotation of a plain restart, which is another rollout.
   const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
   const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
-  const restart = runnable(`kubectl rollout restart ${target(owner)}${manager}`);
+  const isArgo = isArgoRollout(owner);
+  const restart = runnable(`${restartCommand(owner)}${manager}`);
+  const resume = isArgo ? argoCommand('promote', owner) : `kubectl rollout resume ${target(owner)}`;
   const fix = fixSecret(versionToRestore(workload), status.vault);
   return {
     restart,
+    follow: runnable(isArgo ? argoCommand('get rollout', owner) : 'kubectl rollout status'),
+    retry: runnable(argoCommand('retry rollout', owner)),
+    remedyForRefusal: (error) => remedyForRefusedPatch(error, owner),
     deletePod: (name) => runnable(`kubectl delete pod ${name} -n ${owner.namespace}`),
-    resume: advise`run ${runnable(`kubectl rollout resume ${target(owner)}`)}${inGit}`,
+    resume: advise`run ${runnable(resume)}${inGit}`,
     goBack: goBack(workload),
     fixSecret: fix,
     // While a release is failing, a corrected value starts no rollout by itself.
@@ -54,6 +65,18 @@ export function commandsFor(workload: TrackedWorkload): Commands {
       return restoreSecret(inUse, status.vault);
     },
   };
+}
+
+/** `kubectl argo rollouts restart` keeps the revision, and with it the old versions, so a Rollout needs a new template. */
+function restartCommand(owner: Owner): string {
+  if (!isArgoRollout(owner)) return `kubectl rollout restart ${target(owner)}`;
+  const annotations = { [RESTARTED_AT]: "'$(date +%s)'" };
+  const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
+  return `kubectl patch rollouts.argoproj.io/${nameOf(owner)} -n ${owner.namespace} --type=merge -p '${patch}'`;
+}
+
+function argoCommand(verb: string, owner: Owner): string {
+  return `kubectl argo rollouts ${verb} ${nameOf(owner)} -n ${owner.namespace}`;
 }
 
 function goBack(workload: TrackedWorkload): Remedy | undefined {
@@ -93,6 +116,8 @@ export function undoCommand(workload: TrackedWorkload, revision: Revision): stri
     const regained = differingVersions(revision.pins, current.versions);
     const isGone = regained.some((one) => isLost(one, status.vault.get(one.path)));
     if (isGone || regained.length === 0) return undefined;
+    if (revision.hash === facts?.argo?.stableRevision && !isAborted(facts))
+      return argoCommand('abort', owner);
   }
   return undoTo(owner, revision);
 }
@@ -104,13 +129,15 @@ export function undoCommand(workload: TrackedWorkload, revision: Revision): stri
 function undoTo(owner: Owner, { hash }: Revision): string {
   // The hash in the label of a StatefulSet's pod already begins with the StatefulSet's name.
   const name = owner.kind === 'StatefulSet' ? hash : `${nameOf(owner)}-${hash}`;
-  const [kind, field] =
-    owner.kind === 'Deployment'
-      ? ['rs', String.raw`.metadata.annotations.deployment\.kubernetes\.io/revision`]
-      : ['controllerrevision', '.revision'];
+  const [undo, prefix] = isArgoRollout(owner)
+    ? [argoCommand('undo', owner), String.raw`rollout\.argoproj\.io`]
+    : [`kubectl rollout undo ${target(owner)}`, String.raw`deployment\.kubernetes\.io`];
+  const [kind, field] = ['StatefulSet', 'DaemonSet'].includes(owner.kind)
+    ? ['controllerrevision', '.revision']
+    : ['rs', `.metadata.annotations.${prefix}/revision`];
   const number = `kubectl get ${kind} ${name} -n ${owner.namespace} -o jsonpath='{${field}}'`;
   // If the lookup fails, an empty number makes kubectl stop.
-  return `kubectl rollout undo ${target(owner)} --to-revision=$(${number})`;
+  return `${undo} --to-revision=$(${number})`;
 }
 
 function target(owner: Owner): string {

@@ -21,9 +21,8 @@ import { REVIEW_RBAC_RULE } from '../real-secrets.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { MAX_PATHS_PER_NAMESPACE } from '../version-poller.ts';
 import { type Change, realSecretsIn } from '../versions-annotation.ts';
-import { WORKLOADS_RBAC_RULE } from '../workloads-api.ts';
 import { type Commands, commandsFor } from './commands.ts';
-import { describeRefusal, remedyForRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
+import { describeRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
 
 export interface Condition extends Explanation {
   /**
@@ -60,6 +59,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'check Vault',
   ],
   release: () => ['the rollout waits until the current release has replaced the old pods', 'wait'],
+  promotion: (_, { follow }) => [
+    'the Rollout keeps its old pods until its pauses, analyses and delays are over',
+    advise`to see what it waits for, run ${follow}`,
+  ],
   'pod-unready': (pod) => [
     `the new pod ${pod} keeps crashing or does not become ready`,
     "read the pod's log",
@@ -77,7 +80,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
   paused: (_, { resume }) => [
-    'the Deployment is paused',
+    'the workload is paused',
     advise`${resume}; to keep it paused, ${USE_RESTART_REMEDY}`,
   ],
   recreate: () => [
@@ -96,17 +99,21 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the pod template does not have the annotation vault-on-change: rollout',
     'add it to the template, or wait until the pods with the annotation are replaced',
   ],
+  'workload-ref': () => [
+    'a Rollout with workloadRef is not supported',
+    `move the pod template into the Rollout, or ${USE_RESTART_REMEDY}`,
+  ],
   'no-workload': () => [
-    'the pod belongs to no Deployment, StatefulSet or DaemonSet',
+    'the pod belongs to no Deployment, StatefulSet, DaemonSet or Argo Rollout',
     `${USE_RESTART_REMEDY}, or remove the annotation`,
   ],
   job: () => [
     'the pods of a Job are never replaced',
     'remove the annotation vault-on-change, since each new Job reads the latest versions anyway',
   ],
-  refused: (error, { restart }) => [
+  refused: (error, { restart, remedyForRefusal }) => [
     `the API server refuses the controllers (${describeRefusal(error)})`,
-    advise`${remedyForRefusal(error, WORKLOADS_RBAC_RULE)}; until then, after each change, run ${restart}`,
+    advise`${remedyForRefusal(error)}; until then, after each change, run ${restart}`,
   ],
   unguarded: () => [
     'no rollout starts without the guard, the admission policy that limits what the controllers can change',
@@ -115,6 +122,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'held-back': (lostPath, { restart, fixSecret }) => [
     `its rollout failed and was undone, ${lostPath ? `and Vault no longer has the earlier version of ${lostPath}` : 'so the workload keeps the earlier value'}`,
     advise`${fixSecret}; to try the latest version again, run ${restart}`,
+  ],
+  aborted: (_, { retry, fixSecret }) => [
+    'its rollout was aborted, so the workload keeps the earlier value',
+    advise`${fixSecret}; to try the latest version again, run ${retry}`,
   ],
   'failing-release': (_, { goBack, restart }) => [
     `the latest release is failing, so no rollout starts, even if the old value has leaked (${LEAK_PAGE})`,
@@ -256,14 +267,14 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     ];
   }
   if ('reason' in progress) {
-    const condition = toCondition(progress.state, progress, `${changes}, but `);
+    const condition = toCondition(progress.state, progress, changes && `${changes}, but `);
     // Someone who corrects a value expects it to roll out, and has to learn that it waits too.
     const subject = progress.reason === 'failing-release' ? changes : condition.subject;
     return [{ ...condition, subject }, ...warnings];
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
-    const remedy = advise`follow it with ${runnable('kubectl rollout status')}`;
+    const remedy = advise`follow it with ${commands.follow}`;
     return [{ state: 'rolling', reason: 'rolling', message, remedy, subject: '' }, ...warnings];
   }
   if (blocker === undefined) return warnings;

@@ -1,11 +1,14 @@
 /** Says what to do when the API server refuses a write of the controllers, for Events and the doctor. */
 
 import { isRbacRefusal } from '../../../shared/kube/guard.ts';
+import { isArgoRollout, type Owner } from '../../../shared/kube/owner.ts';
 import { saysGuardDenied } from '../../../shared/wire/released-sentences.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from '../records-api.ts';
+import { WORKLOADS_RBAC_RULE } from '../workloads-api.ts';
 
 export const GUARD_GUIDE = 'docs/explanation/rollouts.md#the-guard';
+const ARGO_GUIDE = 'docs/reference/argo-rollouts.md';
 
 /** The API server's text for a missing permission is long, and adds nothing to the rule in the remedy. */
 export function describeRefusal(error: string): string {
@@ -24,6 +27,14 @@ export function remedyForRefusal(error: string, rbacRule: string): string {
     return "exempt the controllers' service account from the policy or webhook that refuses them";
   }
   return 'check the API server';
+}
+
+/** @param error the `detail` of a KubeError */
+export function remedyForRefusedPatch(error: string, owner: Owner): string {
+  // The chart grants the right to Rollouts only if their CRD exists, and Argo may have been installed after it.
+  return isArgoRollout(owner) && isRbacRefusal(error)
+    ? `upgrade the chart, or add the component argo-rollouts, to give the controllers the right to Rollouts (${ARGO_GUIDE})`
+    : remedyForRefusal(error, WORKLOADS_RBAC_RULE);
 }
 
 /** @param error the `detail` of a KubeError */
