@@ -247,14 +247,17 @@ spec:
           variables.referenceMounts.map(mount, {'/spec/initContainers/' + string(i) + '/volumeMounts/-': dyn(mount)})).flatten()
     # Our container looks up its pod's revision in the leader's record. The ConfigMap is optional, because it exists only
     # once a pod has been ready. The kubelet fills in the hash, since the templates that `inject` sees have neither label.
-    # A label that the pod lacks gives an empty variable.
+    # A label that the pod lacks gives an empty variable. An Argo Rollout has a label of its own, which `inject` puts on the object for this.
     - name: versionsPatch
       expression: |-
         !variables.keepsVersions ? [] : [
           {'/spec/volumes/-': dyn({'name': dyn('kubernetes-vault-versions'),
             'configMap': dyn({'name': dyn('kubernetes-vault-versions'), 'optional': dyn(true)})})},
           {'/spec/initContainers/0/volumeMounts/-': dyn({'name': 'kubernetes-vault-versions', 'mountPath': variables.initEnv.VERSIONS_PATH})}
-        ] + [['POD_TEMPLATE_HASH', 'pod-template-hash'], ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']].map(pair,
+        ] + [
+          ['POD_TEMPLATE_HASH', object.metadata.?labels[?'rollouts-pod-template-hash'].hasValue() ? 'rollouts-pod-template-hash' : 'pod-template-hash'],
+          ['CONTROLLER_REVISION_HASH', 'controller-revision-hash']
+        ].map(pair,
           {'/spec/initContainers/0/env/-': dyn({'name': dyn(pair[0]),
             'valueFrom': dyn({'fieldRef': {'fieldPath': "metadata.labels['" + pair[1] + "']"}})})})
     # The volumes to which our containers write secrets or a token.

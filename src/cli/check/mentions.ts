@@ -5,7 +5,7 @@ import type { Place } from './places.ts';
 
 /** The annotations of other kinds configure a controller, such as `auth-secret` on an Ingress. */
 const PLAIN_KINDS =
-  /^(ConfigMap|Secret|ServiceAccount|Pod|Deployment|StatefulSet|DaemonSet|Job|CronJob)$/;
+  /^(ConfigMap|Secret|ServiceAccount|Pod|Deployment|StatefulSet|DaemonSet|Rollout|Job|CronJob)$/;
 const SENTENCE = /^(?:[\w'",.:][\w'",.:-]* ){3,}[\w'".-]+[.!]$/;
 /** A comment, or a line of a script that prints a text and passes it to nothing. */
 const REMARK = /^#|^(echo|printf) (?:[^|>`;&(]|>&2)*$/;

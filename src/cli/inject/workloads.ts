@@ -4,6 +4,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
+import { ARGO_ROLLOUT } from '../../shared/kube/owner.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type {
   KubeObject,
@@ -100,10 +101,13 @@ function findInObject(
       setAside.putBack();
       return [];
     });
+  // The policies learn from a pod's labels which of them names its revision, and a template doesn't have that label yet.
+  const isArgo = object.apiVersion === ARGO_ROLLOUT.apiVersion && object.kind === ARGO_ROLLOUT.kind;
+  const labels = isArgo ? { [ARGO_ROLLOUT.hashLabel]: '' } : {};
   // The admission policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
   const workloads = templates.map(({ path, pod, setAside }) => ({
     ...describe(templates.length > 1 ? ` (${path})` : ''),
-    object: { kind: 'Deployment', metadata: { name }, spec: { template: pod } },
+    object: { kind: 'Deployment', metadata: { name, labels }, spec: { template: pod } },
     pod,
     setAside,
   }));

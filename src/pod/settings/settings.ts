@@ -270,7 +270,7 @@ function readRevision(
   if (!settings.reportVersions) return ignore('without REPORT_VERSIONS: set that to true');
   if (hash !== undefined) return { versionsPath, hash };
   return ignore(
-    'while POD_TEMPLATE_HASH and CONTROLLER_REVISION_HASH are empty: only the pods of a Deployment, StatefulSet or DaemonSet have these labels',
+    'while POD_TEMPLATE_HASH and CONTROLLER_REVISION_HASH are empty: only the pods of a Deployment, StatefulSet or DaemonSet have these labels. In an Argo Rollout, take POD_TEMPLATE_HASH from the label rollouts-pod-template-hash',
   );
 }
 

@@ -34,6 +34,7 @@ import {
 } from '../../support/inject/pods.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
+import { defineRollouts } from '../../support/real/argo-rollouts.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { until } from '../../support/until.ts';
 import { kubectl } from '../manifests/kubectl.ts';
@@ -171,6 +172,16 @@ test('kubectl warns of each mistake, and the pod is admitted', async () => {
   const kinds = ['StatefulSet', 'DaemonSet', 'Job', 'CronJob'];
   const printed = await warningsOf(...kinds.map((kind) => workload(kind, ourPod({ env: kind }))));
   for (const kind of kinds) assert.ok(printed.includes(`the line "${kind}"`), printed);
+});
+
+test('an Argo Rollout gets the warnings too, and none if it has no template', async () => {
+  await defineRollouts(plane);
+  const rollout = (pod: KubeObject): KubeObject => ({
+    ...workload('Rollout', pod),
+    apiVersion: 'argoproj.io/v1alpha1',
+  });
+  assert.match(await warningsOf(rollout(ourPod({ env: 'Rollout' }))), /the line "Rollout"/);
+  assert.equal(await warningsOf({ ...rollout(ourPod({})), spec: { workloadRef: {} } }), '');
 });
 
 const notedOn = async (pod: KubeObject): Promise<string> =>

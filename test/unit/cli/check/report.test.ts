@@ -120,6 +120,12 @@ for (const [what, expected, ...objects] of [
   ],
   ["a pod's annotation", /: served/, app(variable(), {}, { watch: name })],
   [
+    "an Argo Rollout's annotation",
+    /: served/,
+    app(variable()),
+    annotated(object('Rollout', {}), { watch: name }),
+  ],
+  [
     "an Ingress's annotation",
     /: needs/,
     app(variable()),

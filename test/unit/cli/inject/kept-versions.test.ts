@@ -43,6 +43,22 @@ test('with each login and with a Secret from Vault, our container alone gets the
   }
 });
 
+test('the pods of an Argo Rollout get its label as their revision, from the policy and from `inject`', async () => {
+  const label = 'rollouts-pod-template-hash';
+  const pod = structuredClone(ROLLED_OUT.appRole);
+  pod.metadata.labels = { [label]: 'abc' };
+  const rollout = {
+    ...workload('Rollout', ROLLED_OUT.appRole),
+    apiVersion: 'argoproj.io/v1alpha1',
+  };
+  const once = await injected(on, rollout);
+  for (const { spec } of [await injected(on, pod), once.spec.template]) {
+    const variable = named(spec.initContainers[0].env, 'POD_TEMPLATE_HASH');
+    assert.equal(variable?.valueFrom.fieldRef.fieldPath, `metadata.labels['${label}']`);
+  }
+  assert.deepEqual(await injected(on, once), once);
+});
+
 test('with rollouts off nothing is mounted, and `inject` follows a change of that setting', async () => {
   const original = workload('StatefulSet', ROLLED_OUT.reference);
   const [withRecord, without] = [

@@ -21,6 +21,7 @@ spec:
     resourceRules:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
       - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
+      - { apiGroups: [argoproj.io], apiVersions: [v1alpha1], operations: [CREATE, UPDATE], resources: [rollouts], scope: '*' }
       - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs], scope: '*' }
   matchConditions:
     - name: watched
@@ -1192,12 +1193,12 @@ spec:
     - name: isPodOfWorkload
       expression: |-
         request.kind.kind == 'Pod' &&
-        ['pod-template-hash', 'controller-revision-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({}))
+        ['pod-template-hash', 'controller-revision-hash', 'rollouts-pod-template-hash'].exists(key, key in variables.pod.?metadata.?labels.orValue({}))
     - name: impossibleRollout
       expression: |-
         !variables.rollsOutOnChange || !variables.rollouts || variables.isPodOfWorkload ? []
         : request.kind.kind in ['Pod', 'Job', 'CronJob']
-          ? ['vault-on-change: rollout works only for a Deployment, StatefulSet or DaemonSet: remove it from this ' + request.kind.kind]
+          ? ['vault-on-change: rollout works only for a Deployment, StatefulSet, DaemonSet or Argo Rollout: remove it from this ' + request.kind.kind]
         : ['strategy', 'updateStrategy'].map(key, dyn(object).spec[?key].?type.orValue(''))
           .filter(name, name in ['Recreate', 'OnDelete'])
           .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')
