@@ -96,6 +96,14 @@ test('an undo after an abort still holds the version back, although it adds defa
   );
 });
 
+test('a pause is stuck if the certificate of the old pods is running out', async () => {
+  const { world, passes } = await running({ report: { replaceAfterSeconds: 3_600 } });
+  world.skippedMs = 3_600_000;
+  await passes(PAST_DEADLINE);
+  assert.deepEqual(world.conditions(), ['stuck unpromoted']);
+  assert.match(world.events().at(-1) ?? '', messageFor('VaultRolloutStuck', 'unpromoted'));
+});
+
 test('a canary that crashes is stuck, and the Event advises an abort', async () => {
   const { world } = await canaryWith('bad');
   assert.match(world.events().at(-1) ?? '', /Stuck .* kubectl argo rollouts abort web -n shop$/);

@@ -179,6 +179,7 @@ function stuck(names: Names): Samples<StuckReason> {
     'pod-not-running': [{ detail }],
     'pod-to-delete': [{ detail: `${workload}-2` }],
     'no-new-pod': [{}],
+    unpromoted: [{ facts: ARGO.facts }],
   };
 }
 

@@ -93,10 +93,12 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
   if (blocking !== undefined && facts?.isOrderedStatefulSet)
     return stuck('pod-to-delete', blocking);
   if (!isPastDeadline) return { state: 'rolling' };
-  // A canary may pause for days. While it is `waiting`, it no longer counts against the limits in pacing.ts.
-  return facts?.argo?.update?.state === 'on-course'
-    ? { state: 'waiting', reason: 'promotion' }
-    : { state: 'stuck', reason: 'no-new-pod' };
+  if (facts?.argo?.update?.state !== 'on-course') return { state: 'stuck', reason: 'no-new-pod' };
+  // A canary may pause for days, unless what the old pods have expires. While it is `waiting`, it no longer counts
+  // against the limits in pacing.ts.
+  return changes.some(({ kind }) => kind === 'lease' || kind === 'certificate')
+    ? { state: 'stuck', reason: 'unpromoted' }
+    : { state: 'waiting', reason: 'promotion' };
 }
 
 /**

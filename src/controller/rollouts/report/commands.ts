@@ -23,6 +23,8 @@ export interface Commands {
   readonly follow: Advice;
   /** Starts an aborted Argo Rollout again. */
   readonly retry: Advice;
+  /** Skips the remaining steps of an Argo Rollout. */
+  readonly promote: Advice;
   readonly deletePod: (name: string) => Advice;
   // The others are whole clauses, because a command is not always the way.
   readonly resume: Advice;
@@ -47,6 +49,7 @@ export function commandsFor(workload: TrackedWorkload): Commands {
   return {
     restart,
     follow: runnable(isArgo ? argoCommand('get rollout', owner) : 'kubectl rollout status'),
+    promote: runnable(`${argoCommand('promote', owner)} --full`),
     retry: runnable(argoCommand('retry rollout', owner)),
     remedyForRefusal: (error) => remedyForRefusedPatch(error, owner),
     deletePod: (name) => runnable(`kubectl delete pod ${name} -n ${owner.namespace}`),

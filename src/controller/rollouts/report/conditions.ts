@@ -79,6 +79,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'no pod has been replaced for 10 minutes',
     'look for a quota, an admission policy or a pod that does not terminate',
   ],
+  unpromoted: (_, { promote }) => [
+    'the Rollout has not been promoted, and a lease or certificate of its old pods is nearing its end',
+    advise`run ${promote}`,
+  ],
   paused: (_, { resume }) => [
     'the workload is paused',
     advise`${resume}; to keep it paused, ${USE_RESTART_REMEDY}`,
@@ -124,7 +128,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     advise`${fixSecret}; to try the latest version again, run ${restart}`,
   ],
   aborted: (_, { retry, fixSecret }) => [
-    'its rollout was aborted, so the workload keeps the earlier value',
+    'its rollout was aborted, so the old pods stay',
     advise`${fixSecret}; to try the latest version again, run ${retry}`,
   ],
   'failing-release': (_, { goBack, restart }) => [
