@@ -34,10 +34,16 @@ export class TeamApp {
   readonly #reader: Reader;
 
   /** @param spec more of the workload's `spec` */
-  constructor(reader: Reader, namespace: string, kind = 'Deployment', spec: object = {}) {
+  constructor(
+    reader: Reader,
+    namespace: string,
+    kind = 'Deployment',
+    spec: object = {},
+    target = `${kind.toLowerCase()}/web`,
+  ) {
     this.#reader = reader;
     this.namespace = namespace;
-    this.target = `${kind.toLowerCase()}/web`;
+    this.target = target;
     this.secret = `secret/apps/${namespace}/api`;
     const app = {
       name: 'web',
