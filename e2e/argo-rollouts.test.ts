@@ -61,12 +61,12 @@ const argo = (verb: string, { namespace }: TeamApp) =>
 
 /** Waits until the Rollout pauses with ready pods that have exactly these values. */
 async function pausesWith(app: TeamApp, ...values: string[]): Promise<void> {
-  await app.until(`it pauses with ${values}`, async () => {
+  await app.until(`it pauses with ${values.join()}`, async () => {
     const pods = await app.pods();
     const logs = pods.map((pod) => logOf(pod, { container: 'web' }).catch(String));
     const found = (await Promise.all(logs)).map((log) => log.trim()).sort();
     const phase = await app.kubectl('get', app.target, '-o=jsonpath={.status.phase}');
-    return phase === 'Paused' && pods.every(isReady) && `${found}` === `${values}`;
+    return phase === 'Paused' && pods.every(isReady) && found.join() === values.join();
   });
 }
 
@@ -109,7 +109,7 @@ describe('Argo Rollouts', { skip: !isOwnCluster() && 'runs the controller on the
       await app.serves('second', 2);
       await app.event(COMPLETE);
       assert.match(await app.kubectl('events', `--for=${app.target}`), /VaultRolloutComplete/);
-      assert.doesNotMatch(`${await app.events()}`, /VaultRolloutStuck|NotFollowed/);
+      assert.doesNotMatch((await app.events()).join(), /VaultRolloutStuck|NotFollowed/);
       const doctor = `kubectl exec -n ${CONTROLLERS} deploy/kubernetes-vault -- kubernetes-vault doctor`;
       assert.match(await reader.typed(`${doctor} || true`), /dry run on the Rollout/);
     });

@@ -262,7 +262,7 @@ test('an upgrade from a guard without Argo Rollouts grants them only behind thei
   const right = { verb: 'patch', group: 'argoproj.io', resource: 'rollouts', namespace: 'shop' };
   await grantedDuring(async () => {
     await helm.install('token', ON);
-    assert.doesNotMatch(`${await objectsOfReleases(kube)}`, /argo/);
+    assert.doesNotMatch((await objectsOfReleases(kube)).join(), /argo/);
     await defineRollouts(kube);
     t.after(() => kube.request('DELETE', ROLLOUT_DEFINITION));
     await assert.rejects(upgrade('replicas=2', limited), /is forbidden/);

@@ -190,7 +190,7 @@ test('paused canaries hold up the other workloads of their namespace for ten min
 
 test('a version that is aborted in three namespaces starts no more rollouts', async () => {
   const world = new RolloutWorld(5);
-  const all = [...'abcdef'].map((namespace) =>
+  const all = ['a', 'b', 'c', 'd', 'e', 'f'].map((namespace) =>
     addRollout(world, { namespace, secrets: ['shared/key'] }),
   );
   await world.passes(100);
