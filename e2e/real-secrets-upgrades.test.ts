@@ -214,9 +214,10 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       await putPassword('second');
       await reader.types(guide(PAGE, 'Replace a certificate now'));
       await reader.types(guide(PAGE, 'Refresh now'));
-      await rolledOut();
-      assert.equal(await passwordIn('settings'), 'second');
-      assert.notEqual((await secret('web-tls')).data['tls.crt'], former);
+      await eventually('both Secrets have changed', async () => {
+        const { data } = await secret('web-tls');
+        return (await passwordIn('settings')) === 'second' && data['tls.crt'] !== former;
+      });
     });
 
     test('lets a writer with a required user keep the pull secret for its own image', async () => {

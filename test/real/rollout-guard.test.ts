@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
+import { RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
 import {
   isRecordGuarded,
   listRecords,
@@ -14,6 +15,7 @@ import {
   remedyForRefusal,
   remedyForRefusedRecord,
 } from '../../src/controller/rollouts/report/refusal-remedies.ts';
+import type { RolloutPod } from '../../src/controller/rollouts/rollout-pod.ts';
 import {
   claimAnnotations,
   getWorkload,
@@ -100,6 +102,30 @@ async function setAnnotation(kind: string, text: string, name = 'web') {
     signal,
   );
 }
+
+test('only a writer whose Role names a Secret is believed, and the controllers cannot read that Secret', async () => {
+  const metadata = { namespace: 'default', name: 'writer' };
+  const [apiVersion, apiGroup] = ['rbac.authorization.k8s.io/v1', 'rbac.authorization.k8s.io'];
+  const rule = { apiGroups: [''], resources: ['secrets'], resourceNames: ['db'], verbs: ['patch'] };
+  const subjects = [{ kind: 'ServiceAccount', namespace: 'platform', name: 'writer' }];
+  const roleRef = { apiGroup, kind: 'Role', name: 'writer' };
+  await createAll(kube, [
+    { apiVersion, kind: 'Role', metadata, rules: [rule] },
+    { apiVersion, kind: 'RoleBinding', metadata, subjects, roleRef },
+  ]);
+  const believes = async (namespace: string, secret: string) => {
+    const secrets = new RealSecrets({ kube: controller, clock: systemClock });
+    secrets.setPods([{ realSecrets: [secret] } as unknown as RolloutPod]);
+    const report = new Map([[secret, { changedAt: 1, isNew: false }]]);
+    await secrets.take({ namespace, serviceAccount: 'writer' }, report);
+    return secrets.lastChange(secret) !== undefined;
+  };
+  await until('the Role is in effect', () => believes('platform', 'default/db'));
+  assert.equal(await believes('platform', 'default/other'), false);
+  assert.equal(await believes('bank', 'default/db'), false);
+  const get = { name: 'get a Secret', path: '/api/v1/namespaces/default/secrets/db' };
+  await assert.rejects(controller.json(get), /403/);
+});
 
 function settingsFor(watchNamespace: string, enabled = true) {
   const config = `

@@ -13,10 +13,10 @@ patches:
     patch: |
       - op: add
         path: /rules/-
+        value: { apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create] }
+      - op: add
+        path: /rules/-
         value: { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch] }
       - op: add
         path: /rules/-
         value: { apiGroups: [""], resources: [configmaps], resourceNames: [kubernetes-vault-versions], verbs: [list, create, patch] }
-      - op: add
-        path: /rules/-
-        value: { apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create] }

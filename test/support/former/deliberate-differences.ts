@@ -64,9 +64,9 @@ export const DELIBERATE: readonly DeliberateDifference[] = [
     subjects: ['kubernetes-vault', 'vault-secrets'],
     input:
       /^((injection\.)?resources\.\S+|imagePullSecrets\[\]\.name|extraEnv\[\]\.value) = ([[{]|true$|1$)/,
-    outcome: /got \w+, want/,
+    outcome: /got \w+, want|is more than the limit/,
     reason: 'the input could never have worked',
-    because: 'The API server refuses a pod that has this type there.',
+    because: 'The API server refuses a pod that has this type there, or a request above its limit.',
   },
   {
     subjects: ['vault-secrets'],

@@ -5,7 +5,7 @@
 {{- $recordRule := dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list "kubernetes-vault-versions") "verbs" (list "list" "create" "patch") -}}
 {{- /* The leader asks whether a writer may write the Secret that it reports. That changes nothing, so it needs no guard. */ -}}
 {{- $reviewRule := dict "apiGroups" (list "authorization.k8s.io") "resources" (list "localsubjectaccessreviews") "verbs" (list "create") -}}
-{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule) "-record" (list $recordRule $reviewRule))) }}
+{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule $reviewRule) "-record" (list $recordRule))) }}
 {{- if .Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Rollout" }}
 {{- $argoRule := dict "apiGroups" (list "argoproj.io") "resources" (list "rollouts") "verbs" (list "get" "patch") }}
 ---
