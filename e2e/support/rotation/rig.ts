@@ -1,0 +1,196 @@
+/** Slow apps whose database logins change under load, for rotation.test.ts and the benchmark's scenario `rotation`. */
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
+import { ADDRESSES } from '../../cluster/layout.ts';
+import { eventually } from '../eventually.ts';
+import { imageOf } from '../images.ts';
+import { applyObjects, kubectl } from '../kubectl.ts';
+import { readyPods } from '../pods.ts';
+import type { Reader } from '../reader.ts';
+import { installBySetup, SHOP, UPGRADE } from '../shop.ts';
+import { Load } from './load.ts';
+import { queryOnce } from './query.ts';
+import { LEASE_SECONDS, REFRESH_SECONDS, REPLICAS, START_SECONDS } from './settings.ts';
+
+/** An app, and how it gets its login. Its name is also that of its database role, or of its KV secret. */
+export interface App {
+  readonly name: string;
+  readonly annotations: Readonly<Record<string, string>>;
+  readonly labels?: object;
+  readonly env?: readonly object[];
+  readonly envFrom?: readonly object[];
+}
+
+export const leasePath = (name: string) => `database/creds/shop.${name}`;
+export const kvPath = (name: string) => `secret/data/apps/shop/${name}`;
+
+/** An app with variables from this path of Vault. */
+export function appWithVariables(name: string, path: string, onChange: string): App {
+  const from = path.replace('/data/', '/');
+  const annotations = {
+    'pod.boostport.com/vault-env': `username = ${from}#username\npassword = ${from}#password`,
+    'pod.boostport.com/vault-on-change': onChange,
+  };
+  return { name, annotations };
+}
+
+/** An app with rollouts that uses the real Secret of its name. */
+export function appWithRealSecret(name: string): App {
+  const annotations = { 'pod.boostport.com/vault-on-change': 'rollout' };
+  return { name, annotations, envFrom: [{ secretRef: { name } }] };
+}
+
+/** Helm's arguments for a writer that keeps the app's KV secret in a real Secret. */
+export function writerValues(name: string): string {
+  const values = `refresh=${REFRESH_SECONDS}s,secrets.${name}.from=secret/apps/shop/${name}`;
+  return `deploy/helm/vault-secrets ${SHOP} --set global.imageRegistry=$REGISTRY,${values}`;
+}
+
+export class RotationRig implements AsyncDisposable {
+  readonly #reader: Reader;
+  readonly #vault: OpenBao;
+  readonly #postgres: Postgres;
+
+  private constructor(reader: Reader, vault: OpenBao, postgres: Postgres) {
+    this.#reader = reader;
+    this.#vault = vault;
+    this.#postgres = postgres;
+  }
+
+  /**
+   * Starts PostgreSQL, and installs kubernetes-vault by `setup`.
+   * @param reader the administrator of this Vault
+   * @param leased the names of the apps that get a database role
+   */
+  static async start(reader: Reader, vault: OpenBao, leased: readonly string[]) {
+    await using undo = new AsyncDisposableStack();
+    const rig = undo.use(new RotationRig(reader, vault, await startPostgres(ADDRESSES.node)));
+    await rig.#connectVault(leased);
+    const grants = [{ namespaces: ['shop'], read: leased.map(leasePath) }];
+    reader.writes('access.yaml', JSON.stringify({ grants }));
+    await kubectl('create', 'namespace', 'shop');
+    await installBySetup(reader, '-f access.yaml');
+    await reader.typed(`${UPGRADE} --set rollouts.minLifetime=1m`);
+    const data = Object.fromEntries(
+      ['app.ts', 'query.ts'].map((file) => [
+        file,
+        readFileSync(join(import.meta.dirname, file), 'utf8'),
+      ]),
+    );
+    const metadata = { name: 'app', namespace: 'shop' };
+    await applyObjects({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+    undo.move();
+    return rig;
+  }
+
+  /** Creates a user, writes it to the app's KV secret, and returns its name. The former user stays valid. */
+  async changeLogin(name: string): Promise<string> {
+    const [username, password] = [`${name}-${Date.now()}`, randomBytes(16).toString('hex')];
+    await this.#postgres.run(`CREATE USER "${username}" PASSWORD '${password}' IN ROLE shop;`);
+    await this.#vault.request('POST', kvPath(name), { data: { username, password } });
+    return username;
+  }
+
+  dropUser(username: string): Promise<void> {
+    return this.#postgres.run(`DROP USER "${username}";`);
+  }
+
+  /** The users that Vault has created for the app and not yet dropped, sorted. */
+  async usersOf({ name }: App): Promise<string[]> {
+    const { port, admin } = this.#postgres;
+    // A user's name has the first eight characters of its role's.
+    const pattern = `v-%-shop.${name.slice(0, 3)}-%`;
+    const sql = `SELECT coalesce(json_agg(usename), '[]') FROM pg_user WHERE usename LIKE '${pattern}'`;
+    return JSON.parse(await queryOnce({ host: ADDRESSES.node, port, ...admin }, sql)).toSorted();
+  }
+
+  async installWriter(name: string): Promise<void> {
+    await this.#reader.typed(`helm install secrets ${writerValues(name)} --wait`);
+  }
+
+  /** Deploys the app, and returns a load that all of its replicas have answered. */
+  async serve(app: App): Promise<Load> {
+    await applyObjects(...objectsOf(app, this.#postgres.port));
+    await readyPods('shop', `app=${app.name}`, REPLICAS);
+    const address = await kubectl('get', SHOP, `svc/${app.name}`, '-o=jsonpath={.spec.clusterIP}');
+    // kube-proxy learns of ready pods a little later, and the requests until then must not count.
+    await using trial = new Load(address);
+    await allAnswer(trial);
+    const load = new Load(address);
+    await allAnswer(load);
+    return load;
+  }
+
+  /** Waits until the app's pods are gone. */
+  async remove({ name }: App): Promise<void> {
+    await kubectl('delete', SHOP, `deployment/${name}`, `service/${name}`, '--cascade=foreground');
+  }
+
+  [Symbol.asyncDispose]() {
+    return this.#postgres[Symbol.asyncDispose]();
+  }
+
+  async #connectVault(leased: readonly string[]): Promise<void> {
+    const { port, admin } = this.#postgres;
+    await this.#postgres.run(`CREATE ROLE shop; CREATE TABLE orders AS SELECT 1 AS id;
+      ALTER TABLE orders OWNER TO shop;`);
+    await this.#vault.request('POST', 'sys/mounts/database', { type: 'database' });
+    await this.#vault.request('POST', 'database/config/shop', {
+      plugin_name: 'postgresql-database-plugin',
+      allowed_roles: 'shop.*',
+      connection_url: `postgresql://{{username}}:{{password}}@${ADDRESSES.node}:${port}/postgres`,
+      ...admin,
+    });
+    for (const name of leased) {
+      await this.#vault.request('POST', `database/roles/shop.${name}`, {
+        db_name: 'shop',
+        // A lease that is not extended ends before its rollout is due.
+        default_ttl: LEASE_SECONDS / 2,
+        max_ttl: LEASE_SECONDS,
+        creation_statements: `CREATE USER "{{name}}" PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE shop;`,
+      });
+    }
+  }
+}
+
+function allAnswer({ answers }: Load) {
+  return eventually(
+    'all replicas have answered',
+    async () => new Set(answers.map(({ pod }) => pod)).size === REPLICAS,
+  );
+}
+
+function objectsOf({ name, annotations, labels, env = [], envFrom }: App, port: number): object[] {
+  const variables = { PGHOST: ADDRESSES.node, PGPORT: port, START_SECONDS };
+  const probe = { httpGet: { path: '/ready', port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 };
+  const container = {
+    name: 'web',
+    image: imageOf('kubernetes-vault-sample-app'),
+    command: ['/usr/bin/node', '/code/app.ts'],
+    env: [
+      ...Object.entries(variables).map(([key, value]) => ({ name: key, value: String(value) })),
+      ...env,
+    ],
+    envFrom,
+    volumeMounts: [{ name: 'code', mountPath: '/code' }],
+    // `restart` spreads its restarts over ten times the 30 s that this probe allows.
+    startupProbe: { ...probe, failureThreshold: 15 },
+    readinessProbe: probe,
+    // A pod that is being deleted gets requests until kube-proxy has heard of it.
+    lifecycle: { preStop: { sleep: { seconds: 5 } } },
+  };
+  const [metadata, selector] = [{ name, namespace: 'shop' }, { app: name }];
+  const template = {
+    metadata: { labels: { ...selector, ...labels }, annotations },
+    spec: { containers: [container], volumes: [{ name: 'code', configMap: { name: 'app' } }] },
+  };
+  const deployment = { replicas: REPLICAS, selector: { matchLabels: selector }, template };
+  const service = { selector, ports: [{ port: 80, targetPort: 8080 }] };
+  return [
+    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: deployment },
+    { apiVersion: 'v1', kind: 'Service', metadata, spec: service },
+  ];
+}
