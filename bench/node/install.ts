@@ -12,6 +12,18 @@ export async function installBoth(vault: OpenBao): Promise<void> {
   await administer(reader, vault);
   await kubectl('create', 'namespace', NAMESPACE);
   await installBySetup(reader);
+  await addInjector(reader, vault);
+  await vault.request('POST', SECRET, { data: { greeting: 'hello' } });
+}
+
+/**
+ * Installs the Injector beside kubernetes-vault.
+ * @param paths what its agents may read besides the apps' folder
+ */
+export async function addInjector(reader: Reader, vault: OpenBao, paths: readonly string[] = []) {
+  const rules = [`${FOLDER}/*`, ...paths].map(
+    (path) => `path "${path}" { capabilities = ["read"] }`,
+  );
   await exemptInjectedPods();
   await installInjector(vault.caPem ?? '', vault.addr);
   await reader.typed(`kubectl -n ${NAMESPACE} create serviceaccount reviewer
@@ -19,10 +31,9 @@ export async function installBoth(vault: OpenBao): Promise<void> {
     vault auth enable kubernetes
     kubectl -n ${NAMESPACE} create token reviewer --duration=24h | vault write auth/kubernetes/config \
       token_reviewer_jwt=- kubernetes_host=${API_SERVER} kubernetes_ca_cert=@${files.pki('ca.crt')}
-    echo 'path "${FOLDER}/*" { capabilities = ["read"] }' | vault policy write ${LOGIN_ROLE} -
+    echo '${rules.join('\n')}' | vault policy write ${LOGIN_ROLE} -
     vault write auth/kubernetes/role/${LOGIN_ROLE} token_policies=${LOGIN_ROLE} token_period=24h \
       bound_service_account_names=default bound_service_account_namespaces=${NAMESPACE}`);
-  await vault.request('POST', SECRET, { data: { greeting: 'hello' } });
 }
 
 /** The Injector's pods must not pay for admission policies that its users don't have. */

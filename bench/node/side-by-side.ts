@@ -17,13 +17,12 @@ export async function startSideBySide(): Promise<SideBySide> {
   await using undo = new AsyncDisposableStack();
   const vault = undo.use(await startOpenBao({ address: ADDRESSES.node, tls: true, audit: true }));
   await installBoth(vault);
-  const { version } = await vault.request<{ version: string }>('GET', 'sys/health');
-  const [access, ofNode] = [administrator(), await versions()];
+  const [access, versions] = [administrator(), await versionsOn(vault)];
   const kept = undo.move();
   return {
     vault,
     access,
-    versions: [...ofNode, ['OpenBao', version]],
+    versions,
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   };
 }
@@ -37,7 +36,8 @@ function administrator(): ApiAccess {
   return { url: API_SERVER, ca, token: users[0].user.token };
 }
 
-async function versions() {
+/** The versions of the node's programs, and of this Vault. */
+export async function versionsOn(vault: OpenBao): Promise<Rig['versions']> {
   interface Nodes {
     readonly items: readonly [
       {
@@ -52,8 +52,10 @@ async function versions() {
   }
   const { items } = await kubectlJson<Nodes>('get', 'nodes');
   const { kubeletVersion, containerRuntimeVersion } = items[0].status.nodeInfo;
+  const { version } = await vault.request<{ version: string }>('GET', 'sys/health');
   return [
     ['kubelet', kubeletVersion],
     ['container runtime', containerRuntimeVersion],
-  ] as const;
+    ['OpenBao', version],
+  ];
 }

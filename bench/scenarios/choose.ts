@@ -9,6 +9,7 @@ import { keepAlive } from './keep-alive.ts';
 import { peers } from './peers.ts';
 import { realSecrets } from './real-secrets.ts';
 import { recovery } from './recovery.ts';
+import { rotation } from './rotation.ts';
 import type { Scenario } from './scenario.ts';
 import { sidecars } from './sidecars.ts';
 import { tokenLife } from './token-life.ts';
@@ -43,6 +44,7 @@ export function wholeScenarios(): Scenario[] {
     peers({ singles: 5, many: 8 }),
     recovery({ pods: 7, waitSeconds: 300, spreadSeconds: 120 }),
     realSecrets,
+    rotation,
     initStart,
     burst(1_000),
     closedBurst(1_000),
