@@ -50,7 +50,7 @@ export const rotation: Scenario = {
     '- **With `rollout` and `restart`**, the app has its login in variables. `restart` spreads the restarts over 300 s. ' +
     'This short lease leaves it less than that, so both replicas are down together more often than with a lease of a day.\n' +
     '- **The Injector’s app** reads its file again for each request, and is never restarted. That is the best case, and an app can ' +
-    '[do the same with our sidecar](../docs/how-to/database.md). The Injector itself restarts no app.',
+    'do the same with our sidecar. The Injector itself restarts no app.',
   figures: FIGURES,
   withoutFloor: true,
   runSeconds: 400,
