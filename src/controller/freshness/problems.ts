@@ -76,7 +76,7 @@ const ADD_SIDECAR_REMEDY =
   'set the annotation pod.boostport.com/vault-renew to "true" (or KEEP_RENEWING, in an init container of your own), and recreate the pod';
 
 const NO_ROLLOUT_REMEDY =
-  "check that the controllers have rollouts.enabled, and read the workload's Events to see why no rollout has replaced the pod";
+  "read the workload's Events, and raise the secret's TTL if its rollout is only slow; if there are none, set rollouts.enabled in the chart";
 
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
   const {
@@ -207,7 +207,10 @@ function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number)
   const date = formatTime(expiresAt);
   const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
   const verb = expiresAt <= now ? 'expired' : 'expires';
-  const message = `${names && `${names}: `}a secret ${verb} at ${date}, and the pod has no sidecar to renew it`;
+  const why = pod.usesRollouts
+    ? 'no rollout has replaced the pod yet'
+    : 'the pod has no sidecar to renew it';
+  const message = `${names && `${names}: `}a secret ${verb} at ${date}, and ${why}`;
   const remedy = pod.usesRollouts ? NO_ROLLOUT_REMEDY : ADD_SIDECAR_REMEDY;
   // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
   // delays the warning until the last sixth, so that the rollout has time to finish.
