@@ -101,6 +101,7 @@ export class EntryKeeper {
       try {
         found.set(secret, await secret.get());
       } catch (error) {
+        if (!(error instanceof UnavailableError)) this.changes.delete(secret.name);
         if (await this.#isDueToUpgrade(error)) this.problems.succeeded(secret.name);
         else this.problems.failed(secret.name, error, startedAt);
       }

@@ -183,7 +183,8 @@ function stuck(names: Names): Samples<StuckReason> {
   };
 }
 
-function blocked({ paths: [path] }: Names): Samples<BlockedReason> {
+function blocked(names: Names): Samples<BlockedReason> {
+  const [path] = names.paths;
   return {
     ...BLOCKERS,
     refused: [
@@ -195,6 +196,7 @@ function blocked({ paths: [path] }: Names): Samples<BlockedReason> {
     aborted: [{ facts: ARGO.facts }],
     'failing-release': [NEW_RELEASE, FROM_GIT, ARGO_RELEASE],
     undone: [{}],
+    'secret-undone': [{ status: { changes: [realSecretOf(names)] } }],
     owned: [{ detail: 'Kafka/main' }],
     'too-often': [{}],
     unguarded: [{}],

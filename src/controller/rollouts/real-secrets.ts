@@ -15,6 +15,11 @@ export const REVIEW_RBAC_RULE =
 
 /** The leader polls each writer twice a minute, but a writer may be deployed a little later than its app. */
 const FIRST_REPORT_MS = 180_000;
+/**
+ * A writer loses its Role with a namespace, and lists that Secret until its next refresh. An impostor is denied
+ * everywhere, and this limits the requests that it causes with each poll.
+ */
+const MAX_DENIED_NAMESPACES = 5;
 
 /** The service account of a pod that claims to be a writer. */
 export interface Writer {
@@ -62,22 +67,25 @@ export class RealSecrets {
     return waitedMs < FIRST_REPORT_MS ? undefined : { reason: 'no-writer' };
   }
 
-  /**
-   * Takes a writer's report, and returns whether it had any news. After one false claim, the rest is ignored, so an
-   * impostor costs one request for each poll.
-   */
+  /** Takes a writer's report, and returns whether it had any news. After an error, the next poll brings the rest. */
   async take(writer: Writer, reported: SecretChanges): Promise<boolean> {
     const news = [...reported].flatMap(([secret, change]) => {
       const known = this.#secrets.get(secret);
       return known && isNewer(change, known) ? { secret, change, known } : [];
     });
-    for (const [index, { secret, change, known }] of news.entries()) {
+    const denied = new Set<string>();
+    for (const { secret, change, known } of news) {
+      const [namespace = ''] = secret.split('/');
+      if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
       const review = await this.#mayWrite(writer, secret).catch(asKubeError);
-      const refusal = isKubeError(review) && !review.retryable ? review.detail : undefined;
-      for (const one of refusal ? news : [{ known }]) one.known.refusal = refusal;
-      if (review !== true) return index > 0 || refusal !== undefined;
+      if (isKubeError(review)) {
+        if (!review.retryable) for (const one of news) one.known.refusal = review.detail;
+        break;
+      }
+      known.refusal = undefined;
+      if (!review) denied.add(namespace);
       // Another report may have arrived during the request.
-      if (isNewer(change, known)) known.change = change;
+      else if (isNewer(change, known)) known.change = change;
     }
     return news.length > 0;
   }

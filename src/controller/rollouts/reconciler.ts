@@ -327,7 +327,9 @@ export class Reconciler implements Disposable {
         Infinity,
       );
     } else {
-      this.#backOff(workload, { state: 'outdated', reason: 'undone' }, RETRY_AFTER_UNDO_MS);
+      const hasRealSecret = workload.status.changes.some(({ kind }) => kind === 'secret');
+      const reason = hasRealSecret ? 'secret-undone' : 'undone';
+      this.#backOff(workload, { state: 'outdated', reason }, RETRY_AFTER_UNDO_MS);
     }
   }
 

@@ -11,6 +11,8 @@ export class ModelSecrets {
   readonly changes = new Map<string, SecretChange>();
   /** What other pods claim, before the writer answers. */
   readonly claims: [Writer, SecretChanges][] = [];
+  /** The namespaces in which the writer has lost its Role. */
+  readonly withoutRole = new Set<string>();
   /** A writer of 1.0.0-rc.2 doesn't. */
   isReporting = true;
   readonly #clock: Clock;
@@ -29,7 +31,8 @@ export class ModelSecrets {
     return this.isReporting ? [...this.claims, [WRITER, new Map(this.changes)]] : this.claims;
   }
 
-  allows({ user }: KubeObject): boolean {
+  allows({ user, resourceAttributes }: KubeObject): boolean {
+    if (this.withoutRole.has(resourceAttributes.namespace)) return false;
     return user === `system:serviceaccount:${WRITER.namespace}:${WRITER.serviceAccount}`;
   }
 }

@@ -70,3 +70,11 @@ for (const [password, isChange] of [
     assert.deepEqual([changedAt > NO_CHANGE.changedAt, isNew], [isChange, false]);
   });
 }
+
+test('a Secret that the writer may no longer get is not reported', async () => {
+  using world = new WriterWorld();
+  const { pod } = await aWriter(world, { namespaces: ['shop', 'jobs'] });
+  world.api.forbidden.add('jobs');
+  await world.passes(60);
+  assert.deepEqual(Object.keys((await pod.changes()) ?? {}), ['shop/db']);
+});

@@ -63,6 +63,7 @@ export type Progress =
       | 'aborted'
       | 'failing-release'
       | 'undone'
+      | 'secret-undone'
       | 'owned'
       | 'too-often'
       | 'unguarded'

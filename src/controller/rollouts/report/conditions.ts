@@ -139,6 +139,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'its rollout was reverted by an undo or by kubectl replace before any pod had failed, so it starts again within 10 minutes',
     advise`${fixSecret}; to undo a release instead, use the command shown by ${runnable('kubernetes-vault status')}`,
   ],
+  'secret-undone': () => [
+    "its rollout was reverted, which doesn't restore the Secret, so it starts again within 10 minutes",
+    'if the value is wrong, correct it in Vault',
+  ],
   owned: (owner) => [
     `the workload's owner, ${owner}, has reverted the rollout`,
     `delete the pods one at a time so that they read the new version, and ${USE_RESTART_REMEDY} for later changes`,
@@ -175,13 +179,13 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `nothing renews the lease of ${paths}, because the pod's init container is too old`,
     `update its image and replace the pods, or ${USE_RESTART_REMEDY}`,
   ],
-  'short-lease': (pathsAndEnd) => [
+  'short-lease': (pathsAndEnd, { restart }) => [
     `the lease of ${pathsAndEnd}, which is too short for rollouts`,
-    `raise the max_ttl of its role in Vault, and that of the pod's token if it has one, or ${USE_RESTART_REMEDY}`,
+    advise`raise the max_ttl of its role in Vault, and that of the pod's token if it has one, and then run ${restart}; or ${USE_RESTART_REMEDY}`,
   ],
-  'short-token': (pathsAndEnd) => [
+  'short-token': (pathsAndEnd, { restart }) => [
     `nothing renews the pod's token, so the lease of ${pathsAndEnd}, which is too short for rollouts`,
-    `raise the token_ttl of the pod's role, or set tokens.keepAlive if that is an AppRole, or ${USE_RESTART_REMEDY}`,
+    advise`raise the token_ttl of the pod's role, or set tokens.keepAlive if that is an AppRole, and then run ${restart}; or ${USE_RESTART_REMEDY}`,
   ],
   'no-writer': () => [
     'a change starts no rollout, because no writer has reported any of the Secrets that the pods use',

@@ -82,6 +82,26 @@ test('a wrong value stops at the first pod, and a corrected one repairs the work
   assert.deepEqual([web.serving(), world.conditions()], [['good', 'good', 'good'], ['current']]);
 });
 
+test('an undo is told that it restores no Secret', async () => {
+  const { world, web, secrets, passes } = await aWorkload();
+  secrets.write('shop/db', 'bad');
+  await passes(120);
+  web.undo();
+  await passes(70);
+  assert.match(world.events().join(), messageFor('VaultRolloutBlocked', 'secret-undone'));
+});
+
+test('a writer that has lost its Role in one namespace still rolls the others', async () => {
+  const { world, secrets, passes } = await aWorkload({}, (it) => {
+    it.secrets.write('gone/db', 'first');
+    it.add({ namespace: 'gone', secrets: [], realSecret: 'db' });
+  });
+  secrets.withoutRole.add('gone');
+  for (const secret of ['gone/db', 'shop/db']) secrets.write(secret, 'second');
+  await passes(40);
+  assert.deepEqual(world.patches, ['shop/web']);
+});
+
 test('a new leader repeats no rollout, and misses no change', async () => {
   const { world, web, secrets, passes } = await aWorkload({ readyAfterMs: 30_000 });
   secrets.write('shop/db', 'second');
@@ -97,7 +117,7 @@ test('a new leader repeats no rollout, and misses no change', async () => {
   assert.deepEqual([world.patches.length, web.serving()[0]], [2, 'third']);
 });
 
-test("another tenant's claims start no rollout, hide none, and cost one request a poll", async () => {
+test("another tenant's claims start no rollout, hide none, and cost one request for each namespace and poll", async () => {
   const { world, secrets, passes } = await aWorkload();
   world.add({ name: 'other', secrets: [], realSecret: 'other' });
   const change = { changedAt: world.clock.wallClock(), isNew: false };
