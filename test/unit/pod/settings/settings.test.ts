@@ -57,6 +57,7 @@ test('with only a role_id, everything else is as in the original', () => {
     reportVersions: false,
     revision: undefined,
     refreshMs: 300_000,
+    minRefreshMs: 30_000,
     statePath: undefined,
     keepRenewing: false,
     timeoutMs: 300_000,
