@@ -8,6 +8,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { forEachSeed } from '../test/simulation/seeds.ts';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
+import { GATE_MOUNT } from '../test/support/inject/pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import { seededRandom } from '../test/support/seeded-random.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
@@ -75,6 +76,11 @@ function withoutSubPathFolders(oracle: View, view: View, spec: KubeObject): View
       !subPaths.some((one) => one.startsWith(`${path}/`)),
   );
   return { ...oracle, entries: Object.fromEntries(entries) };
+}
+
+/** Fourth difference: the mount with which a sidecar holds the app back. */
+function withoutGate(view: View): View {
+  return { ...view, mounts: view.mounts.filter((path) => path !== GATE_MOUNT.mountPath) };
 }
 
 /** An app that reads its files again when one of them is removed, which Node reports as a rename. */
@@ -151,7 +157,7 @@ describe('a Secret from Vault, compared with a real one', {
       for (const { name } of [...spec.initContainers, ...spec.containers]) {
         const [oracle, view] = await Promise.all([viewOf(real, name), viewOf(ours, name)]);
         assert.deepEqual(
-          { [name]: withoutWiderAccess(view, oracle) },
+          { [name]: withoutGate(withoutWiderAccess(view, oracle)) },
           { [name]: withoutSubPathFolders(oracle, view, spec) },
         );
         const files = Object.values(oracle.entries).filter(({ size }) => size !== undefined);
