@@ -162,7 +162,8 @@ async function generationOf(name: string): Promise<number> {
 function hasEvent(name: string, text: RegExp) {
   const events = () => kubectl('events', SHOP, `--for=deployment/${name}`);
   const what = `an Event of ${name} says ${text.source}`;
-  return eventually(what, async () => text.test(await events()), 300_000, 5_000);
+  // A leader waits three minutes for a writer's report, and the other tests kill the leader twice.
+  return eventually(what, async () => text.test(await events()), 720_000, 5_000);
 }
 
 function deploymentOf(name: string, pod: KubeObject): KubeObject {
