@@ -74,20 +74,22 @@ export class RealSecrets {
       return known && isNewer(change, known) ? { secret, change, known } : [];
     });
     const denied = new Set<string>();
+    let hasNews = false;
     for (const { secret, change, known } of news) {
       const [namespace = ''] = secret.split('/');
       if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
       const review = await this.#mayWrite(writer, secret).catch(asKubeError);
       if (isKubeError(review)) {
         if (!review.retryable) for (const one of news) one.known.refusal = review.detail;
-        break;
+        return hasNews || !review.retryable;
       }
       known.refusal = undefined;
+      hasNews ||= review;
       if (!review) denied.add(namespace);
       // Another report may have arrived during the request.
       else if (isNewer(change, known)) known.change = change;
     }
-    return news.length > 0;
+    return hasNews;
   }
 
   /** @throws KubeError */
