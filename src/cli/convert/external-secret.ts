@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 import { fields, text } from '../../shared/base/json.ts';
 import type { Difference, Entry } from './entry.ts';
-import { type Extracted, type Fetched, fetchedBy, SOURCES } from './external-sources.ts';
+import { fetchedBy, SOURCES } from './external-sources.ts';
 import type { KeySource } from './kv-secret.ts';
 import {
   type InputObject,
@@ -13,7 +13,8 @@ import {
   type Objects,
   specOf,
 } from './objects.ts';
-import { type Data, translate } from './template.ts';
+import { translate } from './template.ts';
+import { dataOfEso } from './template-data.ts';
 
 const TEMPLATE = z.strictObject({
   type: maybeText,
@@ -68,7 +69,7 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
   const keepsFetched = templates.size === 0 || template?.mergePolicy === 'Merge';
   const keys = new Map<string, KeySource>();
   if (keepsFetched) for (const [key, { source }] of fetched.keys) keys.set(key, source);
-  for (const [key, source] of templates) keys.set(key, translate(key, source, dataOf(fetched)));
+  for (const [key, source] of templates) keys.set(key, translate(key, source, dataOfEso(fetched)));
 
   const differences: Difference[] = [];
   if (deletionPolicy !== 'Retain') differences.push('deletion-policy');
@@ -82,8 +83,8 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
   return {
     name: name || object.name,
     type: template?.type,
-    labels: metadataOf('labels', object, template),
-    annotations: metadataOf('annotations', object, template),
+    labels: metadataOfEso('labels', object, template),
+    annotations: metadataOfEso('annotations', object, template),
     from,
     keys,
     // A template replaces the fetched keys, and usually takes only some of them.
@@ -124,7 +125,7 @@ function templatesOf(template: Template, namespace: string, objects: Objects): M
 }
 
 /** The operator copies the object's own labels and annotations only if there is no template. */
-function metadataOf(part: 'labels' | 'annotations', object: InputObject, template: Template) {
+function metadataOfEso(part: 'labels' | 'annotations', object: InputObject, template: Template) {
   if (template === undefined) {
     const own = Object.entries(fields(object.json.metadata?.[part]));
     const kept = own.filter(([key]) => !BOOKKEEPING.test(key));
@@ -133,30 +134,4 @@ function metadataOf(part: 'labels' | 'annotations', object: InputObject, templat
   const given = template.metadata?.[part] ?? {};
   if (!Object.values(given).some((value) => value.includes('{{'))) return given;
   throw new LeftError(`has a template in its ${part}, and those of an entry are plain text`);
-}
-
-/** The operator's dot has every fetched key, as text. */
-function dataOf({ extracted, keys }: Fetched): Data {
-  const mayHave = (key: string) => (one: Extracted) => key.startsWith(one.prefix);
-  return {
-    fields: (accessed) => accessed,
-    expression(used) {
-      const named = [...keys].filter(([key]) => used?.has(key) ?? true);
-      const others = used && [...used].filter((key) => !keys.has(key));
-      const maps = extracted
-        .filter((one) => others?.some((key) => mayHave(key)(one)) ?? true)
-        .map(({ expression }) => expression);
-      const [only, ...more] = new Set(named.map(([, { namesakeIn }]) => namesakeIn));
-      if (others?.length === 0 && only && more.length === 0) return `textFields ${only}`;
-      const pairs = named.map(([key, { expression }]) => `"${key}" ${expression()}`);
-      if (pairs.length > 0) maps.push(`(dict ${pairs.join(' ')})`);
-      if (maps.length > 0) return `textFields ${maps.join(' ')}`;
-      throw new LeftError('has a template that uses a key which it does not fetch');
-    },
-    line([key = '', ...deeper]) {
-      if (deeper.length > 0) return undefined;
-      const [only, other] = extracted.filter(mayHave(key));
-      return keys.get(key)?.source ?? (other ? undefined : only?.field(key));
-    },
-  };
 }

@@ -1,10 +1,8 @@
 /** The texts of the files that `convert` writes. */
-import { Document, isScalar, visit } from 'yaml';
-import { plainValue } from '../inject/yaml/kubectl-values.ts';
-import { escapeUnprintable, UNPRINTABLE } from '../inject/yaml/write.ts';
 import type { Entry } from './entry.ts';
 import type { MissingAccess } from './grants.ts';
 import type { KeySource } from './kv-secret.ts';
+import { yamlOf } from './yaml-text.ts';
 
 /** No namespace has an underscore in its name. */
 export const GRANTS_FILE = '_grants.yaml';
@@ -48,28 +46,4 @@ export function grantsFile({ engines, grants }: MissingAccess): string {
 function withoutEmpty(fields: Readonly<Record<string, string | object | undefined>>): object {
   const present = Object.entries(fields).filter(([, value]) => Object.keys(value ?? {}).length > 0);
   return Object.fromEntries(present);
-}
-
-/** Helm reads YAML 1.1 with quirks of its own, so whatever it wouldn't take for the same text gets quotes. */
-function yamlOf(values: object): string {
-  const document = new Document(values, { aliasDuplicateObjects: false, compat: 'yaml-1.1' });
-  visit(document, {
-    Seq(_, list) {
-      list.flow = list.items.every(isScalar) && String(list).length < 80;
-    },
-    Scalar(_, scalar) {
-      const { value } = scalar;
-      if (typeof value !== 'string') return;
-      if (value.search(UNPRINTABLE) >= 0 || /^\s|[ \t]\n|\r/.test(value))
-        scalar.type = 'QUOTE_DOUBLE';
-      else if (plainValue(value) !== value || value === '<<') scalar.type = 'QUOTE_SINGLE';
-    },
-  });
-  const style = {
-    lineWidth: 0,
-    singleQuote: true,
-    flowCollectionPadding: false,
-    doubleQuotedAsJSON: true,
-  };
-  return escapeUnprintable(document.toString(style));
 }

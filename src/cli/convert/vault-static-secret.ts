@@ -1,14 +1,7 @@
 /** Makes an entry from a VaultStaticSecret. */
 import * as z from 'zod/mini';
 import type { Difference, Entry } from './entry.ts';
-import {
-  isPlainField,
-  type KeySource,
-  KvSecret,
-  type Vault,
-  vaultAt,
-  withoutEmptyParts,
-} from './kv-secret.ts';
+import { type KeySource, KvSecret, type Vault, vaultAt, withoutEmptyParts } from './kv-secret.ts';
 import {
   type InputObject,
   ignored,
@@ -18,7 +11,8 @@ import {
   type Objects,
   specOf,
 } from './objects.ts';
-import { type Data, translate } from './template.ts';
+import { translate } from './template.ts';
+import { dataOfVso } from './template-data.ts';
 
 const maybeBoolean = z.optional(z.boolean());
 const TEMPLATES_AND_FILTERS = {
@@ -98,7 +92,7 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
   const { templates, includes, excludes } = gather(transformation, object.namespace, objects);
   const chosen = chosenFields(includes, excludes);
   const keys = new Map<string, KeySource>(chosen?.map((field) => [field, secret.field(field)]));
-  for (const [key, text] of templates) keys.set(key, translate(key, text, dataOf(secret)));
+  for (const [key, text] of templates) keys.set(key, translate(key, text, dataOfVso(secret)));
 
   const differences: Difference[] = spec.rolloutRestartTargets?.length ? ['restart-targets'] : [];
   if (!transformation.excludeRaw) {
@@ -177,21 +171,4 @@ function chosenFields(
   };
   const excluded = excludes.flatMap(namesIn);
   return isAll ? refuse() : includes.flatMap(namesIn).filter((name) => !excluded.includes(name));
-}
-
-/** The operator's dot has the secret's fields in `Secrets`, and its metadata in `Metadata`. */
-function dataOf(secret: KvSecret): Data {
-  const isVersioned = secret.kvVersion === 2;
-  return {
-    fields([first, ...rest]) {
-      if (first === 'Secrets') return ['Data', ...(isVersioned ? ['data'] : []), ...rest];
-      if (first === 'Metadata' && isVersioned) return ['Data', 'metadata', ...rest];
-      throw new LeftError("has a template that uses more than the secret's fields and metadata");
-    },
-    expression: () => secret.call,
-    line: ([first, field = '', ...deeper]) =>
-      first === 'Secrets' && deeper.length === 0 && isPlainField(field)
-        ? secret.field(field)
-        : undefined,
-  };
 }

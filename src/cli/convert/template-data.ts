@@ -1,0 +1,48 @@
+/** What each operator gives to a template. */
+import type { Extracted, Fetched } from './external-sources.ts';
+import { isPlainField, type KvSecret } from './kv-secret.ts';
+import { LeftError } from './objects.ts';
+import type { Data } from './template.ts';
+
+/** ESO's dot has every fetched key, as text. */
+export function dataOfEso({ extracted, keys }: Fetched): Data {
+  const mayHave = (key: string) => (one: Extracted) => key.startsWith(one.prefix);
+  return {
+    fields: (accessed) => accessed,
+    expression(used) {
+      const named = [...keys].filter(([key]) => used?.has(key) ?? true);
+      const others = used && [...used].filter((key) => !keys.has(key));
+      const maps = extracted
+        .filter((one) => others?.some((key) => mayHave(key)(one)) ?? true)
+        .map(({ expression }) => expression);
+      const [only, ...more] = new Set(named.map(([, { namesakeIn }]) => namesakeIn));
+      if (others?.length === 0 && only && more.length === 0) return `textFields ${only}`;
+      const pairs = named.map(([key, { expression }]) => `"${key}" ${expression()}`);
+      if (pairs.length > 0) maps.push(`(dict ${pairs.join(' ')})`);
+      if (maps.length > 0) return `textFields ${maps.join(' ')}`;
+      throw new LeftError('has a template that uses a key which it does not fetch');
+    },
+    line([key = '', ...deeper]) {
+      if (deeper.length > 0) return undefined;
+      const [only, other] = extracted.filter(mayHave(key));
+      return keys.get(key)?.source ?? (other ? undefined : only?.field(key));
+    },
+  };
+}
+
+/** VSO's dot has the secret's fields in `Secrets`, and its metadata in `Metadata`. */
+export function dataOfVso(secret: KvSecret): Data {
+  const isVersioned = secret.kvVersion === 2;
+  return {
+    fields([first, ...rest]) {
+      if (first === 'Secrets') return ['Data', ...(isVersioned ? ['data'] : []), ...rest];
+      if (first === 'Metadata' && isVersioned) return ['Data', 'metadata', ...rest];
+      throw new LeftError("has a template that uses more than the secret's fields and metadata");
+    },
+    expression: () => secret.call,
+    line: ([first, field = '', ...deeper]) =>
+      first === 'Secrets' && deeper.length === 0 && isPlainField(field)
+        ? secret.field(field)
+        : undefined,
+  };
+}
