@@ -20,7 +20,7 @@ const WITHIN_MS = 300_000;
 const PAUSE_MS = 1_000;
 
 /**
- * Installs Argo CD in the namespace `argocd`, and runs its application controller, repo server and Redis. Their logs
+ * Installs Argo CD in the namespace `argocd`, and runs its two controllers, repo server and Redis. Their logs
  * are beside those of the node. Disposing of it deletes the Applications, but nothing that they have deployed.
  * @param variables more of their environment, such as `SSL_CERT_FILE` for a registry with a private CA
  */
@@ -29,7 +29,7 @@ export async function startArgoCd(
 ): Promise<AsyncDisposable> {
   await using stack = new AsyncDisposableStack();
   const program = findBinary('argo-cd');
-  const crds = ['application', 'appproject'].map(
+  const crds = ['application', 'applicationset', 'appproject'].map(
     (kind) => `--filename=${join(dirname(program), `${kind}-crd.yaml`)}`,
   );
   stack.defer(() => uninstall(crds));
@@ -65,6 +65,12 @@ export async function startArgoCd(
   await start('argocd-application-controller', metrics, [
     ...[program, 'argocd-application-controller', ...shared, IN_ARGO_CD],
     ...[`--repo-server=127.0.0.1:${repos}`, '--repo-server-plaintext', `--metrics-port=${metrics}`],
+  ]);
+  const webhook = await freePort();
+  await start('argocd-applicationset-controller', webhook, [
+    ...[program, 'argocd-applicationset-controller', IN_ARGO_CD, '--logformat=text'],
+    ...[`--argocd-repo-server=127.0.0.1:${repos}`, '--repo-server-plaintext'],
+    ...[`--webhook-addr=127.0.0.1:${webhook}`, '--metrics-addr=0', '--probe-addr=0'],
   ]);
   return stack.move();
 }

@@ -83,6 +83,7 @@ export const ARGO_CD: GitOpsTool = {
       SSL_CERT_FILE,
       // By default, Argo CD looks at its sources every 2 to 3 minutes, and hides their errors for 3 minutes.
       ARGOCD_RECONCILIATION_TIMEOUT: '10s',
+      ARGOCD_APPLICATIONSET_CONTROLLER_REQUEUE_AFTER: '10s',
       ARGOCD_RECONCILIATION_JITTER: '0s',
       ARGOCD_REPO_ERROR_GRACE_PERIOD_SECONDS: '0',
     });

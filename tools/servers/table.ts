@@ -78,26 +78,29 @@ function ofExternalSecrets(name: string): Server {
   });
 }
 
-/** Argo CD's application controller and repo server, as two subcommands, without its API server and command line. */
+/** Argo CD's two controllers and its repo server, as subcommands, without its API server and command line. */
 function ofArgoCd(name: string): Server {
   const module = 'github.com/argoproj/argo-cd/v3';
   const main = `package main
 
 import (
 	controller "${module}/cmd/argocd-application-controller/commands"
+	applicationSets "${module}/cmd/argocd-applicationset-controller/commands"
 	repoServer "${module}/cmd/argocd-repo-server/commands"
 	"github.com/spf13/cobra"
 )
 
 func main() {
 	root := &cobra.Command{}
-	root.AddCommand(controller.NewCommand(), repoServer.NewCommand())
+	root.AddCommand(controller.NewCommand(), applicationSets.NewCommand(), repoServer.NewCommand())
 	cobra.CheckErr(root.Execute())
 }
 `;
-  const crds = ['application', 'appproject'].map((kind) => `manifests/crds/${kind}-crd.yaml`);
+  const crds = ['application', 'applicationset', 'appproject'].map(
+    (kind) => `manifests/crds/${kind}-crd.yaml`,
+  );
   const version = goModuleVersion(name, module);
-  return ofGo(name, version, ['about 6 minutes the first time', 4_000], {
+  return ofGo(name, `${version}-1`, ['about 6 minutes the first time', 4_000], {
     folder: name,
     package: './cmd',
     stamps: [`${module}/common.version=${version}`],
