@@ -25,6 +25,7 @@ const SOURCES = [
   'components',
   'examples',
   'helm/kubernetes-vault/files',
+  'keep-secrets.yaml',
   'monitoring',
   'quick-start',
   'secured-external-ca',

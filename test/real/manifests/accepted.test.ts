@@ -10,6 +10,7 @@ import { blocksIn } from '../../support/docs/markdown.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { named, objectsIn } from '../../support/real/kube-objects.ts';
+import { until } from '../../support/until.ts';
 import { DEPLOY, kubectl, kustomized, OVERLAYS } from './kubectl.ts';
 
 const plane = await shared(startControlPlane());
@@ -112,4 +113,35 @@ test('the API server accepts the complete objects in the documents, and knows al
   const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   assert.equal((await kubectl(create, admin, list)).stderr, '');
+});
+
+test('keep-secrets.yaml takes the owner from a labelled Secret at every write, and from no other Secret', async () => {
+  assert.equal((await kubectl(['apply', '-f', `${DEPLOY}/keep-secrets.yaml`], admin)).stderr, '');
+  const secrets = '/api/v1/namespaces/default/secrets';
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'a' }];
+  const labels = { 'secret.boostport.com/keep': 'true' };
+  const data = { key: btoa('value') };
+  const write = (method: 'POST' | 'PUT', path: string, metadata: object) =>
+    plane.request<KubeObject>(method, secrets + path, {
+      metadata: { name: 'db', ownerReferences, ...metadata },
+      data,
+    });
+  await until('the policy is in effect', async () => {
+    return !(await write('POST', '?dryRun=All', { labels })).metadata.ownerReferences;
+  });
+  const { metadata } = await write('POST', '', {});
+  assert.deepEqual([metadata.ownerReferences, metadata.annotations], [ownerReferences, undefined]);
+
+  const options = 'argocd.argoproj.io/sync-options';
+  const kept = await write('PUT', '/db', {
+    labels,
+    annotations: { [options]: 'A=b', team: 'shop' },
+  });
+  assert.deepEqual([kept.metadata.ownerReferences, kept.data], [undefined, data]);
+  assert.deepEqual(kept.metadata.annotations, {
+    [options]: 'Prune=false,Delete=false',
+    'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
+    team: 'shop',
+  });
+  await write('PUT', '/db', { labels, ownerReferences: undefined });
 });
