@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { type ConvertCommand, runConvert } from '../../src/cli/convert/run-convert.ts';
 import { parseManifest } from '../../src/cli/inject/manifests.ts';
@@ -54,7 +54,7 @@ export async function converted(
     { filename: ['-'], ...flags, outputDir },
     { stdin, readFile: readTextSync, print, complain: print },
   );
-  const names = existsSync(outputDir) ? readdirSync(outputDir) : [];
+  const names = globSync('*.yaml', { cwd: outputDir }).sort();
   const textOf = (name: string) => readFileSync(`${outputDir}/${name}`, 'utf8');
   const valuesIn = (name: string): KubeObject => parseManifest(textOf(name), name).objects[0] ?? {};
   return { code, printed, names, outputDir, textOf, valuesIn };

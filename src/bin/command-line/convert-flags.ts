@@ -12,7 +12,7 @@ export function addConvert(program: Command, choose: (options: ConvertCommand) =
     )
     .requiredOption(
       '--output-dir <folder>',
-      'the folder for NAMESPACE.yaml and _grants.yaml (required)',
+      'the folder for NAMESPACE.yaml, _grants.yaml and the other files (required)',
     )
     .option('-R, --recursive', 'also read the subfolders of a folder')
     .option(

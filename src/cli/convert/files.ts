@@ -1,11 +1,43 @@
-/** The texts of the files that `convert` writes. */
-import type { Entry } from './entry.ts';
+/** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
+import { createHash } from 'node:crypto';
+import { elements, fields } from '../../shared/base/json.ts';
+import type { Converted, Entry } from './entry.ts';
 import type { MissingAccess } from './grants.ts';
 import type { KeySource } from './kv-secret.ts';
+import type { InputObject } from './objects.ts';
 import { yamlOf } from './yaml-text.ts';
 
-/** No namespace has an underscore in its name. */
 export const GRANTS_FILE = '_grants.yaml';
+/** Not the manual's usual `secrets`, whose entries it would replace. */
+const RELEASE = 'converted';
+const MAX_LABEL_LENGTH = 63;
+
+/** Returns each file's text by its path. Every namespace has files of its own, so that it can move alone. */
+export function filesOf(
+  converted: readonly Converted[],
+  access: MissingAccess,
+  registry: string | undefined,
+): Map<string, string> {
+  const files = new Map([[GRANTS_FILE, grantsFile(access)]]);
+  const sorted = converted.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
+  for (const [namespace, own] of Map.groupBy(sorted, ({ object }) => object.namespace)) {
+    const add = (folder: string, heading: string, content: object) =>
+      files.set(`${folder}${namespace}.yaml`, `# ${heading}\n${yamlOf(content)}`);
+    const entries = new Map(own.map(({ entry }) => [entry.name, valuesOf(entry)]));
+    const values = { ...(registry && { global: { imageRegistry: registry } }), secrets: entries };
+    const secrets = [...entries.keys()].map((name) => ({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name, namespace },
+    }));
+    const objects = own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object)));
+    add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
+    add('_flux/', `The writer in the namespace ${namespace}.`, helmRelease(namespace, values));
+    add('_secrets/', "The Secrets' names, for kubectl label and kubectl wait.", listOf(secrets));
+    add('_objects/', 'The objects that were converted.', listOf(objects));
+  }
+  return files;
+}
 
 /** Returns the entry as the chart takes it, without what the chart would assume anyway. */
 export function valuesOf({ type, from, keys, labels, annotations }: Entry): object {
@@ -25,18 +57,58 @@ export function valuesOf({ type, from, keys, labels, annotations }: Entry): obje
   });
 }
 
-export function valuesFile(
-  namespace: string,
-  entries: readonly Entry[],
-  registry: string | undefined,
-): string {
-  const sorted = entries.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  const secrets = new Map(sorted.map((entry) => [entry.name, valuesOf(entry)]));
-  const values = { ...(registry && { global: { imageRegistry: registry } }), secrets };
-  return `# The values of the chart vault-secrets in the namespace ${namespace}.\n${yamlOf(values)}`;
+/** It is in Flux's own namespace, so that a new cluster can be synced before the writer's namespace exists. */
+function helmRelease(namespace: string, values: object): object {
+  const retries = { strategy: { name: 'RetryOnFailure' } };
+  return {
+    apiVersion: 'helm.toolkit.fluxcd.io/v2',
+    kind: 'HelmRelease',
+    metadata: {
+      name: fittingLabel(`${RELEASE}-${namespace}`),
+      namespace: 'flux-system',
+      annotations: { 'kustomize.toolkit.fluxcd.io/substitute': 'disabled' },
+    },
+    spec: {
+      interval: '5m',
+      chartRef: { kind: 'OCIRepository', name: 'vault-secrets' },
+      releaseName: RELEASE,
+      targetNamespace: namespace,
+      storageNamespace: namespace,
+      install: retries,
+      upgrade: retries,
+      driftDetection: { mode: 'enabled' },
+      values,
+    },
+  };
 }
 
-export function grantsFile({ engines, grants }: MissingAccess): string {
+/** Flux puts a HelmRelease's name into a label. */
+function fittingLabel(name: string): string {
+  if (name.length <= MAX_LABEL_LENGTH) return name;
+  const digest = createHash('sha256').update(name).digest('hex').slice(0, 8);
+  return name.slice(0, MAX_LABEL_LENGTH - digest.length) + digest;
+}
+
+/** An owner, such as a ClusterExternalSecret, would only create a deleted object again. */
+function hasOwner({ json }: InputObject): boolean {
+  return elements(json.metadata?.ownerReferences).length > 0;
+}
+
+/** Without what the cluster has added, so that the object can be applied again. */
+function asDeclared({ apiVersion, kind, name, namespace, json }: InputObject): object {
+  const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...annotations } = fields(
+    json.metadata?.annotations,
+  );
+  const labels = fields(json.metadata?.labels);
+  const metadata = withoutEmpty({ name, namespace, labels, annotations });
+  return { apiVersion, kind, metadata, spec: json['spec'] };
+}
+
+function listOf(items: readonly object[]): object {
+  return { apiVersion: 'v1', kind: 'List', items };
+}
+
+function grantsFile({ engines, grants }: MissingAccess): string {
   if (grants.length === 0) return '# The access file needs no further grant.\n';
   const heading =
     '# Add these to the access file. If it has one of these keys already, add the items to that.\n';

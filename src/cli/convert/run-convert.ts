@@ -1,5 +1,5 @@
 import { createReadStream, existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
@@ -11,7 +11,7 @@ import { parseManifest } from '../inject/manifests.ts';
 import { loadOptions } from '../setup/options/load-options.ts';
 import { SetupError } from '../setup/options/options.ts';
 import { convertAll } from './conversion.ts';
-import { GRANTS_FILE, grantsFile, valuesFile } from './files.ts';
+import { filesOf } from './files.ts';
 import { missingAccess } from './grants.ts';
 import { ESO, LeftError, Objects, VSO } from './objects.ts';
 import { report } from './report.ts';
@@ -52,15 +52,8 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
     }
 
     const access = missingAccess(conversion.converted, layout);
-    const files = new Map<string, string>();
-    for (const [namespace, own] of Map.groupBy(
-      conversion.converted,
-      (one) => one.object.namespace,
-    )) {
-      const entries = own.map(({ entry }) => entry);
-      files.set(`${namespace}.yaml`, valuesFile(namespace, entries, layout.registry));
-    }
-    if (files.size > 0) writeAll(files.set(GRANTS_FILE, grantsFile(access)), command);
+    if (conversion.converted.length > 0)
+      writeAll(filesOf(conversion.converted, access, layout.registry), command);
     deps.print(report({ ...conversion, left }, access, command.outputDir));
     return left.length === 0 ? EXIT.converted : EXIT.someLeft;
   } catch (error) {
@@ -135,12 +128,14 @@ function writeAll(files: ReadonlyMap<string, string>, { outputDir, force }: Conv
   if (existing !== undefined && !force) {
     const path = sanitize(join(outputDir, existing));
     throw new InputError(
-      `${path} exists, so nothing was written. Choose another folder, or pass --force`,
+      `${path} exists, so nothing was written. Choose another folder, or pass --force if the input still has every object that you have converted before`,
     );
   }
   try {
-    mkdirSync(outputDir, { recursive: true });
-    for (const [name, text] of files) writeFileSync(join(outputDir, name), text);
+    for (const [name, text] of files) {
+      mkdirSync(dirname(join(outputDir, name)), { recursive: true });
+      writeFileSync(join(outputDir, name), text);
+    }
   } catch (error) {
     throw new InputError(`cannot write into ${sanitize(outputDir)}: ${sanitize(messageOf(error))}`);
   }

@@ -137,10 +137,10 @@ test('a template that takes namesake fields of one secret names that secret once
 });
 
 test('no file is written if one exists, unless that is asked for', async () => {
-  const { outputDir, textOf } = await converted([store(), reading('a')]);
+  const { outputDir, names, textOf } = await converted([store(), reading('a')]);
   const next = [store(), reading('b', { namespace: 'billing' }), reading('b')];
   const refused = await converted(next, { outputDir });
-  assert.deepEqual([refused.code, refused.names], [2, ['_grants.yaml', 'shop.yaml']]);
+  assert.deepEqual([refused.code, refused.names], [2, names]);
   assert.match(textOf('shop.yaml'), /secret\/a/);
   assert.equal((await converted(next, { outputDir, force: true })).code, 0);
   assert.match(textOf('shop.yaml'), /secret\/b/);

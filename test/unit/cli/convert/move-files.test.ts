@@ -1,0 +1,67 @@
+/** The files that the commands of a move take. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { converted, externalSecret, store } from '../../../support/convert.ts';
+
+const spec = { dataFrom: [{ extract: { key: 'db' } }] };
+
+async function filesFor(...objects: object[]) {
+  const { outputDir } = await converted([store(), ...objects]);
+  return (path: string) => parse(readFileSync(`${outputDir}/${path}`, 'utf8'));
+}
+
+test("only converted objects are listed, even if one that is left has the name of another's Secret", async () => {
+  const ownerReferences = [{ kind: 'ClusterExternalSecret', name: 'mail' }];
+  const read = await filesFor(
+    externalSecret({ ...spec, target: { name: 'db' } }, { name: 'first' }),
+    externalSecret({ dataFrom: [{ find: {} }], target: { name: 'found' } }, { name: 'db' }),
+    externalSecret(spec, { name: 'mail', ownerReferences }),
+    externalSecret(spec, { name: 'first', namespace: 'billing' }),
+  );
+  const namesIn = (path: string) =>
+    read(path).items.map(({ kind, metadata }: KubeObject) => [
+      kind,
+      metadata.namespace,
+      metadata.name,
+    ]);
+  assert.deepEqual(namesIn('_secrets/shop.yaml'), [
+    ['Secret', 'shop', 'db'],
+    ['Secret', 'shop', 'mail'],
+  ]);
+  assert.deepEqual(namesIn('_objects/shop.yaml'), [['ExternalSecret', 'shop', 'first']]);
+  assert.deepEqual(namesIn('_objects/billing.yaml'), [['ExternalSecret', 'billing', 'first']]);
+});
+
+test('an exported object is listed as it was declared', async () => {
+  const declared = externalSecret(spec, { labels: { team: 'on' } });
+  const added = {
+    uid: 'a',
+    resourceVersion: '7',
+    finalizers: ['externalsecrets.external-secrets.io/externalsecret-cleanup'],
+    annotations: { 'kubectl.kubernetes.io/last-applied-configuration': '{}' },
+  };
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  const read = await filesFor({
+    ...declared,
+    metadata: { ...declared.metadata, ...added },
+    status,
+  });
+  assert.deepEqual(read('_objects/shop.yaml').items, [declared]);
+});
+
+test("each namespace's HelmRelease has its values, and a name of its own that fits a label", async () => {
+  const namespaces = ['shop', `${'a'.repeat(62)}1`, `${'a'.repeat(62)}2`];
+  const read = await filesFor(
+    ...namespaces.map((namespace) => externalSecret(spec, { namespace })),
+  );
+  const names = namespaces.map((namespace) => {
+    const { metadata, spec } = read(`_flux/${namespace}.yaml`);
+    assert.deepEqual([spec.targetNamespace, spec.values], [namespace, read(`${namespace}.yaml`)]);
+    assert.match(metadata.name, /^converted-[a-z0-9]{1,53}$/);
+    return metadata.name;
+  });
+  assert.equal(new Set(names).size, 3);
+});
