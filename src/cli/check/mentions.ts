@@ -9,6 +9,11 @@ const PLAIN_KINDS =
 const SENTENCE = /^(?:[\w'",.:][\w'",.:-]* ){3,}[\w'".-]+[.!]$/;
 /** A comment, or a line of a script that prints a text and passes it to nothing. */
 const REMARK = /^#|^(echo|printf) (?:[^|>`;&(]|>&2)*$/;
+/** A pipe, a redirection or a substitution, which can take the output of any command in its line. */
+const TAKES_OUTPUT = /(?<!\|)\|(?!\|)|>(?!&2)|[`(]/;
+const BETWEEN_COMMANDS = /(?:;|&&|\|\|)\s*(?:(?:then|else|do|\{)\s+)?/;
+/** With fewer words, it may be how a function returns the name. */
+const MESSAGE = /^(?:echo|printf)(?: +[^\s>]+){3}/;
 
 export function isMention(object: KubeObject, { path, value }: Place, name: string): boolean {
   if (object.kind === 'ServiceAccount' && path === 'secrets[].name') return true;
@@ -16,7 +21,13 @@ export function isMention(object: KubeObject, { path, value }: Place, name: stri
     return PLAIN_KINDS.test(text(object.kind) ?? '');
   }
   const lines = value.split('\n').filter((line) => line.includes(name));
-  return lines.every((line) => SENTENCE.test(line.trim()) || REMARK.test(line.trim()));
+  return lines.every((line) => isOnlyText(line.trim(), name));
+}
+
+function isOnlyText(line: string, name: string): boolean {
+  if (SENTENCE.test(line) || REMARK.test(line)) return true;
+  const commands = line.split(BETWEEN_COMMANDS).filter((command) => command.includes(name));
+  return !TAKES_OUTPUT.test(line) && commands.every((one) => MESSAGE.test(one) && REMARK.test(one));
 }
 
 /** Only `helm test` creates such an object, so the app doesn't depend on it. */

@@ -118,6 +118,17 @@ for (const [what, expected, ...objects] of [
     /: needs/,
     app({ ...variable(), args: [`echo $(kubectl get secret ${name})`] }),
   ],
+  ...[
+    `if [ -z "$A" ]; then echo ${name} has no key; fi`,
+    `test -n "$A" || { echo "fill in ${name}" >&2; exit 1; }`,
+  ].map((line) => [line, /: served/, app({ ...variable(), args: [line] })] as const),
+  ...[
+    `if true; then echo ${name}; fi`,
+    `if true; then echo get secret ${name}; fi | xargs kubectl`,
+    `if true; then echo secret = ${name}; fi > app.conf`,
+    `kubectl $(true; echo get secret ${name}; true)`,
+    `echo now reading ${name} && kubectl get secret ${name}`,
+  ].map((line) => [line, /: needs/, app({ ...variable(), args: [line] })] as const),
   ["a pod's annotation", /: served/, app(variable(), {}, { watch: name })],
   [
     "an Argo Rollout's annotation",
