@@ -1,6 +1,6 @@
 /** What each operator gives to a template. */
 import type { Extracted, Fetched } from './external-sources.ts';
-import { isPlainField, type KvSecret } from './kv-secret.ts';
+import type { KvSecret } from './kv-secret.ts';
 import { LeftError } from './objects.ts';
 import type { Data } from './template.ts';
 
@@ -8,6 +8,7 @@ import type { Data } from './template.ts';
 export function dataOfEso({ extracted, keys }: Fetched): Data {
   const mayHave = (key: string) => (one: Extracted) => key.startsWith(one.prefix);
   return {
+    isText: true,
     fields: (accessed) => accessed,
     expression(used) {
       const named = [...keys].filter(([key]) => used?.has(key) ?? true);
@@ -18,31 +19,36 @@ export function dataOfEso({ extracted, keys }: Fetched): Data {
       const [only, ...more] = new Set(named.map(([, { namesakeIn }]) => namesakeIn));
       if (others?.length === 0 && only && more.length === 0) return `textFields ${only}`;
       const pairs = named.map(([key, { expression }]) => `"${key}" ${expression()}`);
-      if (pairs.length > 0) maps.push(`(dict ${pairs.join(' ')})`);
-      if (maps.length > 0) return `textFields ${maps.join(' ')}`;
+      if (pairs.length > 0) maps.push(`(${call('dict', pairs)})`);
+      if (maps.length > 0) return call('textFields', maps);
       throw new LeftError('has a template that uses a key which it does not fetch');
     },
-    line([key = '', ...deeper]) {
-      if (deeper.length > 0) return undefined;
+    line(key, mayBeAbsent) {
       const [only, other] = extracted.filter(mayHave(key));
-      return keys.get(key)?.source ?? (other ? undefined : only?.field(key));
+      return keys.get(key)?.source ?? (other || mayBeAbsent ? undefined : only?.field(key));
     },
   };
 }
 
-/** VSO's dot has the secret's fields in `Secrets`, and its metadata in `Metadata`. */
+/** Several arguments get a line each. */
+function call(name: string, args: readonly string[]): string {
+  const lines = [name, ...args];
+  return args.length > 1 ? lines.join('\n').replaceAll('\n', '\n  ') : lines.join(' ');
+}
+
+/**
+ * VSO's dot has the secret's fields in `Secrets`, and its metadata in `Metadata`. They keep their types, so no line can
+ * stand for a template: Go prints an object as `map[a:b]`, and a line as JSON.
+ */
 export function dataOfVso(secret: KvSecret): Data {
   const isVersioned = secret.kvVersion === 2;
   return {
+    isText: false,
     fields([first, ...rest]) {
       if (first === 'Secrets') return ['Data', ...(isVersioned ? ['data'] : []), ...rest];
       if (first === 'Metadata' && isVersioned) return ['Data', 'metadata', ...rest];
       throw new LeftError("has a template that uses more than the secret's fields and metadata");
     },
     expression: () => secret.call,
-    line: ([first, field = '', ...deeper]) =>
-      first === 'Secrets' && deeper.length === 0 && isPlainField(field)
-        ? secret.field(field)
-        : undefined,
   };
 }

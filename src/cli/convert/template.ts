@@ -1,8 +1,7 @@
 /**
  * Translates the operators' templates. They have the syntax of ours, but Sprig's functions, and their data in the dot.
- * So a template is parsed, and printed again with our functions, inside a `with` that provides that data.
+ * So the names in a template are replaced with ours, and a `with` around it provides that data. Its lines and comments stay.
  */
-import { quote, unquote } from '../../pod/secrets/template/format.ts';
 import {
   type Command,
   type Node,
@@ -10,23 +9,25 @@ import {
   Parser,
   type Pipe,
 } from '../../pod/secrets/template/parse.ts';
-import { scan } from '../../pod/secrets/template/scan.ts';
+import { type Action, scan } from '../../pod/secrets/template/scan.ts';
 import { fromByteString, TemplateProblem } from '../../pod/secrets/template/values.ts';
 import type { KeySource } from './kv-secret.ts';
 import { LeftError } from './objects.ts';
 
 const SAME_NAME =
-  'and or not eq ne lt le gt ge len index print println printf urlquery html contains join trimPrefix trimSuffix dict list squote nindent';
+  'and or not eq ne lt le gt ge len index print println printf urlquery html contains join trimPrefix trimSuffix dict list get squote nindent';
 
 /** Each of ours gives the same result as Sprig's, or fails. The arguments follow the first word. */
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ...SAME_NAME.split(' ').map((name) => [name, name] as const),
   ...Object.entries({
+    atoi: 'parseInt',
     b64dec: 'base64Decode',
     b64enc: 'base64Encode',
+    coalesce: 'or | sprig_default nil',
     default: 'sprig_default',
+    empty: 'not',
     fromJson: 'parseJSON',
-    get: 'index',
     indent: 'nindent | trimPrefix "\\n"',
     lower: 'toLower',
     mustFromJson: 'parseJSON',
@@ -51,6 +52,8 @@ const ROOT = '$root';
 
 /** What an operator puts into the dot. */
 export interface Data {
+  /** Whether it is a map of strings. */
+  readonly isText: boolean;
   /** Returns our fields for those that a template accesses on the data, such as `.Data.data.a` for `.Secrets.a`. */
   fields(accessed: readonly string[]): readonly string[];
   /**
@@ -58,45 +61,52 @@ export interface Data {
    * @param used the first field of each access, or undefined if the template uses the data as a whole
    */
   expression(used: ReadonlySet<string> | undefined): string;
-  /** Returns a line for a template that only prints this field, if a line can say the same. */
-  line(accessed: readonly string[]): KeySource | undefined;
+  /**
+   * Returns a line for a template that only prints this key, if a line can say the same.
+   * @param mayBeAbsent whether the template prints nothing if the key is absent, where a line would fail
+   */
+  line?(key: string, mayBeAbsent: boolean): KeySource | undefined;
 }
 
 /** @throws LeftError */
 export function translate(key: string, source: string, data: Data): KeySource {
-  const nodes = parse(key, source);
+  const { nodes, actions } = parse(key, source);
   if (nodes.every((node) => node.kind === 'text'))
     return { kind: 'constants', text: fromByteString(nodes.map(({ text }) => text).join('')) };
   const [only, second] = nodes;
-  const accessed = only?.kind === 'print' && !second ? onlyAccess(only.pipe) : undefined;
-  const line = accessed && data.line(accessed);
+  const line = only?.kind === 'print' && !second ? lineFor(only.pipe, data) : undefined;
   if (line) return line;
 
-  const printer = new Printer(key, data);
-  const body = printer.nodes(nodes, true);
-  if (printer.used?.size === 0) return { kind: 'keys', text: body };
-  const opening = `with ${printer.usesRoot ? `${ROOT} := ` : ''}${data.expression(printer.used)}`;
-  return { kind: 'keys', text: append(`{{ ${opening} }}${body}`, 'end') };
+  const editor = new Editor(key, data, actions);
+  editor.nodes(nodes, true);
+  const body = editor.applyTo(source);
+  if (editor.used?.size === 0) return { kind: 'keys', text: body };
+  const variable = editor.usesRoot ? `${ROOT} := ` : '';
+  return { kind: 'keys', text: enclose(variable + data.expression(editor.used), body) };
 }
 
-function parse(key: string, source: string): Node[] {
+function parse(key: string, source: string): { nodes: Node[]; actions: Action[] } {
   try {
-    return new Parser(scan(source, { left: '{{', right: '}}' }), () => true).template();
+    const pieces = scan(source, { left: '{{', right: '}}' });
+    const actions = pieces.filter((piece) => typeof piece !== 'string');
+    return { nodes: new Parser(pieces, () => true).template(), actions };
   } catch (error) {
     if (!(error instanceof TemplateProblem)) throw error;
     throw new LeftError(`has a template for ${key} that can't be read: ${error.message}`);
   }
 }
 
-/** Returns the fields of `.a.b`, `index .a "b"` or `get .a "b"`, with or without `| toString`. */
-function onlyAccess({
-  commands: [first, ...rest],
-  variables,
-}: Pipe): readonly string[] | undefined {
+/** Recognizes `.a` and `index . "a"`, with or without `| toString`. */
+function lineFor(
+  { commands: [first, ...rest], variables }: Pipe,
+  data: Data,
+): KeySource | undefined {
   const isToString = ([one, more]: Command) => !more && nameOf(one) === 'toString';
   if (first === undefined || variables.length > 0 || !rest.every(isToString)) return undefined;
-  const [head, ...operands] = first;
-  return head.kind === 'dot' && operands.length === 0 ? head.fields : lookedUp(first)?.fields;
+  const lookup = lookedUp(first);
+  const access = first.length === 1 ? first[0] : lookup;
+  const [name, deeper] = access?.kind === 'dot' ? access.fields : [];
+  return name && !deeper ? data.line?.(name, lookup !== undefined) : undefined;
 }
 
 /** Recognizes `index` or `get` with the dot and a literal name, and returns it as one access. */
@@ -112,56 +122,96 @@ function nameOf(operand: Operand): string | undefined {
   return operand.kind === 'function' ? operand.name : undefined;
 }
 
-/** Appends an action. After a brace, its own braces would be read one character too early. */
-function append(text: string, action: string): string {
-  return `${text}${text.endsWith('{') ? ' {{-' : '{{'} ${action} }}`;
+/** In a template of several lines, `with` gets its own, unless the trim marker would also take the body's indentation. */
+function enclose(expression: string, body: string): string {
+  const breaksLine = (expression + body.trimEnd()).includes('\n') && !/^\s/.test(body);
+  // After a brace, the braces of `end` would be read one character too early.
+  const end = body.endsWith('{') ? ' {{- end }}' : '{{ end }}';
+  return `{{ with ${expression} ${breaksLine ? '-}}\n' : '}}'}${body}${end}`;
 }
 
-/** In its methods, `isTop` says whether the dot still is the operator's data. */
-class Printer {
+/** Collects the changes to a template's text. In its methods, `isTop` says whether the dot is the operator's data. */
+class Editor {
   /** Undefined once the data has been used as a whole. */
   used: Set<string> | undefined = new Set();
   usesRoot = false;
+  readonly #edits: { offset: number; old: string; text: string }[] = [];
+  /** The variables that hold the operator's data. */
+  #aliases = new Set(['$']);
   readonly #key: string;
   readonly #data: Data;
+  readonly #actions: readonly Action[];
 
-  constructor(key: string, data: Data) {
+  constructor(key: string, data: Data, actions: readonly Action[]) {
     this.#key = key;
     this.#data = data;
+    this.#actions = actions;
   }
 
-  nodes(nodes: readonly Node[], isTop: boolean): string {
-    return nodes.reduce((text, node) => this.#node(text, node, isTop), '');
+  applyTo(source: string): string {
+    return this.#edits
+      .toSorted((a, b) => b.offset - a.offset)
+      .reduce(
+        (all, { offset, old, text }) =>
+          all.slice(0, offset) + text + all.slice(offset + old.length),
+        source,
+      );
   }
 
-  #node(before: string, node: Node, isTop: boolean): string {
-    if (node.kind === 'text') {
-      // Only a comment can have kept two braces apart.
-      const gap = before.endsWith('{') && node.text.startsWith('{') ? ' {{- "" }}' : '';
-      return before + gap + fromByteString(node.text);
+  nodes(nodes: readonly Node[], isTop: boolean): void {
+    for (const node of nodes) {
+      if (!('pipe' in node)) continue;
+      const outer = new Set(this.#aliases);
+      this.#pipe(node.pipe, isTop, node.kind === 'range');
+      if (node.kind === 'print') continue;
+      this.nodes(node.body, isTop && node.kind === 'if');
+      this.nodes(node.otherwise, isTop);
+      this.#aliases = this.#aliases.intersection(outer);
     }
-    if (!('pipe' in node)) return append(before, node.kind);
-    const pipe = this.#pipe(node.pipe, isTop);
-    if (node.kind === 'print') return append(before, pipe);
-    const body =
-      append(before, `${node.kind} ${pipe}`) + this.nodes(node.body, isTop && node.kind === 'if');
-    const otherwise = this.nodes(node.otherwise, isTop);
-    return append(otherwise === '' ? body : append(body, 'else') + otherwise, 'end');
   }
 
-  #pipe({ variables, assigns, commands }: Pipe, isTop: boolean): string {
+  #pipe({ variables, commands }: Pipe, isTop: boolean, isRange = false): void {
     if (variables.includes(ROOT) || variables.includes('$'))
       this.#refuse(`assigns to ${ROOT} or $`);
-    const targets = variables.length === 0 ? '' : `${variables.join(', ')} ${assigns ? '' : ':'}= `;
-    return targets + commands.map((command) => this.#command(command, isTop)).join(' | ');
+    for (const [index, command] of commands.entries()) this.#command(command, isTop, index > 0);
+    const [value, more] = commands.flat();
+    for (const name of variables) {
+      if (!isRange && !more && this.#isTextMap(value, isTop)) this.#aliases.add(name);
+      else this.#aliases.delete(name);
+    }
   }
 
-  #command(command: Command, isTop: boolean): string {
+  #command(command: Command, isTop: boolean, isPiped = false): void {
     const [head, ...operands] = command;
-    const name = head.fields.length === 0 ? nameOf(head) : undefined;
-    const [call, ...further] = name ? this.#ours(name).split(' | ') : [this.#operand(head, isTop)];
-    const words = operands.map((operand) => this.#operand(operand, isTop, lookedUp(command)));
-    return [[call, ...words].join(' '), ...further].join(' | ');
+    if (head.kind === 'function') {
+      const hasOneKey = operands.length + Number(isPiped) === 2;
+      const isGet = head.name === 'index' && hasOneKey && this.#isTextMap(operands[0], isTop);
+      const [call = '', ...further] = this.#ours(isGet ? 'get' : head.name).split(/(?= \| )/);
+      this.#edits.push({ offset: head.offset, old: head.name, text: call });
+      if (further.length > 0)
+        this.#edits.push({ offset: this.#endOf(head), old: '', text: further.join('') });
+    }
+    for (const operand of head.kind === 'function' ? operands : command)
+      this.#operand(operand, isTop, lookedUp(command));
+  }
+
+  /** In a map of strings, Go's `index` gives an empty string for an absent key, as `get` does. */
+  #isTextMap(operand: Operand | undefined, isTop: boolean): boolean {
+    if (!this.#data.isText || operand?.fields.length !== 0) return false;
+    if (operand.kind === 'variable') return this.#aliases.has(operand.name);
+    return operand.kind === 'dot' && isTop;
+  }
+
+  /** Returns the offset behind the last token of the command that begins with this operand. */
+  #endOf(head: Operand): number {
+    const { tokens = [] } = this.#actions.findLast(({ offset }) => offset < head.offset) ?? {};
+    let [depth, end] = [0, head.offset];
+    for (const { text, offset } of tokens.filter((token) => token.offset >= head.offset)) {
+      if (depth === 0 && (text === '|' || text === ')')) break;
+      depth += Number(text === '(') - Number(text === ')');
+      end = offset + text.length;
+    }
+    return end;
   }
 
   #ours(name: string): string {
@@ -169,27 +219,23 @@ class Printer {
   }
 
   /** @param access what the whole command accesses, if it only looks a name up in this operand */
-  #operand(operand: Operand, isTop: boolean, access = operand): string {
-    const path = (fields: readonly string[]) =>
-      fields.map((one) => `.${fromByteString(one)}`).join('');
-    const { fields } = operand;
-    if (operand.kind === 'value') return this.#literal(operand.value) + path(fields);
-    if (operand.kind === 'pipe') return `(${this.#pipe(operand.pipe, isTop)})${path(fields)}`;
-    if (operand.kind === 'function') return `(${this.#ours(operand.name)})${path(fields)}`;
-    const variable = operand.kind === 'dot' ? '' : operand.name;
-    if (variable === '' ? !isTop : variable !== '$') return variable + path(fields) || '.';
+  #operand(operand: Operand, isTop: boolean, access = operand): void {
+    const { offset, fields } = operand;
+    if (operand.kind === 'pipe') this.#pipe(operand.pipe, isTop);
+    if (operand.kind === 'function') this.#command([operand], isTop);
+    const isRoot = operand.kind === 'variable' && operand.name === '$';
+    if (!isRoot && !(operand.kind === 'dot' && isTop)) return;
     const [first] = access.fields;
     if (first === undefined) this.used = undefined;
     else this.used?.add(fromByteString(first));
-    this.usesRoot ||= variable === '$';
-    return (variable && ROOT) + path(this.#data.fields(fields)) || '.';
-  }
-
-  #literal(value: unknown): string {
-    if (value === null) return 'nil';
-    if (typeof value === 'bigint' || typeof value === 'boolean') return String(value);
-    const quoted = typeof value === 'string' ? fromByteString(quote(value)) : '""';
-    return unquote(quoted, 0) === value ? quoted : this.#refuse('has a float or a binary string');
+    this.usesRoot ||= isRoot;
+    const path = (variable: string, names: readonly string[]) =>
+      fromByteString([isRoot ? variable : '', ...names].join('.'));
+    this.#edits.push({
+      offset,
+      old: path('$', fields),
+      text: path(ROOT, this.#data.fields(fields)),
+    });
   }
 
   #refuse(what: string): never {

@@ -12,8 +12,7 @@ export function yamlOf(values: object): string {
     Scalar(_, scalar) {
       const { value } = scalar;
       if (typeof value !== 'string') return;
-      if (value.search(UNPRINTABLE) >= 0 || /^\s|[ \t]\n|\r/.test(value))
-        scalar.type = 'QUOTE_DOUBLE';
+      if (value.search(UNPRINTABLE) >= 0 || /^\s|\r/.test(value)) scalar.type = 'QUOTE_DOUBLE';
       else if (plainValue(value) !== value || value === '<<') scalar.type = 'QUOTE_SINGLE';
     },
   });

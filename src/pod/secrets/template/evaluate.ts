@@ -21,7 +21,7 @@ type Jump = 'break' | 'continue' | undefined;
 
 const MAX_STEPS = 1_000_000;
 /** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
-const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default']);
+const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default', 'get']);
 /**
  * What `.` and `$` hold at the top level of a template, where no secret has been read. Every use of it is an error:
  * External Secrets has the secret's fields there, so its `{{range $k, $v := .}}` would render nothing.

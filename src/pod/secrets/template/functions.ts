@@ -89,7 +89,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   modulo: integerFunction((a, b) => a % b),
 };
 
-/** Vault Agent lacks these. `convert` needs them for the operators' templates, where the first four are Sprig's. */
+/** Vault Agent lacks these. `convert` needs them for the operators' templates, where the first five are Sprig's. */
 export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   list: (...items) => items,
   dict(...items) {
@@ -97,14 +97,18 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
     const names = items.filter((_, index) => index % 2 === 0);
     return sortedMap(names.map((name, index) => [stringOf(name), items[2 * index + 1] ?? null]));
   },
+  get: fixedArity((map, name) => {
+    if (map === null || map instanceof Missing) return '';
+    return mapOf(map).has(stringOf(name)) ? itemOf(map, name) : '';
+  }),
   squote: fixedArity((value) => (value === null ? '' : `'${print(value)}'`)),
   nindent: fixedArity((spaces, text) =>
     join(['', ...stringOf(text).split('\n')], `\n${' '.repeat(nonNegativeIntegerOf(spaces))}`),
   ),
   textFields: (...maps) =>
-    sortedMap(maps.flatMap(entriesOf).map(([name, value]) => [name, asText(value)])),
+    sortedMap(maps.flatMap((map) => [...mapOf(map)]).map(([name, value]) => [name, asText(value)])),
   prefixKeys: fixedArity((prefix, map) =>
-    sortedMap(entriesOf(map).map(([name, value]) => [stringOf(prefix) + name, value])),
+    sortedMap([...mapOf(map)].map(([name, value]) => [stringOf(prefix) + name, value])),
   ),
 };
 
@@ -113,8 +117,8 @@ export const functions: ReadonlyMap<string, TemplateFunction> = new Map(
   Object.entries({ ...IMPLEMENTATIONS, ...OWN_FUNCTIONS }),
 );
 
-function entriesOf(value: Value): [string, Value][] {
-  if (isMap(value)) return [...value];
+function mapOf(value: Value): ReadonlyMap<string, Value> {
+  if (isMap(value)) return value;
   throw new TemplateProblem(`takes a map, not ${kindOf(value)}`);
 }
 

@@ -9,13 +9,14 @@ import { WriterWorld } from '../../../support/writer/writer-world.ts';
 const DB = { user: 'shop', password: 'a<b "c"', port: 5_432, tls: false, 'ca.crt': 'one\n\ntwo' };
 const DB_AS_TEXT = { ...DB, port: '5432', tls: 'false' };
 const MAIL = { user: 'mail', token: '', encoded: btoa('bytes'), nested: { host: 'smtp' } };
+const TYPED = { none: null, zero: 0, off: false, map: { b: [1, null], a: '<' }, list: ['a', 1] };
 
 async function secretOf(...objects: object[]) {
   const { code, printed, valuesIn } = await converted(objects);
   assert.equal(code, 0, printed);
   const { takeOver, from = [], ...entry } = valuesIn('shop.yaml').secrets.app;
   using world = new WriterWorld();
-  for (const [path, data] of Object.entries({ db: DB, mail: MAIL }))
+  for (const [path, data] of Object.entries({ db: DB, mail: MAIL, typed: TYPED }))
     world.vault.kv.set(path, data as never);
   const pod = await world.start({ app: { ...entry, from: [from].flat() } });
   assert.equal(takeOver, 'if-equal');
@@ -111,7 +112,7 @@ for (const [what, spec, expected] of [
 }
 
 test("an ExternalSecret's templates give what they give with Sprig, where every value is text", async () => {
-  const cases = Object.entries({
+  const cases = {
     'Basic {{ printf "%s:%s" .user .port | b64enc }}': `Basic ${btoa('shop:5432')}`,
     '{{ if .tls }}text{{ else }}false{{ end }} {{ .port | toJson }}': 'text "5432"',
     '{{ .password | quote }} {{ .user | squote }}': '"a<b \\"c\\"" \'shop\'',
@@ -127,15 +128,111 @@ test("an ExternalSecret's templates give what they give with Sprig, where every 
     '{{ $a := .user }}{{ if eq $a "x" }}1{{ else if contains "ho" $a }}{{ $a = 2 }}{{ end }}{{ $a }}':
       '2',
     '{{ `{{ text }}` }}': '{{ text }}',
+  };
+  await assertResults(cases, (data) =>
+    externalSecret({ dataFrom: [extract('db')], ...templated(data) }),
+  );
+});
+
+/** Gives each template a key, and compares the Secret with the results. */
+async function assertResults(
+  cases: Readonly<Record<string, string>>,
+  objectWith: (templates: Record<string, string>) => object,
+): Promise<void> {
+  const keyed = (texts: string[]) => Object.fromEntries(texts.map((text, n) => [`k${n}`, text]));
+  const secret = await secretOf(store(), objectWith(keyed(Object.keys(cases))));
+  const bytes = Object.values(cases).map((text) => Buffer.from(text).toString('latin1'));
+  assert.deepEqual(secret, keyed(bytes));
+}
+
+test('in an ExternalSecret, index gives an empty string for an absent key', async () => {
+  await assertResults(
+    {
+      '{{ index . "absent" }}': '',
+      '{{ index . "absent" | quote }}{{ "absent" | index . | len }}': '""0',
+      '{{ if eq (index . "absent") "" }}none{{ end }}': 'none',
+      '{{ range list "user" "absent" }}<{{ index $ . }}>{{ end }}': '<shop><>',
+      '{{ $all := . }}{{ with .user }}{{ index $all "absent" | toJson }}{{ end }}': '""',
+      '{{ index . "user" 0 }}{{ range $v := . }}{{ index $v 0 }}{{ break }}{{ end }}': '115111',
+      '{{ $a := . }}{{ $a = list .user }}{{ index $a 0 }}': 'shop',
+      '{{ $a := list 1 }}{{ if .user }}{{ $a := . }}{{ end }}{{ index $a 0 }}': '1',
+      '{{ coalesce (index . "absent") .user }} {{ empty (index . "absent") }}': 'shop true',
+      '{{ coalesce "" "" | toJson }} {{ atoi .port | toJson }}': 'null 5432',
+    },
+    (data) => externalSecret({ dataFrom: [extract('db')], ...templated(data) }),
+  );
+  await assertResults({ '{{ .a }}{{ index . "absent" }}': 'shop' }, (data) =>
+    externalSecret({ data: [field('a', 'db', 'user')], ...templated(data) }),
+  );
+});
+
+test("a VaultStaticSecret's templates treat absent fields and JSON's types as Go does", async () => {
+  await assertResults(
+    {
+      '{{ get .Secrets "absent" }}': '',
+      '{{ get .Secrets "absent" | toJson }}{{ get .Secrets.absent "a" | quote }}': '""""',
+      '{{ eq (get .Secrets "absent") "" }} {{ get .Secrets "none" | toJson }}': 'true null',
+      '{{ get .Secrets "map" }}': 'map[a:< b:[1 <nil>]]',
+      '{{ .Secrets.list }}': '[a 1]',
+      '{{ get .Secrets "off" }} {{ get .Secrets "zero" }}': 'false 0',
+      '{{ .Secrets.absent | default 1 }}{{ .Secrets.none | default 2 }}': '12',
+      '{{ .Secrets.off | default 1 }}{{ .Secrets.zero | default 2 }}': '10',
+      '{{ if index .Secrets "absent" }}a{{ else if .Secrets.zero }}b{{ end }}': 'b',
+    },
+    (texts) => {
+      const templates = Object.entries(texts).map(([key, text]) => [key, { text }]);
+      return staticSecret(
+        { excludeRaw: true, excludes: ['.*'], templates: Object.fromEntries(templates) },
+        { path: 'typed' },
+      );
+    },
+  );
+});
+
+test('a template keeps its lines, comments and trim markers in a block', async () => {
+  const lines = [
+    '{{- /* the login */ -}}',
+    '{{- if eq .a "x" -}}',
+    '  none',
+    '{{- else if .b -}}',
+    '  {{ .a }}: ',
+    '  {{ printf "%s"',
+    '    .b }}',
+    '{{- end }}',
+  ];
+  const object = externalSecret({
+    data: [field('a', 'db', 'user'), field('b', 'mail', 'user')],
+    ...templated({ login: `${lines.join('\n')}\n`, indented: ' {{ .a }}\n{{ indent 1 (.b) }}{' }),
   });
-  const keyed = (column: 0 | 1) =>
-    Object.fromEntries(cases.map((row, n) => [`k${n}`, row[column]]));
-  const object = externalSecret({ dataFrom: [extract('db')], ...templated(keyed(0)) });
-  const bytes = Object.entries(keyed(1)).map(([key, text]) => [
-    key,
-    Buffer.from(text).toString('latin1'),
+  const block = [
+    'login: |-',
+    '{{ with textFields (dict',
+    '  "a" (secret "secret/data/db").Data.data.user',
+    '  "b" (secret "secret/data/mail").Data.data.user) -}}',
+    ...lines,
+    '{{ end }}',
+  ].join('\n        ');
+  const text = (await converted([store(), object])).textOf('shop.yaml');
+  assert.ok(text.includes(block), text);
+  assert.deepEqual(await secretOf(store(), object), {
+    login: 'shop: \n  mail\n',
+    indented: ' shop\n mail{',
+  });
+});
+
+test('a template that only prints a key which must exist becomes a line', async () => {
+  const { valuesIn } = await converted([
+    store(),
+    externalSecret({
+      dataFrom: [extract('db')],
+      data: [field('a-b', 'mail', 'token')],
+      ...templated({ a: '{{ .user }}', b: '{{ index . "a-b" }}' }),
+    }),
   ]);
-  assert.deepEqual(await secretOf(store(), object), Object.fromEntries(bytes));
+  assert.deepEqual(valuesIn('shop.yaml').secrets.app.keys, {
+    a: 'secret/db#user',
+    b: 'secret/mail#token',
+  });
 });
 
 test('a template comes from a ConfigMap, unless data has its key', async () => {
