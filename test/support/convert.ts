@@ -36,6 +36,11 @@ export function staticSecret(transformation: object, spec: object = {}): KubeObj
   return ofVso('VaultStaticSecret', { ...place, destination, ...spec });
 }
 
+/** The object as `kubectl get` prints it, in its second generation. */
+export function exported(object: KubeObject, status?: object): KubeObject {
+  return { ...object, metadata: { ...object.metadata, uid: 'a1', generation: 2 }, status };
+}
+
 /** Pipes the objects into `convert` as kubectl's List. The files are read as Helm reads them. */
 export async function converted(
   input: readonly object[] | string,

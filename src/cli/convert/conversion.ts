@@ -4,17 +4,20 @@ import { fields, text } from '../../shared/base/json.ts';
 import { FORMS } from '../setup/options/names.ts';
 import type { SetupOptions } from '../setup/options/options.ts';
 import { namespaceFlaw } from '../setup/options/rules.ts';
+import { splitKvPath } from '../setup/policies.ts';
 import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
 import { valuesOf } from './files.ts';
-import type { Vault } from './kv-secret.ts';
+import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
 import {
   type InputObject,
   LeftError,
+  nameOf,
   type Objects,
   ONE_CLUSTER,
   requireNoVariable,
 } from './objects.ts';
+import { requireNotRefused } from './status.ts';
 import { fromVaultStaticSecret } from './vault-static-secret.ts';
 
 export interface Conversion {
@@ -24,6 +27,8 @@ export interface Conversion {
   readonly differences: readonly (readonly [what: string, Difference])[];
   /** The Vault that the converted objects read. */
   readonly vaults: readonly string[];
+  /** The kinds of the input's objects. */
+  readonly kinds: ReadonlySet<string>;
 }
 
 /** The limit of the chart vault-secrets. */
@@ -36,7 +41,7 @@ const PUSH = new LeftError(
 
 /** These kinds only serve other objects. */
 const SUPPORTING =
-  /^(?:ConfigMap|(?:Cluster)?SecretStore|Vault(?:Auth(?:Global)?|Connection)|HCPAuth|SecretTransformation)$/;
+  /^(?:(?:Cluster)?SecretStore|Vault(?:Auth(?:Global)?|Connection)|HCPAuth|SecretTransformation)$/;
 const NOT_CONVERTIBLE: ReadonlyMap<string, LeftError> = new Map(
   Object.entries({
     PushSecret: PUSH,
@@ -47,7 +52,7 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, LeftError> = new Map(
     ),
     VaultDynamicSecret: new LeftError(
       'may have a lease, which would end with the writer',
-      'give its pods vault-as-secret (docs/reference/from-vault.md#database-credentials), or write an entry for a static role',
+      FOR_LEASES,
     ),
     VaultPKISecret: new LeftError(
       "holds a certificate, which can't stay the same",
@@ -55,10 +60,6 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, LeftError> = new Map(
     ),
   }),
 );
-
-export function nameOf({ kind, namespace, name }: InputObject): string {
-  return `${kind} ${namespace && `${namespace}/`}${name}`;
-}
 
 /** @param givenVaults the Vaults whose objects to convert; by default the one that most objects read */
 export function convertAll(
@@ -129,7 +130,8 @@ export function convertAll(
     ),
     ...objects.all.filter(isExpanded).map((object) => [nameOf(object), 'cluster-object'] as const),
   ];
-  return { converted, left, differences, vaults };
+  const kinds = new Set(objects.all.map(({ kind }) => kind));
+  return { converted, left, differences, vaults, kinds };
 }
 
 /** As `NAMESPACE/NAME`. The object may be one that can't be converted, so its spec is not checked. */
@@ -158,6 +160,10 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
   if (![...entry.keys.keys()].every(isSecretKey))
     throw new LeftError("has a key that a Secret can't have", 'correct the key');
   if (entry.from.length + entry.keys.size === 0) throw new LeftError('has no key', 'remove it');
+  for (const { secret } of entry.reads)
+    if (!splitKvPath(layout, secret.path)) requirePlainlyKv(secret);
+  // This comes last, because every other reason says more than a status does.
+  requireNotRefused(object);
   return entry;
 }
 

@@ -13,8 +13,8 @@ export type Difference =
 
 export interface Read {
   readonly secret: KvSecret;
-  /** Whether the object takes only some of the secret's fields. */
-  readonly isPartial: boolean;
+  /** What the object takes of the secret: names of fields, or templates that choose some. Undefined for all fields. */
+  readonly parts: readonly string[] | undefined;
 }
 
 /** What one of an operator's objects becomes. */

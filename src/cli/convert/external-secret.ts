@@ -52,9 +52,18 @@ const SPEC = z.strictObject({
   ),
 });
 
-/** With these labels and annotations, a tool marks the object as its own. On a Secret, they could get that pruned. */
-const BOOKKEEPING =
-  /^(?:[\w.-]*(?:fluxcd\.io|argoproj\.io|helm\.sh|external-secrets\.io|kubectl\.kubernetes\.io)\/|app\.kubernetes\.io\/(?:instance|managed-by)$|force-sync$)/;
+/**
+ * With these labels and annotations, a tool marks the object as its own. On a Secret, they could get that pruned. The
+ * same tools act on others, such as argocd.argoproj.io/secret-type, so those must stay.
+ */
+const OWNER_MARKS = [
+  /^app\.kubernetes\.io\/(?:instance|managed-by)$/,
+  /^argocd\.argoproj\.io\/(?:instance|tracking-id|installation-id)$/,
+  /^(?:[\w.]+\.)?fluxcd\.(?:controlplane\.)?io\/(?:name|namespace|checksum|sync-checksum|sync-gc-mark)$/,
+  /^(?:meta\.helm\.sh|kapp\.k14s\.io|objectset\.rio\.cattle\.io|applyset\.kubernetes\.io)\//,
+  /^(?:kubectl\.kubernetes\.io\/last-applied-configuration|config\.k8s\.io\/owning-inventory)$/,
+  /^(?:[\w.-]+\.)?external-secrets\.io\/|^force-sync$/,
+];
 
 /** @throws LeftError */
 export function fromExternalSecret(object: InputObject, objects: Objects): Entry {
@@ -62,7 +71,7 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
     throw new LeftError(`has the version ${object.apiVersion}`, 'change it to v1');
   const spec = specOf(object, SPEC);
   const { name, deletionPolicy = 'Retain', template } = spec.target ?? {};
-  const fetched = fetchedBy(spec, object.namespace, objects);
+  const fetched = fetchedBy(spec, object, objects);
   requireFollowsVault(spec);
 
   const templates = templatesOf(template, object.namespace, objects);
@@ -77,9 +86,15 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
   const from = keepsFetched ? fetched.extracted.map(({ source }) => source) : [];
   // A secret that no key uses needs no grant.
   const texts = [...from, ...[...keys.values()].map((source) => source.text)];
-  const reads = fetched.reads.filter(({ secret }) =>
-    texts.some((one) => one.includes(secret.call) || one.split('#')[0] === secret.source),
-  );
+  const reads = fetched.reads.flatMap(({ secret, parts }) => {
+    const users = texts.filter(
+      (one) => one.includes(secret.call) || one.split('#')[0] === secret.source,
+    );
+    // A template replaces the fetched keys, and usually takes only some of them.
+    return users.length === 0
+      ? []
+      : [{ secret, parts: parts ?? (keepsFetched ? undefined : users) }];
+  });
   return {
     name: name || object.name,
     type: template?.type,
@@ -87,8 +102,7 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
     annotations: metadataOfEso('annotations', object, template),
     from,
     keys,
-    // A template replaces the fetched keys, and usually takes only some of them.
-    reads: keepsFetched ? reads : reads.map((read) => ({ ...read, isPartial: true })),
+    reads,
     differences,
   };
 }
@@ -128,7 +142,7 @@ function templatesOf(template: Template, namespace: string, objects: Objects): M
 function metadataOfEso(part: 'labels' | 'annotations', object: InputObject, template: Template) {
   if (template === undefined) {
     const own = Object.entries(fields(object.json.metadata?.[part]));
-    const kept = own.filter(([key]) => !BOOKKEEPING.test(key));
+    const kept = own.filter(([key]) => !OWNER_MARKS.some((mark) => mark.test(key)));
     return Object.fromEntries(kept.map(([key, value]) => [key, text(value) ?? '']));
   }
   const given = template.metadata?.[part] ?? {};

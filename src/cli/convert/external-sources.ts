@@ -1,9 +1,11 @@
-/** What an ExternalSecret fetches from Vault: its `data` and `dataFrom`, and the stores behind them. */
+/** What an ExternalSecret fetches from Vault: its `data` and `dataFrom`. */
 import * as z from 'zod/mini';
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
+import { fields } from '../../shared/base/json.ts';
 import type { Read } from './entry.ts';
-import { isPlainField, type KeySource, KvSecret, vaultAt, withoutEmptyParts } from './kv-secret.ts';
-import { ignored, LeftError, maybeText, type Objects, specOf } from './objects.ts';
+import { secretIn, storeFor } from './external-store.ts';
+import { FOR_LEASES, isPlainField, type KeySource, type KvSecret } from './kv-secret.ts';
+import { type InputObject, ignored, LeftError, maybeText, type Objects } from './objects.ts';
 
 const STORE_REF = z.optional(
   z.strictObject({
@@ -45,20 +47,6 @@ export const SOURCES = {
   ),
 };
 
-/** The store's other fields concern the operator's login. */
-const STORE = z.object({
-  provider: z.looseObject({
-    vault: z.optional(
-      z.object({
-        server: z.string(),
-        path: maybeText,
-        version: z.optional(z.enum(['v1', 'v2'])),
-        namespace: maybeText,
-      }),
-    ),
-  }),
-});
-
 type RemoteRef = z.infer<typeof REMOTE_REF>;
 
 /** An item of `dataFrom`. */
@@ -93,7 +81,7 @@ export interface Fetched {
 /** @throws LeftError */
 export function fetchedBy(
   { secretStoreRef, data = [], dataFrom = [] }: z.infer<z.ZodMiniObject<typeof SOURCES>>,
-  namespace: string,
+  object: InputObject,
   objects: Objects,
 ): Fetched {
   const reads: Read[] = [];
@@ -102,7 +90,9 @@ export function fetchedBy(
     if (source?.generatorRef !== undefined)
       throw new LeftError(
         'uses a generator',
-        'store its value in Vault, and write an entry for that',
+        fields(source.generatorRef)['kind'] === 'VaultDynamicSecret'
+          ? FOR_LEASES
+          : 'store its value in Vault, and write an entry for that',
       );
     if (ref === undefined)
       throw new LeftError(
@@ -110,10 +100,11 @@ export function fetchedBy(
         'list the secrets in an entry by hand',
       );
     const { kind = 'SecretStore', name = '' } = source?.storeRef ?? secretStoreRef ?? {};
-    const store = objects.require(kind, kind === 'SecretStore' ? namespace : '', name);
-    const secret = secretIn(specOf(store, STORE).provider, ref);
-    reads.push({ secret, isPartial: Boolean(ref.property) });
-    hasDottedProperty ||= /[^\\]\./.test(ref.property ?? '');
+    const store = storeFor(object, kind, name, objects);
+    const secret = secretIn(store, ref);
+    reads.push({ secret, parts: ref.property ? [ref.property] : undefined });
+    // The provider for OpenBao takes every property as the name of a field.
+    hasDottedProperty ||= !store.isOpenBao && /[^\\]\./.test(ref.property ?? '');
     return [secret, ref] as const;
   };
   const extracted = dataFrom.map(({ extract, sourceRef, rewrite = [] }) =>
@@ -124,41 +115,6 @@ export function fetchedBy(
     return [secretKey, fetchedKey(secretKey, ...locate(remoteRef, sourceRef))] as const;
   });
   return { extracted, keys: new Map(keys), reads, hasDottedProperty };
-}
-
-/** Follows `buildPath` of the operator's Vault provider. */
-function secretIn(provider: z.infer<typeof STORE>['provider'], ref: RemoteRef): KvSecret {
-  if (provider.vault === undefined) {
-    const other = Object.keys(provider).join();
-    throw new LeftError(
-      `reads from the provider ${other}`,
-      'keep the operator for it, or move its secret into Vault',
-    );
-  }
-  const { server, namespace, path, version = 'v2' } = provider.vault;
-  const kvVersion = version === 'v2' ? 2 : 1;
-  const [mount = '', name = ''] = splitKey(ref.key, path, kvVersion).map(withoutEmptyParts);
-  // Some stores reach into KV version 2 by hand. Their path is no mount, so the entry and its grant would be wrong.
-  const unwraps = kvVersion === 1 && /^data(?:\.|$)/.test(ref.property ?? '');
-  if (`${mount}/${unwraps ? name : ''}`.includes('/data/')) {
-    throw new LeftError(
-      "spells out the data/ of KV version 2 in its store's path or its property",
-      'in the input, give the store only the mount and version: v2, and adapt the keys and properties',
-    );
-  }
-  const vault = vaultAt(server, namespace);
-  return new KvSecret({ vault, mount, name, kvVersion, version: ref.version });
-}
-
-function splitKey(key: string, mount: string | undefined, kvVersion: 1 | 2): string[] {
-  if (mount === undefined) {
-    const separator = kvVersion === 2 && key.includes('/data/') ? '/data/' : '/';
-    const at = key.indexOf(separator);
-    return at < 0 ? [key] : [key.slice(0, at), key.slice(at + separator.length)];
-  }
-  if (!key.startsWith(`${mount}/`)) return [mount, key];
-  const name = key.slice(mount.length + 1);
-  return [mount, kvVersion === 2 ? name.replace(/^data\//, '') : name];
 }
 
 /** The operator first looks for a field of that name, and only then reads a property as a path in GJSON's syntax. */

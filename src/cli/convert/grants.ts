@@ -1,14 +1,20 @@
 /** Finds what the access file lacks for the converted entries. */
 import type { SetupOptions } from '../setup/options/options.ts';
 import { grantedPaths, ownFolderPaths, prefixCovers, splitKvPath } from '../setup/policies.ts';
-import type { Converted } from './entry.ts';
+import type { Converted, Read } from './entry.ts';
 
 /** In the access file's format. */
 export interface MissingAccess {
   readonly engines: Readonly<Record<string, number>>;
   readonly grants: readonly { readonly namespaces: string[]; readonly read: string[] }[];
-  /** As `PATH for NAMESPACE`, the grants that open more fields than the namespace's objects took. */
+  /** As `PATH for NAMESPACE`, the grants that open a part of a secret that only other namespaces took. */
   readonly widened: readonly string[];
+}
+
+const WHOLE = Symbol('all fields');
+
+function partsOf(reads: readonly Read[]): Set<string | symbol> {
+  return new Set(reads.flatMap<string | symbol>(({ parts }) => parts ?? WHOLE));
 }
 
 export function missingAccess(
@@ -18,6 +24,13 @@ export function missingAccess(
   const engines = new Map<string, number>();
   const namespacesByPath = new Map<string, string[]>();
   const widened: string[] = [];
+  const allReads = converted.flatMap(({ entry }) => entry.reads);
+  const partsByPath = new Map(
+    [...Map.groupBy(allReads, ({ secret }) => secret.grantedPath)].map(([path, reads]) => [
+      path,
+      partsOf(reads),
+    ]),
+  );
   const byNamespace = Map.groupBy(converted, ({ object }) => object.namespace);
   for (const [namespace, own] of [...byNamespace].sort(([a], [b]) => (a < b ? -1 : 1))) {
     const readable = [
@@ -28,8 +41,10 @@ export function missingAccess(
       .flatMap(({ entry }) => entry.reads)
       .filter(({ secret }) => !readable.some((rule) => prefixCovers(rule, secret.path)));
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
-      namespacesByPath.set(path, [...(namespacesByPath.get(path) ?? []), namespace]);
-      if (reads.every(({ isPartial }) => isPartial)) widened.push(`${path} for ${namespace}`);
+      if (!namespacesByPath.get(path)?.push(namespace)) namespacesByPath.set(path, [namespace]);
+      const taken = partsOf(reads);
+      if (!taken.has(WHOLE) && taken.size < (partsByPath.get(path)?.size ?? 0))
+        widened.push(`${path} for ${namespace}`);
       for (const { secret } of reads)
         if (!splitKvPath(layout, secret.path)) engines.set(secret.mount, secret.kvVersion);
     }

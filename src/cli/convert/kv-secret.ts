@@ -1,3 +1,4 @@
+import { looksLikeAction } from '../../pod/secrets/read/request.ts';
 import { isGrantable } from '../../shared/wire/grant.ts';
 import { LeftError, requireNoVariable } from './objects.ts';
 
@@ -15,6 +16,11 @@ export interface Vault {
 
 export function vaultAt(address: string | undefined, namespace = ''): Vault {
   return { address: address?.replace(/\/+$/, ''), namespace: withoutEmptyParts(namespace) };
+}
+
+/** A store or a connection can also name its Vault namespace in a header. */
+export function namespaceIn(headers: Readonly<Record<string, string>> = {}): string | undefined {
+  return Object.entries(headers).find(([name]) => /^x-vault-namespace$/i.test(name))?.[1];
 }
 
 /** As Vault's client cleans a path. */
@@ -69,6 +75,27 @@ export class KvSecret {
   field(name: string): KeySource {
     return { kind: 'keys', text: `${this.source}#${name}` };
   }
+}
+
+export const FOR_LEASES =
+  'give its pods vault-as-secret (docs/reference/from-vault.md#database-credentials), or write an entry for a static role';
+
+const OTHER_ENGINE =
+  /^(?:ad|alicloud|aws|azure|consul|cubbyhole|database|gcp|gcpkms|kubernetes|ldap|mongodbatlas|nomad|openldap|pki|rabbitmq|ssh|terraform|totp|transit)(?:[_-]|$)/;
+const OTHER_ENDPOINT = /\/(?:static-creds?|static-account|impersonated-account|roleset|library)\//;
+
+/**
+ * For KV version 1, both operators send a plain read, which any engine answers. The input doesn't say which engine a
+ * mount has, so this goes by the usual names of the other engines and of their endpoints.
+ * @throws LeftError
+ */
+export function requirePlainlyKv({ kvVersion, mount, path }: KvSecret): void {
+  if (kvVersion === 2 || /^(?:secrets?|kv(?:-?v?1)?)$/.test(mount)) return;
+  if (!OTHER_ENGINE.test(mount) && !OTHER_ENDPOINT.test(path) && !looksLikeAction(path)) return;
+  throw new LeftError(
+    `reads from ${mount}, which doesn't look like a KV engine, so its secret may have a lease`,
+    `${FOR_LEASES}. If \`vault secrets list\` shows the type kv, add \`engines: { ${mount}: 1 }\` to the access file`,
+  );
 }
 
 /** Whether a line can name this field. */

@@ -26,51 +26,112 @@ export class LeftError extends Error {
   }
 }
 
-const keyOf = (kind: string, name: string, namespace?: string) =>
-  JSON.stringify([kind, name, namespace]);
+/** Only the API server sets these fields, so an object from Git has neither. */
+export function isFromCluster({ json: { metadata } }: InputObject): boolean {
+  return Boolean(metadata?.uid || metadata?.resourceVersion);
+}
+
+const keyOf = (...parts: string[]) => JSON.stringify(parts);
+const contentOf = ({ kind, json }: InputObject) =>
+  JSON.stringify(
+    kind === 'Namespace' ? fields(json.metadata?.labels) : [json['spec'], json['data']],
+  );
+
+/** What the input has under one name. A repository can have thousands of copies of a store. */
+interface Copies {
+  readonly object: InputObject;
+  readonly contents: Set<string>;
+}
 
 export class Objects {
   readonly all: InputObject[] = [];
-  readonly #byName = new Map<string, InputObject[]>();
+  /** By kind and name, and then by namespace. */
+  readonly #byName = new Map<string, Map<string, Copies>>();
   /** The ClusterExternalSecrets that have made one of the objects. */
   readonly #owners = new Set<unknown>();
 
-  /** Ignores the objects of other programs, but for ConfigMaps, which can hold templates. */
+  /**
+   * Ignores all but the operators' objects, ConfigMaps, which can hold templates, and Namespaces, whose labels a store
+   * can select. ESO's generators have an API group of their own, so they are ignored too.
+   */
   add(json: ManifestObject, defaultNamespace = ''): void {
     const [apiVersion = '', kind = ''] = [text(json.apiVersion), text(json.kind)];
-    if (![ESO, VSO].includes(apiVersion.split('/')[0] ?? '') && kind !== 'ConfigMap') return;
+    const isNamespace = apiVersion === 'v1' && kind === 'Namespace';
+    const isOperators = [ESO, VSO].includes(apiVersion.split('/')[0] ?? '');
+    if (!isOperators && !isNamespace && kind !== 'ConfigMap') return;
     const { metadata } = json;
     const name = text(metadata?.name) ?? '';
-    const namespace = kind.startsWith('Cluster')
-      ? ''
-      : (text(metadata?.namespace) ?? defaultNamespace);
+    const namespace =
+      isNamespace || kind.startsWith('Cluster')
+        ? ''
+        : (text(metadata?.namespace) ?? defaultNamespace);
     const object = { apiVersion, kind, namespace, name, json };
-    this.all.push(object);
-    for (const key of [keyOf(kind, name), keyOf(kind, name, namespace)])
-      if (!this.#byName.get(key)?.push(object)) this.#byName.set(key, [object]);
+    if (isOperators) this.all.push(object);
+    this.#index(object);
     for (const owner of elements(metadata?.ownerReferences).map(fields))
       if (owner['kind'] === 'ClusterExternalSecret') this.#owners.add(owner['name']);
+  }
+
+  /** The cluster's copy replaces those from Git, because it is the one that the operator sees. */
+  #index(object: InputObject): void {
+    const key = keyOf(object.kind, object.name);
+    const byNamespace = this.#byName.get(key) ?? new Map<string, Copies>();
+    this.#byName.set(key, byNamespace);
+    const known = byNamespace.get(object.namespace);
+    if (known && isFromCluster(known.object) === isFromCluster(object))
+      known.contents.add(contentOf(object));
+    else if (!known || isFromCluster(object))
+      byNamespace.set(object.namespace, { object, contents: new Set([contentOf(object)]) });
   }
 
   hasChildrenOf({ name }: InputObject): boolean {
     return this.#owners.has(name);
   }
 
-  /** Without a namespace, in any. */
-  named(kind: string, name: string, namespace?: string): readonly InputObject[] {
-    return this.#byName.get(keyOf(kind, name, namespace)) ?? [];
+  /** At most two of the namespaces that have such an object, which tells none from one and from several. */
+  someNamespacesWith(kind: string, name: string): string[] {
+    const [first, second] = this.#byName.get(keyOf(kind, name))?.keys() ?? [];
+    return [first, second].filter((namespace) => namespace !== undefined);
+  }
+
+  /** @throws LeftError if the input has several versions of this object */
+  find(kind: string, namespace: string, name: string): InputObject | undefined {
+    const copies = this.#byName.get(keyOf(kind, name))?.get(namespace);
+    if (copies === undefined || copies.contents.size === 1) return copies?.object;
+    const what = nameOf(copies.object);
+    throw new LeftError(`needs the ${what}, of which the input has several versions`, ONE_CLUSTER);
   }
 
   /** @throws LeftError unless the input has this object, and only one version of it */
   require(kind: string, namespace: string, name: string): InputObject {
-    const [first, ...others] = this.named(kind, name, namespace);
-    const what = `the ${kind} ${namespace && `${namespace}/`}${name}`;
-    if (first === undefined)
-      throw new LeftError(`needs ${what}, which is not in the input`, 'add that to the input');
-    const contentOf = ({ json }: InputObject) => JSON.stringify([json['spec'], json['data']]);
-    if (others.every((other) => contentOf(other) === contentOf(first))) return first;
-    throw new LeftError(`needs ${what}, of which the input has several versions`, ONE_CLUSTER);
+    const found = this.find(kind, namespace, name);
+    if (found !== undefined) return found;
+    // A name from a spec can be any text, so it stays out of a command that the reader will paste.
+    const scope = kind === 'ConfigMap' ? `-n ${namespace}` : '-A';
+    throw new LeftError(
+      `needs the ${nameOf({ kind, namespace, name })}, which is not in the input`,
+      `add the output of \`kubectl get ${kind.toLowerCase()}s ${scope} -o yaml\` to the input`,
+    );
   }
+}
+
+export function nameOf({
+  kind,
+  namespace,
+  name,
+}: Omit<InputObject, 'apiVersion' | 'json'>): string {
+  return `${kind} ${namespace && `${namespace}/`}${name}`;
+}
+
+/** The commands that print all objects of each operator, and all that those need. */
+export const EXPORTS = {
+  [ESO]: '`kubectl get external-secrets,namespaces -A -o yaml`',
+  [VSO]:
+    '`kubectl get vaultstaticsecrets,vaultdynamicsecrets,vaultpkisecrets,vaultauths,vaultauthglobals,vaultconnections,secrettransformations -A -o yaml`',
+} as const;
+
+export function exportOf({ apiVersion }: InputObject): string {
+  return EXPORTS[apiVersion.startsWith(ESO) ? ESO : VSO];
 }
 
 export const ONE_CLUSTER =
@@ -86,6 +147,7 @@ export function requireNoVariable(name: string): void {
 }
 
 export const maybeText = z.optional(z.string());
+export const maybeList = z.optional(z.array(z.string()));
 export const maybeTexts = z.optional(z.record(z.string(), z.string()));
 /** A field that changes nothing in the Secret. */
 export const ignored = z.optional(z.unknown());

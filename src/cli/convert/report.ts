@@ -4,6 +4,8 @@ import type { Conversion } from './conversion.ts';
 import type { Difference } from './entry.ts';
 import { GRANTS_FILE } from './files.ts';
 import type { MissingAccess } from './grants.ts';
+import { ESO, EXPORTS, exportOf, VSO } from './objects.ts';
+import { isServed } from './status.ts';
 
 const GUIDE = 'docs/how-to/from-external-secrets.md';
 const MAX_LINE_LENGTH = 600;
@@ -14,7 +16,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   'restart-targets':
     'Add the annotation pod.boostport.com/vault-on-change: rollout to the pod template of each workload in rolloutRestartTargets. It is then rolled out when the Secret changes.',
   'whole-secret':
-    'Vault grants only whole secrets, so these grants may open fields that the objects did not take. Move any field that the namespace must not read into another secret.',
+    'Vault grants only whole secrets, so these grants may open fields that only other namespaces took. Move any field that the namespace must not read into another secret.',
   'dotted-property':
     'A property with a dot, such as tls.crt, has become the field of that name. If it is a path into JSON, the writer will find no such field, and leave the Secret alone: write #/db/host instead of #db.host.',
   raw: 'The key _raw, which repeats the whole secret, is kept. Remove it from the entry after the takeover if no app reads it, or now if the operator excludes it globally.',
@@ -24,8 +26,14 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
     'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none.',
 };
 
+/** An operator's kinds that never convert, and that an export of only the convertible kinds omits. */
+const EASILY_MISSED = [
+  { operator: ESO, usual: 'ExternalSecret', others: ['PushSecret'] },
+  { operator: VSO, usual: 'VaultStaticSecret', others: ['VaultDynamicSecret', 'VaultPKISecret'] },
+] as const;
+
 export function report(
-  { converted, left, differences, vaults }: Conversion,
+  { converted, left, differences, vaults, kinds }: Conversion,
   { grants, widened }: MissingAccess,
   folder: string,
 ): string {
@@ -39,15 +47,18 @@ export function report(
       .map((vault) => `They read from the Vault ${vault}.`),
     paths === 0
       ? 'They need no further grant.'
-      : `They need grants for ${count(paths, 'secret')}, which are in ${GRANTS_FILE}.`,
+      : `They need grants for ${count(paths, 'secret')}, which are in ${GRANTS_FILE}. A grant opens all fields of its secret.`,
+    ...(paths === 0 ? [] : withoutStatus(converted)),
+    ...notInInput(kinds),
   ];
   const widenings = widened.map((what) => [what, 'whole-secret'] as const);
   const changes = [...Map.groupBy([...differences, ...widenings], ([, kind]) => kind)].flatMap(
     ([kind, group]) => [`  ${DIFFERENCES[kind]}`, ...group.map(([what]) => `    - ${what}`)],
   );
-  const leftovers = [...Map.groupBy(left, ([, { message }]) => message)].flatMap(([why, group]) => [
+  const byReason = Map.groupBy(left, ([, { message, remedy }]) => message + remedy);
+  const leftovers = [...byReason.values()].flatMap((group) => [
     ...group.map(([what]) => `  ${what}`),
-    `    ${group.length === 1 ? 'It' : 'Each'} ${why}.`,
+    `    ${group.length === 1 ? 'It' : 'Each'} ${group[0]?.[1].message}.`,
     `    → ${group[0]?.[1].remedy}`,
   ]);
   const different = [
@@ -55,13 +66,34 @@ export function report(
     "  Every Secret follows Vault within a minute, whatever the object's own interval was. The chart's value refresh changes that.",
     ...changes,
   ];
-  const whatIsLeft = left.length === 0 ? [] : ['What is left', ...leftovers, ''];
+  const whatIsLeft =
+    left.length === 0 ? [] : ['What is left, and still needs the operator', ...leftovers, ''];
   const caution = `Don't delete any object yet, because its Secret would go with it. The next steps are in ${GUIDE}`;
   const lines =
     converted.length === 0
       ? [`Converted none of ${total}, and wrote no file.`, '', ...whatIsLeft]
       : [...written, '', ...different, '', ...whatIsLeft, caution, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
+}
+
+/** Vault's policies are not in the input, so only an object's status shows that they allowed its paths. */
+function withoutStatus(converted: Conversion['converted']): string[] {
+  const objects = converted.map(({ object }) => object).filter((object) => !isServed(object));
+  if (objects.length === 0) return [];
+  const commands = [...new Set(objects.map(exportOf))].join(' and ');
+  return [
+    `The input has no status for ${count(objects.length, 'converted object')}, and only a status shows whether Vault allowed each path. Review the grants, or convert the output of ${commands}.`,
+  ];
+}
+
+/** A complete export of a cluster without these kinds looks the same as an export that didn't ask for them. */
+function notInInput(kinds: ReadonlySet<string>): string[] {
+  return EASILY_MISSED.filter(
+    ({ usual, others }) => kinds.has(usual) && !others.some((kind) => kinds.has(kind)),
+  ).map(
+    ({ operator, others }) =>
+      `The input has no ${others.join(' or ')}. Unless it is the output of ${EXPORTS[operator]}, the cluster may have some, which still need the operator.`,
+  );
 }
 
 function count(number: number, noun: string): string {

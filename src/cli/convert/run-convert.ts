@@ -106,7 +106,9 @@ function findObjects(
   const objects = new Objects();
   const unreadable: [string, LeftError][] = [];
   const isOperators = (text: string) => text.includes(`${ESO}/`) || text.includes(`${VSO}/`);
-  const wanted = [...texts].filter(([, text]) => isOperators(text) || text.includes('ConfigMap'));
+  const wanted = [...texts].filter(
+    ([, text]) => isOperators(text) || /ConfigMap|kind["']?: *["']?Namespace/.test(text),
+  );
   if (wanted.reduce((sum, [, text]) => sum + text.length, 0) > SLOW_INPUT_LENGTH)
     deps.complain('kubernetes-vault convert: reading the objects …\n');
   for (const [file, text] of wanted) {

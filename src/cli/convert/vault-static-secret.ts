@@ -1,7 +1,7 @@
 /** Makes an entry from a VaultStaticSecret. */
 import * as z from 'zod/mini';
 import type { Difference, Entry } from './entry.ts';
-import { type KeySource, KvSecret, type Vault, vaultAt, withoutEmptyParts } from './kv-secret.ts';
+import { type KeySource, KvSecret, withoutEmptyParts } from './kv-secret.ts';
 import {
   type InputObject,
   ignored,
@@ -11,8 +11,10 @@ import {
   type Objects,
   specOf,
 } from './objects.ts';
+import { requireNoFailure } from './status.ts';
 import { translate } from './template.ts';
 import { dataOfVso } from './template-data.ts';
+import { vaultOf } from './vault-auth.ts';
 
 const maybeBoolean = z.optional(z.boolean());
 const TEMPLATES_AND_FILTERS = {
@@ -60,12 +62,6 @@ const SPEC = z.strictObject({
     transformation: z.optional(TRANSFORMATION),
   }),
 });
-const AUTH = z.object({
-  vaultConnectionRef: maybeText,
-  namespace: maybeText,
-  vaultAuthGlobalRef: ignored,
-});
-const CONNECTION = z.object({ address: z.string() });
 
 const MATCHES_ALL = /^\^?\.[*+]\$?$|^\.$/;
 
@@ -83,7 +79,7 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
   if (!create)
     throw new LeftError("fills a Secret that it doesn't create, so the Secret's type is unknown");
   const secret = new KvSecret({
-    vault: vaultOf(spec, object.namespace, objects),
+    vault: vaultOf(object, spec, objects),
     mount: withoutEmptyParts(spec.mount),
     name: withoutEmptyParts(spec.path),
     kvVersion: spec.type === 'kv-v2' ? 2 : 1,
@@ -100,30 +96,9 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
     differences.push('raw');
   }
   const from = chosen === undefined ? [secret.source] : [];
-  const reads = [{ secret, isPartial: chosen !== undefined && !keys.has('_raw') }];
+  const isWhole = chosen === undefined || keys.has('_raw');
+  const reads = [{ secret, parts: isWhole ? undefined : [...chosen, ...templates.values()] }];
   return { name, type, labels, annotations, from, keys, reads, differences };
-}
-
-/** The operator's chart creates a VaultAuth and a VaultConnection named `default`, which are rarely in Git. */
-function vaultOf(spec: z.infer<typeof SPEC>, namespace: string, objects: Objects): Vault {
-  const find = (kind: string, ref: string | undefined, home: string) => {
-    const [name = '', other] = ref?.split('/').reverse() ?? [];
-    if (name !== '' && name !== 'default') return objects.require(kind, other ?? home, name);
-    const all = objects.named(kind, 'default');
-    const [local] = name === '' ? [] : objects.named(kind, 'default', other ?? home);
-    return local ?? (all.length === 1 ? all[0] : undefined);
-  };
-  const authObject = find('VaultAuth', spec.vaultAuthRef, namespace);
-  const auth = authObject && specOf(authObject, AUTH);
-  if (auth?.vaultAuthGlobalRef !== undefined) {
-    throw new LeftError(
-      'finds its Vault through a VaultAuthGlobal',
-      "in the input, replace the VaultAuth's vaultAuthGlobalRef with the connection and the namespace",
-    );
-  }
-  const connection = find('VaultConnection', auth?.vaultConnectionRef, authObject?.namespace ?? '');
-  const address = connection && specOf(connection, CONNECTION).address;
-  return vaultAt(address, spec.namespace || auth?.namespace);
 }
 
 /** Adds the templates and filters of the SecretTransformations to the object's own. */
@@ -132,6 +107,8 @@ function gather(own: z.infer<typeof TRANSFORMATION>, home: string, objects: Obje
   const all = Object.entries(own.templates ?? {});
   for (const ref of own.transformationRefs ?? []) {
     const object = objects.require('SecretTransformation', ref.namespace || home, ref.name);
+    // Any namespace may use a SecretTransformation, as long as it is valid.
+    requireNoFailure(object);
     const { templates = {}, ...filters } = specOf(object, SHARED);
     if (!ref.ignoreIncludes) includes.push(...(filters.includes ?? []));
     if (!ref.ignoreExcludes) excludes.push(...(filters.excludes ?? []));

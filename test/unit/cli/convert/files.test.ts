@@ -110,6 +110,7 @@ test('each kind of difference is explained once, above all that it concerns', as
     ...['a', 'b'].map((name) =>
       externalSecret({ data, target: { deletionPolicy: 'Delete' } }, { name }),
     ),
+    reading('shared/mail', { namespace: 'billing' }),
     staticSecret({}, { rolloutRestartTargets: [{ kind: 'Deployment', name: 'web' }] }),
   ]);
   assert.equal(code, 0);
@@ -128,6 +129,7 @@ test('a template that takes namesake fields of one secret names that secret once
     const { valuesIn, printed } = await converted([
       store(),
       externalSecret({ ...sources, target }),
+      reading('db', { namespace: 'billing' }),
     ]);
     assert.deepEqual(valuesIn('shop.yaml').secrets.app.keys, {
       both: '{{ with textFields (secret "secret/data/db").Data.data }}{{ .a }}:{{ .b }}{{ end }}',

@@ -84,7 +84,11 @@ for (const [what, objects, says] of [
     'a second VaultConnection',
     [
       staticSecret({}, { vaultAuthRef: 'vso/auth' }),
-      ofVso('VaultAuth', { vaultConnectionRef: 'far' }, { name: 'auth', namespace: 'vso' }),
+      ofVso(
+        'VaultAuth',
+        { vaultConnectionRef: 'far', allowedNamespaces: ['shop'] },
+        { name: 'auth', namespace: 'vso' },
+      ),
       ofVso('VaultConnection', { address: 'https://far/' }, { name: 'far', namespace: 'vso' }),
     ],
     /another Vault.*https:\/\/far\./,
