@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import { collect, parseNamespace } from './common-flags.ts';
 
@@ -25,7 +25,8 @@ export function addConvert(program: Command, choose: (options: ConvertCommand) =
       'your Vault, as URL or URL#NAMESPACE; can be repeated (default: the one that most objects read)',
       collect,
     )
-    .option('--force', 'overwrite files in the output folder')
+    .option('--add', 'keep the entries that the output folder has, and add only new ones')
+    .addOption(new Option('--force', 'overwrite files in the output folder').conflicts('add'))
     .addHelpText('after', NOTES)
     .action(choose);
 }

@@ -11,26 +11,44 @@ export const GRANTS_FILE = '_grants.yaml';
 /** Not the manual's usual `secrets`, whose entries it would replace. */
 const RELEASE = 'converted';
 const MAX_LABEL_LENGTH = 63;
+/** The writer sets these, so that no tool prunes its Secret. An entry's own would replace them. */
+const SET_BY_WRITER =
+  /^(?:argocd\.argoproj\.io\/(?:sync|compare)-options|kustomize\.toolkit\.fluxcd\.io\/prune|helm\.sh\/resource-policy)$/;
 
-/** Returns each file's text by its path. Every namespace has files of its own, so that it can move alone. */
+/**
+ * Returns each file's text by its path. Every namespace has files of its own, so that it can move alone.
+ * @param earlier returns the objects in a file whose content must stay
+ */
 export function filesOf(
   converted: readonly Converted[],
   access: MissingAccess,
   registry: string | undefined,
+  earlier: (path: string) => readonly object[],
 ): Map<string, string> {
   const files = new Map([[GRANTS_FILE, grantsFile(access)]]);
   const sorted = converted.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
   for (const [namespace, own] of Map.groupBy(sorted, ({ object }) => object.namespace)) {
     const add = (folder: string, heading: string, content: object) =>
       files.set(`${folder}${namespace}.yaml`, `# ${heading}\n${yamlOf(content)}`);
-    const entries = new Map(own.map(({ entry }) => [entry.name, valuesOf(entry)]));
-    const values = { ...(registry && { global: { imageRegistry: registry } }), secrets: entries };
+    const kept = fields(earlier(`${namespace}.yaml`)[0]);
+    const entries = new Map(Object.entries(fields(kept['secrets'])));
+    const added = own.filter(({ entry }) => !entries.has(entry.name));
+    if (added.length === 0) continue;
+    for (const { entry } of added) entries.set(entry.name, valuesOf(entry));
+    const values = {
+      ...(registry && { global: { imageRegistry: registry } }),
+      ...kept,
+      secrets: entries,
+    };
     const secrets = [...entries.keys()].map((name) => ({
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name, namespace },
     }));
-    const objects = own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object)));
+    const objects = [
+      ...earlier(`_objects/${namespace}.yaml`),
+      ...added.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
+    ];
     add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
     add('_flux/', `The writer in the namespace ${namespace}.`, helmRelease(namespace, values));
     add('_secrets/', "The Secrets' names, for kubectl label and kubectl wait.", listOf(secrets));
@@ -52,7 +70,9 @@ export function valuesOf({ type, from, keys, labels, annotations }: Entry): obje
     binaryKeys: ofKind('binaryKeys'),
     constants: ofKind('constants'),
     labels,
-    annotations,
+    annotations: Object.fromEntries(
+      Object.entries(annotations).filter(([key]) => !SET_BY_WRITER.test(key)),
+    ),
     takeOver: 'if-equal',
   });
 }

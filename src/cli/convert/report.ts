@@ -23,7 +23,7 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   variable:
     'A variable with a dollar sign and braces is copied as it is. If Flux or another tool replaces it in the object, replace it in the values too.',
   'cluster-object':
-    'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none.',
+    'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none. It is not listed in _objects: delete it yourself once writers have all of its Secrets.',
 };
 
 /** An operator's kinds that never convert, and that an export of only the convertible kinds omits. */
@@ -68,7 +68,7 @@ export function report(
   ];
   const whatIsLeft =
     left.length === 0 ? [] : ['What is left, and still needs the operator', ...leftovers, ''];
-  const caution = `Don't delete any object yet, because its Secret would go with it. The next steps are in ${GUIDE}`;
+  const caution = `Don't delete an object before its Secret is protected, or the Secret goes with it. The next steps are in ${GUIDE}`;
   const lines =
     converted.length === 0
       ? [`Converted none of ${total}, and wrote no file.`, '', ...whatIsLeft]

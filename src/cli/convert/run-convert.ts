@@ -24,6 +24,7 @@ export interface ConvertCommand {
   readonly namespace?: string;
   readonly vault?: readonly string[];
   readonly force?: boolean;
+  readonly add?: boolean;
 }
 
 interface ConvertDeps {
@@ -52,8 +53,10 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
     }
 
     const access = missingAccess(conversion.converted, layout);
+    const earlier = (name: string) =>
+      command.add ? objectsIn(join(command.outputDir, name), deps) : [];
     if (conversion.converted.length > 0)
-      writeAll(filesOf(conversion.converted, access, layout.registry), command);
+      writeAll(filesOf(conversion.converted, access, layout.registry, earlier), command);
     deps.print(report({ ...conversion, left }, access, command.outputDir));
     return left.length === 0 ? EXIT.converted : EXIT.someLeft;
   } catch (error) {
@@ -124,13 +127,26 @@ function findObjects(
   return { objects, unreadable };
 }
 
+function objectsIn(path: string, { readFile }: ConvertDeps): readonly object[] {
+  if (!existsSync(path)) return [];
+  try {
+    return parseManifest(readFile(path), sanitize(path)).objects;
+  } catch (error) {
+    if (error instanceof InputError) throw error;
+    throw new InputError(`${sanitize(path)} ${whyUnreadable(error)}`);
+  }
+}
+
 /** Writes no file at all if one of them exists, because a person may have edited it. */
-function writeAll(files: ReadonlyMap<string, string>, { outputDir, force }: ConvertCommand): void {
+function writeAll(
+  files: ReadonlyMap<string, string>,
+  { outputDir, force, add }: ConvertCommand,
+): void {
   const existing = [...files.keys()].find((name) => existsSync(join(outputDir, name)));
-  if (existing !== undefined && !force) {
+  if (existing !== undefined && !force && !add) {
     const path = sanitize(join(outputDir, existing));
     throw new InputError(
-      `${path} exists, so nothing was written. Choose another folder, or pass --force if the input still has every object that you have converted before`,
+      `${path} exists, so nothing was written. Pass --add to keep its entries and add the new ones, or --force to replace it`,
     );
   }
   try {

@@ -1,6 +1,6 @@
 /** The files that the commands of a move take. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
@@ -64,4 +64,54 @@ test("each namespace's HelmRelease has its values, and a name of its own that fi
     return metadata.name;
   });
   assert.equal(new Set(names).size, 3);
+});
+
+test('--add keeps the entries whose objects are gone, and those that a person has corrected', async () => {
+  const named = (...names: string[]) => [
+    store(),
+    ...names.map((name) => externalSecret(spec, { name })),
+  ];
+  const { outputDir, textOf, valuesIn } = await converted(named('gone', 'corrected'), {
+    add: true,
+  });
+  const edited = `${textOf('shop.yaml').replace('secret/db', 'secret/other')}refresh: 5m # Rarely\n`;
+  writeFileSync(`${outputDir}/shop.yaml`, edited);
+  await converted(named('corrected'), { outputDir, add: true });
+  assert.equal(textOf('shop.yaml'), edited);
+
+  await converted(named('corrected', 'new'), { outputDir, add: true });
+  const values = parse(edited);
+  values.secrets.new = values.secrets.gone;
+  assert.deepEqual(
+    [valuesIn('shop.yaml'), valuesIn('_flux/shop.yaml').spec.values],
+    [values, values],
+  );
+  for (const list of ['_secrets', '_objects']) {
+    const { items } = parse(textOf(`${list}/shop.yaml`));
+    assert.deepEqual(
+      items.map(({ metadata }: KubeObject) => metadata.name),
+      ['corrected', 'gone', 'new'],
+    );
+  }
+
+  writeFileSync(`${outputDir}/shop.yaml`, 'secrets: [');
+  const { code, printed } = await converted(named('next'), { outputDir, add: true });
+  assert.deepEqual([code, textOf('shop.yaml')], [2, 'secrets: [']);
+  assert.match(printed, /shop\.yaml/);
+});
+
+test("no entry replaces the writer's annotation against pruning", async () => {
+  const annotations = {
+    'argocd.argoproj.io/sync-options': 'SkipDryRunOnMissingResource=true',
+    a: 'b',
+  };
+  const read = await filesFor(
+    externalSecret(spec, { annotations }),
+    externalSecret(
+      { ...spec, target: { template: { metadata: { annotations } } } },
+      { name: 'other' },
+    ),
+  );
+  const { app, other } = read('shop.yaml').secrets;
+  assert.deepEqual([app.annotations, other.annotations], [{ a: 'b' }, { a: 'b' }]);
 });

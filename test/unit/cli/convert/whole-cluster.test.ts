@@ -9,9 +9,7 @@ const DB = { dataFrom: [{ extract: { key: 'db' } }] };
 test('labels and annotations that Argo CD and Flux act on stay, and the marks of an owner go', async () => {
   const kept = {
     'argocd.argoproj.io/secret-type': 'cluster',
-    'argocd.argoproj.io/sync-options': 'Prune=false',
     'reconcile.fluxcd.io/watch': 'Enabled',
-    'kustomize.toolkit.fluxcd.io/prune': 'disabled',
   };
   const marks = [
     'argocd.argoproj.io/instance',
