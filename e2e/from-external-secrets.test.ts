@@ -1,18 +1,18 @@
 /**
- * 30 objects of the real External Secrets Operator move by the commands of from-external-secrets.md, while a watch sees no
- * Secret vanish or change. So does one imitated object of the Vault Secrets Operator. Each test goes on from the last.
+ * 30 objects of the real External Secrets Operator move with Helm by the commands of from-external-secrets.md, while a watch
+ * sees no Secret vanish or change. So does one imitated object of the Vault Secrets Operator. Each test goes on from the last.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
-import { commandsIn } from '../test/support/docs/markdown.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
 import type { ServerProcess } from '../test/support/real/process/server-process.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { eventually } from './support/eventually.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
+import { OperatorMove } from './support/operator-move.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { passage, Reader } from './support/reader.ts';
 import {
@@ -26,6 +26,7 @@ import { existingVault, guide, installBySetup, SHOP, uninstall } from './support
 import { deleteNamespaces } from './support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
+const STEPS = ['Protect the Secrets', 'With Helm', 'Check the result', 'Delete the objects'];
 const ACCESS = { registry: 'registry.example/team' };
 const given = parse(readFileSync(new URL('values/external-secrets.yaml', import.meta.url), 'utf8'));
 const reader = new Reader();
@@ -34,10 +35,7 @@ let vault: OpenBao;
 let operator: ServerProcess | undefined;
 let watch: SecretWatch | undefined;
 
-const section = (heading: string) => passage(guide('how-to/from-external-secrets', heading));
-/** The commands of a section, without those of its subsections. */
-const commandsOf = (heading: string) => commandsIn(section(heading).split('\n### ')[0] ?? '');
-const follow = (heading: string) => reader.typed(commandsOf(heading));
+const move = new OperatorMove(reader);
 const textOf = (file: string) => readFileSync(reader.path(file), 'utf8');
 const secret = (namespace: string, name: string) =>
   kubectlJson<KubeObject>('get', 'secret', name, `--namespace=${namespace}`);
@@ -62,22 +60,9 @@ function editEntries(namespace: string, edit: (entries: KubeObject) => void): st
   return former;
 }
 
-async function release(namespace: string): Promise<void> {
-  reader.exports({ NS: namespace });
-  await follow('Take over');
-  await follow('Release the Secrets');
-}
-
-/** Installs the writer and deletes the objects. Returns the number of Secrets that the writer has. */
-async function takeOver(): Promise<number> {
-  await follow('Install the writer');
-  const output = await follow('Delete the objects');
-  const rows = output
-    .split('\n')
-    .slice(1)
-    .filter((line) => line && !line.includes(' deleted'));
-  for (const row of rows) assert.match(row, /^\S+ +<none>$/);
-  return rows.length;
+async function objectsIn(namespace: string): Promise<unknown[]> {
+  const { items } = await kubectlJson<KubeObject>('get', 'externalsecrets', `-n=${namespace}`);
+  return items.map(({ metadata }: KubeObject) => [metadata.name, metadata.generation]);
 }
 
 async function assertUnharmed(): Promise<void> {
@@ -118,6 +103,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   );
   after(async () => {
     watch?.[Symbol.dispose]();
+    await move.removePolicy();
     await deleteDefinitions();
     await operator?.stop();
     await deleteNamespaces(...NAMESPACES);
@@ -126,94 +112,92 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   });
 
   test('convert leaves only the generator, and setup accepts its grants', async () => {
-    const [, ofVso] = /For VSO, get `(.*?)`/.exec(section('Convert')) ?? [];
-    const commands = commandsOf('Convert').replace(' -A ', `,${ofVso},configmaps -A `);
+    const ofVso = passage(guide('reference/convert', 'Input'));
+    const [kinds] = /\bvaultstaticsecrets\S+/.exec(ofVso) ?? assert.fail(ofVso);
+    const commands = move.commandsOf('Convert').replace(' -A ', `,${kinds},configmaps -A `);
     const report = await reader.typed(`exec 2>&1\n${commands.trim()} || echo "exit code $?"`);
     assert.match(report, /cookie.*exit code 1\n$/s);
     const counts = NAMESPACES.map(
       (name) => Object.keys(parse(textOf(`converted/${name}.yaml`)).secrets).length,
     );
     assert.deepEqual(counts, [11, 10, 9, 1], report);
-    const access = { ...ACCESS, ...parse(textOf('converted/_grants.yaml')) };
-    reader.writes('access.yaml', stringify(access));
-    await reader.types(guide('how-to/access', 'Apply a change'));
+    await move.prepare(ACCESS);
   });
 
-  test('a namespace moves, and the object that is left stays untouched', async () => {
-    await release('shop');
-    const { annotations } = (await secret('shop', 'settings')).metadata;
-    assert.match(annotations['argocd.argoproj.io/sync-options'], /Prune=false/);
-    assert.equal(await takeOver(), 11);
-    const left = await kubectlJson<KubeObject>('get', 'externalsecrets', SHOP);
+  test('one namespace moves first, and neither the object that is left nor another namespace is touched', async () => {
+    for (const step of STEPS) await move.follow(step, 'shop');
+    assert.deepEqual(await objectsIn('shop'), [['cookie', 1]]);
+    const owned = await move.owned();
     assert.deepEqual(
-      left.items.map(({ metadata }: KubeObject) => [metadata.name, metadata.generation]),
-      [['cookie', 1]],
+      [owned.length, owned.filter((name) => name.startsWith('shop/'))],
+      [21, ['shop/cookie']],
     );
     await assertUnharmed();
   });
 
-  test('a spoiled entry is refused and its Secret stays, and it moves once it is corrected', async () => {
+  test('a spoiled entry is refused, and its Secret outlives an object that is deleted regardless', async () => {
     const right = editEntries('billing', ({ api }) => {
       api.keys.key = 'secret/apps/billing/api#url';
     });
-    await release('billing');
+    await move.follow('Protect the Secrets');
+    await move.follow('With Helm');
+    await eventually(
+      'status names the key',
+      async () =>
+        /billing\/api\b.*would change or remove key\b/.test(
+          await reader.typed('kubernetes-vault status || true'),
+        ),
+      240_000,
+      2_000,
+    );
     await assert.rejects(
-      reader.typed(`${commandsOf('Install the writer').trim()} --timeout=15s`),
-      /deadline exceeded|timed out/,
+      reader.typed(move.commandsOf('Check the result', 'billing').replace('10m', '5s')),
+      /timed out .* secrets\/api/,
     );
-    const [, logs = ''] = /`(kubectl .* logs .*?)`/.exec(section('Install the writer')) ?? [];
-    await eventually('the log names the key', async () =>
-      /\bapi\b.*would change or remove these keys: key\b/.test(await reader.typed(logs)),
-    );
-    const { labels } = (await secret('billing', 'api')).metadata;
-    assert.equal(labels['secret.boostport.com/release'], undefined);
+    await kubectl('delete', 'externalsecret/api', '--namespace=billing', '--cascade=foreground');
     await assertUnharmed();
     reader.writes('converted/billing.yaml', right);
-    assert.equal(await takeOver(), 10);
-    await assertUnharmed();
   });
 
-  test('a namespace with the Secret of a ClusterExternalSecret moves', async () => {
-    const target = { creationPolicy: 'Orphan', deletionPolicy: 'Retain' };
-    const patch = JSON.stringify({ spec: { externalSecretSpec: { target } } });
-    await kubectl('patch', 'clusterexternalsecret/mail', '--type=merge', `--patch=${patch}`);
-    await release('tools');
-    assert.equal(await takeOver(), 9);
-    await kubectl('delete', 'clusterexternalsecret/mail', '--cascade=foreground');
-    await assertUnharmed();
-  });
-
-  test('the Secret of a VaultStaticSecret moves with its _raw', async () => {
-    reader.exports({ NS: 'ledger' });
-    await reader.typed(commandsOf('Take over').replace('externalsecrets', 'vaultstaticsecrets'));
-    assert.equal(await takeOver(), 1);
+  test('all steps can be repeated, and then the other namespaces have moved', async () => {
+    for (const step of STEPS) await move.follow(step);
     assert.equal(await kubectl('get', 'vaultstaticsecrets', '-A', '--output=name'), '');
+    assert.deepEqual([await objectsIn('billing'), await objectsIn('tools')], [[], [['mail', 1]]]);
+    await kubectl('delete', 'clusterexternalsecret/mail', '--cascade=foreground');
+    assert.deepEqual(await move.owned(), ['shop/cookie']);
     await assertUnharmed();
   });
 
-  test('a Secret goes back to the operator, and moves again', async () => {
-    reader.exports({ NS: 'shop', SECRET: 'settings' });
-    const withEntry = editEntries('shop', (entries) => delete entries.settings);
-    await follow('Install the writer');
-    await follow('Give a Secret back');
-    await applyObjects(externalSecret('shop', 'settings'));
-    await eventually('the operator owns the Secret', async () =>
-      /^shop +settings /m.test(await follow('Remove the operator')),
-    );
+  test('an object that comes later moves by the same steps, and the earlier entries stay', async () => {
+    const later = {
+      ...externalSecret('billing', 'api'),
+      metadata: { name: 'later', namespace: 'billing' },
+    };
+    await applyObjects(later);
+    await kubectl('wait', '--for=condition=Ready', 'externalsecret/later', '--namespace=billing');
+    await assert.rejects(move.follow('Convert'), /Converted 1 of 2 /);
+    for (const step of STEPS) await move.follow(step, 'billing');
+    assert.equal(Object.keys(parse(textOf('converted/billing.yaml')).secrets).length, 11);
+    assert.deepEqual(await objectsIn('billing'), []);
+    await assertUnharmed();
+  });
+
+  test('a namespace goes back to the operator, and moves again', async () => {
+    await reader.types({ page: 'docs/how-to/back-to-operator.md' });
+    assert.equal((await move.owned()).length, 12);
     const { labels } = (await secret('shop', 'settings')).metadata;
     assert.equal(labels['secret.boostport.com/release'], undefined);
-    reader.writes('converted/shop.yaml', withEntry);
-    await release('shop');
-    assert.equal(await takeOver(), 11);
+    for (const step of STEPS) await move.follow(step, 'shop');
     await assertUnharmed();
   });
 
   test('the Secrets outlive the operator and its CRDs, and follow Vault', async () => {
-    assert.match(await follow('Remove the operator'), /^shop +cookie +\S+\n$/);
+    assert.deepEqual(await move.owned(), ['shop/cookie']);
     await kubectl('delete', 'externalsecret/cookie', SHOP, '--cascade=orphan');
-    assert.equal(await follow('Remove the operator'), '');
+    assert.deepEqual(await move.owned(), []);
     await operator?.stop();
     await deleteDefinitions();
+    await reader.types(guide('how-to/remove-operator', 'Remove it'));
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
     await reader.types(guide('how-to/real-secrets', 'Refresh now'));

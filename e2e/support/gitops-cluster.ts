@@ -75,9 +75,7 @@ export class GitOpsCluster implements AsyncDisposable {
     );
     const ofPage = blocks.map((block) => {
       const [, path = ''] = /^# (\S+)\n/.exec(block) ?? assert.fail(`no name of a file: ${block}`);
-      const own = block
-        .replaceAll('registry.example/team/charts', this.registry.charts)
-        .replaceAll('https://git.example/team/cluster.git', this.#git.url)
+      const own = this.withOwnAddresses(block)
         .replace(/(kubernetes-vault\n.*(?:tag|targetRevision): )\S+/, `$1${main}`)
         .replace(/(vault-secrets\n.*(?:tag|targetRevision): )\S+/, `$1${writer}`);
       return [path, edited(own, this.#tool.hurry)];
@@ -87,6 +85,13 @@ export class GitOpsCluster implements AsyncDisposable {
       readFileSync(this.#reader.path(name), 'utf8'),
     ]);
     return Object.fromEntries([...ofPage, ...ofSetup]);
+  }
+
+  /** A file of the manual, with this registry and repository. */
+  withOwnAddresses(file: string): string {
+    return file
+      .replaceAll('registry.example/team/charts', this.registry.charts)
+      .replaceAll('https://git.example/team/cluster.git', this.#git.url);
   }
 
   async commit(changes: Parameters<GitServer['commit']>[0]): Promise<void> {

@@ -8,7 +8,10 @@ import { replaceFile, ScratchFolder } from '../../test/support/real/scratch-fold
 import { applyObjects, established, kubectl, kubectlJson } from './kubectl.ts';
 
 const VSO = 'secrets.hashicorp.com';
-const VSO_KINDS = ['VaultStaticSecret', 'VaultAuth', 'VaultConnection', 'SecretTransformation'];
+const VSO_KINDS = [
+  ...['VaultStaticSecret', 'VaultDynamicSecret', 'VaultPKISecret', 'SecretTransformation'],
+  ...['VaultAuth', 'VaultAuthGlobal', 'VaultConnection'],
+];
 
 /** Installs the CRDs of both operators, and runs the External Secrets Operator as a process on the node. */
 export async function startOperator(): Promise<ServerProcess> {
@@ -65,7 +68,10 @@ export async function imitateStaticSecret(
   await applyObjects(
     object('VaultConnection', 'vault', { address: vault.addr }),
     object('VaultAuth', 'vault', { vaultConnectionRef: 'vault', method: 'kubernetes' }),
-    object(kind, name, { ...source, refreshAfter: '1h', destination: { create: true, name } }),
+    {
+      ...object(kind, name, { ...source, refreshAfter: '1h', destination: { create: true, name } }),
+      status: { lastGeneration: 1 },
+    },
   );
   const { uid } = (await kubectlJson<KubeObject>('get', kind, name, `-n=${namespace}`)).metadata;
   const { data } = await vault.request<KubeObject>('GET', `secret/data/${path}`);

@@ -1,0 +1,53 @@
+import { readFileSync } from 'node:fs';
+import { parse, stringify } from 'yaml';
+import { commandsIn } from '../../test/support/docs/markdown.ts';
+import { passage, type Reader } from './reader.ts';
+import { guide } from './shop.ts';
+
+/** The steps of from-external-secrets.md, by their headings. */
+export class OperatorMove {
+  readonly #reader: Reader;
+
+  constructor(reader: Reader) {
+    this.#reader = reader;
+  }
+
+  section(heading: string): string {
+    return passage(guide('how-to/from-external-secrets', heading));
+  }
+
+  /** With a namespace, they name its file wherever they have a folder or a pattern, as the page says. */
+  commandsOf(heading: string, namespace?: string): string {
+    const commands = commandsIn(this.section(heading));
+    if (namespace === undefined) return commands;
+    return commands.replace(/(converted(?:\/_\w+|(?=\/)))[^\s;]*/g, `$1/${namespace}.yaml`);
+  }
+
+  follow(heading: string, namespace?: string): Promise<string> {
+    return this.#reader.typed(this.commandsOf(heading, namespace));
+  }
+
+  /** Adds the grants to this access file, and applies them. */
+  async prepare(access: object): Promise<void> {
+    const grants = parse(readFileSync(this.#reader.path('converted/_grants.yaml'), 'utf8'));
+    this.#reader.writes('access.yaml', stringify({ ...access, ...grants }));
+    // The shell would go on after a failure before &&.
+    await this.#reader.typed(
+      this.commandsOf('Prepare the cluster and Vault').replace(' && ', '\n'),
+    );
+  }
+
+  /** As `NAMESPACE/NAME`, the Secrets that would be deleted with an operator's objects. */
+  async owned(): Promise<string[]> {
+    const rows = await this.#reader.types(
+      guide('how-to/remove-operator', 'Check that it owns no Secret'),
+    );
+    return [...rows.matchAll(/^(\S+) +(\S+)/gm)].map(
+      ([, namespace, name]) => `${namespace}/${name}`,
+    );
+  }
+
+  async removePolicy(): Promise<void> {
+    await this.#reader.typed('kubectl delete -f deploy/keep-secrets.yaml --ignore-not-found');
+  }
+}
