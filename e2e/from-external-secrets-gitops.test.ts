@@ -14,7 +14,7 @@ import { ARGO_CD, FLUX } from './support/gitops-tools.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
 import { OperatorMove } from './support/operator-move.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
-import { Reader } from './support/reader.ts';
+import { passage, Reader } from './support/reader.ts';
 import { deleteDefinitions, startOperator, storeFor } from './support/secret-operators.ts';
 import { SecretWatch } from './support/secret-watch.ts';
 import { existingVault, guide, installBySetup, uninstall } from './support/shop.ts';
@@ -139,7 +139,7 @@ for (const [tool, count, writers] of [
 
     test('one namespace moves first, and the operator keeps the others', async () => {
       assert.match(await move.follow('Convert'), new RegExp(`^Converted (${2 * count}) of \\1 `));
-      await move.prepare(ACCESS);
+      await move.grant(ACCESS);
       await move.follow('Protect the Secrets', first);
       await installWriters(first);
       await move.follow('Check the result', first);
@@ -168,17 +168,21 @@ for (const [tool, count, writers] of [
     });
 
     test('one namespace goes back, and both the operator and the writers follow Vault', async () => {
-      const goBack = (heading: string) => reader.types(guide('how-to/back-to-operator', heading));
+      await cluster.commit({ [fileOf(first)]: objectsOf(first) });
+      await assertUnharmed();
+      const [, wait = ''] = blocksIn(
+        passage(guide('how-to/back-to-operator', 'Restore the objects')),
+        'sh',
+      );
+      await reader.typed(wait);
       await cluster.commit({ [`${writers}/${first}.yaml`]: undefined });
       await afterSync(
         'the writer is gone',
         async () => (await namesOf('deployments', '-n', first)).length === 0,
       );
-      await goBack('Release the Secrets');
-      await cluster.commit({ [fileOf(first)]: objectsOf(first) });
+      await reader.types(guide('how-to/back-to-operator', 'Release the Secrets'));
+      await afterSync('ESO owns the Secrets', async () => (await move.owned()).length === 2);
       await assertUnharmed();
-      await goBack('Check the result');
-      assert.deepEqual(await move.owned(), [`${first}/db`, `${first}/mail`]);
 
       await reader.typed('vault kv put secret/shared/mail key=new');
       await afterSync('each namespace has the new value', async () => {

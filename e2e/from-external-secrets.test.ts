@@ -31,6 +31,8 @@ const ACCESS = { registry: 'registry.example/team' };
 const given = parse(readFileSync(new URL('values/external-secrets.yaml', import.meta.url), 'utf8'));
 const reader = new Reader();
 afterEach(reportIfFailed);
+/** The Secrets whose values a test has changed in Vault. */
+const changed: string[] = [];
 let vault: OpenBao;
 let operator: ServerProcess | undefined;
 let watch: SecretWatch | undefined;
@@ -65,8 +67,13 @@ async function objectsIn(namespace: string): Promise<unknown[]> {
   return items.map(({ metadata }: KubeObject) => [metadata.name, metadata.generation]);
 }
 
+async function statusSays(text: RegExp): Promise<void> {
+  const status = () => reader.typed('kubernetes-vault status || true');
+  await eventually(`status says ${text}`, async () => text.test(await status()), 240_000, 2_000);
+}
+
 async function assertUnharmed(): Promise<void> {
-  assert.deepEqual(await watch?.harmed('shop'), []);
+  assert.deepEqual(await watch?.harmed('shop'), changed);
 }
 
 async function installOperators(): Promise<void> {
@@ -121,7 +128,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       (name) => Object.keys(parse(textOf(`converted/${name}.yaml`)).secrets).length,
     );
     assert.deepEqual(counts, [11, 10, 9, 1], report);
-    await move.prepare(ACCESS);
+    await move.grant(ACCESS);
   });
 
   test('one namespace moves first, and neither the object that is left nor another namespace is touched', async () => {
@@ -141,15 +148,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     });
     await move.follow('Protect the Secrets');
     await move.follow('With Helm');
-    await eventually(
-      'status names the key',
-      async () =>
-        /billing\/api\b.*would change or remove the key key\b/.test(
-          await reader.typed('kubernetes-vault status || true'),
-        ),
-      240_000,
-      2_000,
-    );
+    await statusSays(/billing\/api\b.*would change or remove the key key\b/);
     await assert.rejects(
       reader.typed(move.commandsOf('Check the result', 'billing').replace('10m', '5s')),
       /timed out .* secrets\/api/,
@@ -168,23 +167,48 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await assertUnharmed();
   });
 
-  test('an object that comes later moves by the same steps, and the earlier entries stay', async () => {
-    const later = {
+  test('an object that comes later moves by the same steps, even after a change in Vault, and the earlier entries stay', async () => {
+    const later = (name: string) => ({
       ...externalSecret('billing', 'api'),
       metadata: { name: 'later', namespace: 'billing' },
-    };
-    await applyObjects(later);
+      spec: {
+        secretStoreRef: { kind: 'ClusterSecretStore', name: 'vault' },
+        target: { name },
+        dataFrom: [{ extract: { key: 'apps/billing/later' } }],
+      },
+    });
+    await reader.typed('vault kv put secret/apps/billing/later key=first');
+    await applyObjects(later('later'));
     await kubectl('wait', '--for=condition=Ready', 'externalsecret/later', '--namespace=billing');
     await assert.rejects(move.follow('Convert'), /Converted 1 of 2 /);
-    for (const step of STEPS) await move.follow(step, 'billing');
+    await reader.typed('vault kv put secret/apps/billing/later key=second');
+    for (const step of STEPS.slice(0, 2)) await move.follow(step, 'billing');
+    await statusSays(/billing\/later\b.*would change/);
+    const [, refresh = ''] =
+      /`(kubectl .*force-sync.*?)`/.exec(move.section('Check the result')) ?? [];
+    await reader.typed(refresh.replace('shop', 'billing').replace('NAME', 'later'));
+    await move.follow('Check the result', 'billing');
     assert.equal(Object.keys(parse(textOf('converted/billing.yaml')).secrets).length, 11);
+
+    // Without the protection, ESO would now delete its former target.
+    const { uid } = (await secret('billing', 'later')).metadata;
+    await applyObjects(later('renamed'));
+    await kubectl('wait', '--for=create', 'secret/renamed', '--namespace=billing');
+    await move.follow('Delete the objects', 'billing');
+    assert.equal((await secret('billing', 'later')).metadata.uid, uid);
     assert.deepEqual(await objectsIn('billing'), []);
+    changed.push('billing/later');
     await assertUnharmed();
   });
 
   test('a namespace goes back to the operator, and moves again', async () => {
     await reader.types({ page: 'docs/how-to/back-to-operator.md' });
-    assert.equal((await move.owned()).length, 12);
+    await kubectl(
+      'annotate',
+      `--filename=${reader.path('converted/_objects/shop.yaml')}`,
+      'force-sync=1',
+    );
+    await eventually('ESO owns the Secrets', async () => (await move.owned()).length === 12);
     const { labels } = (await secret('shop', 'settings')).metadata;
     assert.equal(labels['secret.boostport.com/release'], undefined);
     for (const step of STEPS) await move.follow(step, 'shop');
@@ -192,12 +216,14 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   });
 
   test('the Secrets outlive the operator and its CRDs, and follow Vault', async () => {
-    assert.deepEqual(await move.owned(), ['shop/cookie']);
+    const needed = () =>
+      reader.types(guide('how-to/remove-operator', 'Check that nothing needs it'));
+    assert.match(await needed(), /^NAMESPACE .*\nshop +\S*cookie .*\n$/);
     await kubectl('delete', 'externalsecret/cookie', SHOP, '--cascade=orphan');
-    assert.deepEqual(await move.owned(), []);
+    assert.equal(await needed(), '');
+    await reader.types(guide('how-to/remove-operator', 'Remove it'));
     await operator?.stop();
     await deleteDefinitions();
-    await reader.types(guide('how-to/remove-operator', 'Remove it'));
     await assertUnharmed();
     await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
     await reader.types(guide('how-to/real-secrets', 'Refresh now'));
@@ -205,6 +231,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       'the Secret has the new value',
       async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',
     );
-    assert.deepEqual(await watch?.harmed('shop'), ['shop/settings']);
+    changed.push('shop/settings');
+    await assertUnharmed();
   });
 });

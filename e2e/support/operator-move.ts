@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../../test/support/docs/markdown.ts';
+import { kubectlJson } from './kubectl.ts';
 import { passage, type Reader } from './reader.ts';
 import { guide } from './shop.ts';
 
@@ -28,26 +30,26 @@ export class OperatorMove {
   }
 
   /** Adds the grants to this access file, and applies them. */
-  async prepare(access: object): Promise<void> {
+  async grant(access: object): Promise<void> {
     const grants = parse(readFileSync(this.#reader.path('converted/_grants.yaml'), 'utf8'));
     this.#reader.writes('access.yaml', stringify({ ...access, ...grants }));
     // The shell would go on after a failure before &&.
-    await this.#reader.typed(
-      this.commandsOf('Prepare the cluster and Vault').replace(' && ', '\n'),
-    );
+    await this.#reader.typed(this.commandsOf('Grant').replace(' && ', '\n'));
   }
 
   /** As `NAMESPACE/NAME`, the Secrets that would be deleted with an operator's objects. */
   async owned(): Promise<string[]> {
-    const rows = await this.#reader.types(
-      guide('how-to/remove-operator', 'Check that it owns no Secret'),
-    );
-    return [...rows.matchAll(/^(\S+) +(\S+)/gm)].map(
-      ([, namespace, name]) => `${namespace}/${name}`,
+    const { items } = await kubectlJson<KubeObject>('get', 'secrets', '--all-namespaces');
+    return items.flatMap(({ metadata: { namespace, name, ownerReferences = [] } }: KubeObject) =>
+      /ExternalSecret|VaultStaticSecret/.test(ownerReferences[0]?.kind)
+        ? `${namespace}/${name}`
+        : [],
     );
   }
 
   async removePolicy(): Promise<void> {
-    await this.#reader.typed('kubectl delete -f deploy/keep-secrets.yaml --ignore-not-found');
+    await this.#reader.typed(
+      'kubectl delete -f deploy/keep-secrets/policy.yaml --ignore-not-found',
+    );
   }
 }

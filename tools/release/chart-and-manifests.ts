@@ -25,7 +25,7 @@ const SOURCES = [
   'components',
   'examples',
   'helm/kubernetes-vault/files',
-  'keep-secrets.yaml',
+  'keep-secrets',
   'monitoring',
   'quick-start',
   'secured-external-ca',

@@ -9,6 +9,7 @@ export type Difference =
   | 'dotted-property'
   | 'variable'
   | 'cluster-object'
+  | 'other-entry'
   | 'whole-secret';
 
 export interface Read {

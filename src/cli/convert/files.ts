@@ -1,6 +1,6 @@
 /** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
 import { createHash } from 'node:crypto';
-import { elements, fields } from '../../shared/base/json.ts';
+import { elements, type Fields, fields } from '../../shared/base/json.ts';
 import type { Converted, Entry } from './entry.ts';
 import type { MissingAccess } from './grants.ts';
 import type { KeySource } from './kv-secret.ts';
@@ -15,25 +15,31 @@ const MAX_LABEL_LENGTH = 63;
 const SET_BY_WRITER =
   /^(?:argocd\.argoproj\.io\/(?:sync|compare)-options|kustomize\.toolkit\.fluxcd\.io\/prune|helm\.sh\/resource-policy)$/;
 
-/**
- * Returns each file's text by its path. Every namespace has files of its own, so that it can move alone.
- * @param earlier returns the objects in a file whose content must stay
- */
+/** What the output folder has already, as far as it must stay. */
+export interface Earlier {
+  values(namespace: string): Fields;
+  /** Those that have been deleted since. Any other is listed again only if it still converts. */
+  objects(namespace: string): readonly object[];
+  /** The namespaces that have values, and objects in the input. */
+  readonly namespaces: readonly string[];
+}
+
+/** Returns each file's text by its path. Every namespace has files of its own, so that it can move alone. */
 export function filesOf(
   converted: readonly Converted[],
   access: MissingAccess,
   registry: string | undefined,
-  earlier: (path: string) => readonly object[],
+  earlier: Earlier,
 ): Map<string, string> {
   const files = new Map([[GRANTS_FILE, grantsFile(access)]]);
   const sorted = converted.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
-  for (const [namespace, own] of Map.groupBy(sorted, ({ object }) => object.namespace)) {
+  const byNamespace = Map.groupBy(sorted, ({ object }) => object.namespace);
+  for (const namespace of new Set([...byNamespace.keys(), ...earlier.namespaces])) {
     const add = (folder: string, heading: string, content: object) =>
       files.set(`${folder}${namespace}.yaml`, `# ${heading}\n${yamlOf(content)}`);
-    const kept = fields(earlier(`${namespace}.yaml`)[0]);
+    const [own, kept] = [byNamespace.get(namespace) ?? [], earlier.values(namespace)];
     const entries = new Map(Object.entries(fields(kept['secrets'])));
     const added = own.filter(({ entry }) => !entries.has(entry.name));
-    if (added.length === 0) continue;
     for (const { entry } of added) entries.set(entry.name, valuesOf(entry));
     const values = {
       ...(registry && { global: { imageRegistry: registry } }),
@@ -46,15 +52,23 @@ export function filesOf(
       metadata: { name, namespace },
     }));
     const objects = [
-      ...earlier(`_objects/${namespace}.yaml`),
-      ...added.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
+      ...earlier.objects(namespace),
+      ...own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
     ];
-    add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
+    if (added.length > 0)
+      add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
     add('_flux/', `The writer in the namespace ${namespace}.`, helmRelease(namespace, values));
-    add('_secrets/', "The Secrets' names, for kubectl label and kubectl wait.", listOf(secrets));
+    add('_secrets/', "The Secrets' names, for kubectl patch and kubectl wait.", listOf(secrets));
     add('_objects/', 'The objects that were converted.', listOf(objects));
   }
   return files;
+}
+
+/** Whether the folder keeps another entry for this object's Secret than the object has become. */
+export function hasOtherEntry({ object, entry }: Converted, earlier: Earlier): boolean {
+  const entries = fields(earlier.values(object.namespace)['secrets']);
+  if (!Object.hasOwn(entries, entry.name)) return false;
+  return JSON.stringify(entries[entry.name]) !== JSON.stringify(valuesOf(entry));
 }
 
 /** Returns the entry as the chart takes it, without what the chart would assume anyway. */

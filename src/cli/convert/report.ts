@@ -22,6 +22,8 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
   raw: 'The key _raw, which repeats the whole secret, is kept. Remove it from the entry after the takeover if no app reads it, or now if the operator excludes it globally.',
   variable:
     'A variable with a dollar sign and braces is copied as it is. If Flux or another tool replaces it in the object, replace it in the values too.',
+  'other-entry':
+    'The folder already has another entry for these objects, and --add has kept it. If the object has changed since, remove that entry and convert again.',
   'cluster-object':
     'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none. It is not listed in _objects: delete it yourself once writers have all of its Secrets.',
 };
@@ -71,7 +73,7 @@ export function report(
   const caution = `Don't delete an object before its Secret is protected, or the Secret goes with it. The next steps are in ${GUIDE}`;
   const lines =
     converted.length === 0
-      ? [`Converted none of ${total}, and wrote no file.`, '', ...whatIsLeft]
+      ? [`Converted none of ${total}, and wrote no entry.`, '', ...whatIsLeft]
       : [...written, '', ...different, '', ...whatIsLeft, caution, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
 }

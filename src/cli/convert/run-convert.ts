@@ -1,5 +1,4 @@
-import { createReadStream, existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
@@ -11,9 +10,10 @@ import { parseManifest } from '../inject/manifests.ts';
 import { loadOptions } from '../setup/options/load-options.ts';
 import { SetupError } from '../setup/options/options.ts';
 import { convertAll } from './conversion.ts';
-import { filesOf } from './files.ts';
+import { filesOf, GRANTS_FILE, hasOtherEntry } from './files.ts';
 import { missingAccess } from './grants.ts';
-import { ESO, LeftError, Objects, VSO } from './objects.ts';
+import { ESO, LeftError, nameOf, Objects, VSO } from './objects.ts';
+import { earlierIn, NOTHING_EARLIER, writeAll } from './output-folder.ts';
 import { report } from './report.ts';
 
 export interface ConvertCommand {
@@ -29,7 +29,7 @@ export interface ConvertCommand {
 
 interface ConvertDeps {
   readonly stdin: Readable & { readonly isTTY?: boolean };
-  /** Reads the access file. */
+  /** Reads the access file, and the files of an earlier run. */
   readonly readFile: ReadFile;
   readonly print: (text: string) => void;
   readonly complain: (text: string) => void;
@@ -52,12 +52,19 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
       throw new InputError(`the input has no ExternalSecret and no VaultStaticSecret${advice}`);
     }
 
-    const access = missingAccess(conversion.converted, layout);
-    const earlier = (name: string) =>
-      command.add ? objectsIn(join(command.outputDir, name), deps) : [];
-    if (conversion.converted.length > 0)
-      writeAll(filesOf(conversion.converted, access, layout.registry, earlier), command);
-    deps.print(report({ ...conversion, left }, access, command.outputDir));
+    const { converted } = conversion;
+    const { outputDir, add = false, force = false } = command;
+    const access = missingAccess(converted, layout);
+    const earlier = add ? earlierIn(outputDir, objects.all, deps.readFile) : NOTHING_EARLIER;
+    const files = filesOf(converted, access, layout.registry, earlier);
+    // Objects that no longer convert must leave the lists, even if nothing else changes.
+    if (converted.length === 0) files.delete(GRANTS_FILE);
+    writeAll(outputDir, files, add || force);
+    const kept = converted
+      .filter((one) => hasOtherEntry(one, earlier))
+      .map(({ object }) => [nameOf(object), 'other-entry'] as const);
+    const differences = [...conversion.differences, ...kept];
+    deps.print(report({ ...conversion, left, differences }, access, outputDir));
     return left.length === 0 ? EXIT.converted : EXIT.someLeft;
   } catch (error) {
     if (!(error instanceof InputError || error instanceof SetupError)) throw error;
@@ -125,36 +132,4 @@ function findObjects(
     }
   }
   return { objects, unreadable };
-}
-
-function objectsIn(path: string, { readFile }: ConvertDeps): readonly object[] {
-  if (!existsSync(path)) return [];
-  try {
-    return parseManifest(readFile(path), sanitize(path)).objects;
-  } catch (error) {
-    if (error instanceof InputError) throw error;
-    throw new InputError(`${sanitize(path)} ${whyUnreadable(error)}`);
-  }
-}
-
-/** Writes no file at all if one of them exists, because a person may have edited it. */
-function writeAll(
-  files: ReadonlyMap<string, string>,
-  { outputDir, force, add }: ConvertCommand,
-): void {
-  const existing = [...files.keys()].find((name) => existsSync(join(outputDir, name)));
-  if (existing !== undefined && !force && !add) {
-    const path = sanitize(join(outputDir, existing));
-    throw new InputError(
-      `${path} exists, so nothing was written. Pass --add to keep its entries and add the new ones, or --force to replace it`,
-    );
-  }
-  try {
-    for (const [name, text] of files) {
-      mkdirSync(dirname(join(outputDir, name)), { recursive: true });
-      writeFileSync(join(outputDir, name), text);
-    }
-  } catch (error) {
-    throw new InputError(`cannot write into ${sanitize(outputDir)}: ${sanitize(messageOf(error))}`);
-  }
 }

@@ -136,7 +136,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   ],
   'secret-not-equal': ({ keys }) => [
     `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,
-    "correct the entry, or set takeOver: true in the chart's values if the change is intended",
+    "if the secret has just changed in Vault, have the Secret's present tool refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the chart's values",
   ],
   'secret-type-differs': () => [
     'its entry has another type, so it is not taken over',

@@ -115,33 +115,47 @@ test('the API server accepts the complete objects in the documents, and knows al
   assert.equal((await kubectl(create, admin, list)).stderr, '');
 });
 
-test('keep-secrets.yaml takes the owner from a labelled Secret at every write, and from no other Secret', async () => {
-  assert.equal((await kubectl(['apply', '-f', `${DEPLOY}/keep-secrets.yaml`], admin)).stderr, '');
+test('the policy of keep-secrets upholds what its patch does, and leaves other Secrets alone', async () => {
   const secrets = '/api/v1/namespaces/default/secrets';
-  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'a' }];
-  const labels = { 'secret.boostport.com/keep': 'true' };
-  const data = { key: btoa('value') };
-  const write = (method: 'POST' | 'PUT', path: string, metadata: object) =>
-    plane.request<KubeObject>(method, secrets + path, {
-      metadata: { name: 'db', ownerReferences, ...metadata },
-      data,
-    });
-  await until('the policy is in effect', async () => {
-    return !(await write('POST', '?dryRun=All', { labels })).metadata.ownerReferences;
-  });
-  const { metadata } = await write('POST', '', {});
-  assert.deepEqual([metadata.ownerReferences, metadata.annotations], [ownerReferences, undefined]);
-
   const options = 'argocd.argoproj.io/sync-options';
-  const kept = await write('PUT', '/db', {
-    labels,
-    annotations: { [options]: 'A=b', team: 'shop' },
+  const keep = { 'secret.boostport.com/keep': 'true' };
+  const data = { key: btoa('value') };
+  const ofOperator = (name: string, more: object = {}) => ({
+    metadata: {
+      name,
+      ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: 'a' }],
+      labels: { 'reconcile.external-secrets.io/created-by': 'a', team: 'shop', ...more },
+      annotations: { [options]: 'A=b', team: 'shop' },
+    },
+    data,
   });
-  assert.deepEqual([kept.metadata.ownerReferences, kept.data], [undefined, data]);
-  assert.deepEqual(kept.metadata.annotations, {
+  const partsOf = ({ metadata: { ownerReferences, labels, annotations }, data }: KubeObject) => [
+    ownerReferences,
+    labels,
+    annotations,
+    data,
+  ];
+  const write = async (method: 'POST' | 'PUT', path: string, secret: object) =>
+    partsOf(await plane.request<KubeObject>(method, secrets + path, secret));
+  const unprunable = {
     [options]: 'Prune=false,Delete=false',
     'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
-    team: 'shop',
+  };
+  const kept = [undefined, { ...keep, team: 'shop' }, { ...unprunable, team: 'shop' }, data];
+
+  await write('POST', '', ofOperator('db'));
+  const patch = ['--type=merge', `--patch-file=${DEPLOY}/keep-secrets/patch.yaml`, '--output=json'];
+  const patched = await kubectl(['patch', 'secret/db', '--namespace=default', ...patch], admin);
+  assert.deepEqual(partsOf(JSON.parse(patched.stdout)), kept);
+
+  const applied = await kubectl(['apply', '-f', `${DEPLOY}/keep-secrets/policy.yaml`], admin);
+  assert.equal(applied.stderr, '');
+  await until('the policy is in effect', async () => {
+    const [owners] = await write('PUT', '/db?dryRun=All', ofOperator('db', keep));
+    return owners === undefined;
   });
-  await write('PUT', '/db', { labels, ownerReferences: undefined });
+  assert.deepEqual(await write('PUT', '/db', ofOperator('db', keep)), kept);
+  assert.deepEqual(await write('POST', '', ofOperator('other')), partsOf(ofOperator('other')));
+  // The policy also sees the write that takes the label away.
+  await write('PUT', '/db', { metadata: { name: 'db' }, data });
 });

@@ -76,7 +76,8 @@ test('--add keeps the entries whose objects are gone, and those that a person ha
   });
   const edited = `${textOf('shop.yaml').replace('secret/db', 'secret/other')}refresh: 5m # Rarely\n`;
   writeFileSync(`${outputDir}/shop.yaml`, edited);
-  await converted(named('corrected'), { outputDir, add: true });
+  const again = await converted(named('corrected', 'gone'), { outputDir, add: true });
+  assert.match(again.printed, /--add has kept it.*\n {4}- ExternalSecret shop\/corrected\n\n/);
   assert.equal(textOf('shop.yaml'), edited);
 
   await converted(named('corrected', 'new'), { outputDir, add: true });
@@ -88,10 +89,11 @@ test('--add keeps the entries whose objects are gone, and those that a person ha
   );
   for (const list of ['_secrets', '_objects']) {
     const { items } = parse(textOf(`${list}/shop.yaml`));
-    assert.deepEqual(
-      items.map(({ metadata }: KubeObject) => metadata.name),
-      ['corrected', 'gone', 'new'],
-    );
+    assert.deepEqual(items.map(({ metadata }: KubeObject) => metadata.name).sort(), [
+      'corrected',
+      'gone',
+      'new',
+    ]);
   }
 
   writeFileSync(`${outputDir}/shop.yaml`, 'secrets: [');
@@ -114,4 +116,22 @@ test("no entry replaces the writer's annotation against pruning", async () => {
   );
   const { app, other } = read('shop.yaml').secrets;
   assert.deepEqual([app.annotations, other.annotations], [{ a: 'b' }, { a: 'b' }]);
+});
+
+test('with --add, an object that no longer converts is no longer listed for deletion', async () => {
+  const { outputDir, textOf } = await converted([
+    store(),
+    externalSecret(spec),
+    externalSecret(spec, { name: 'gone' }),
+  ]);
+  await converted([store(), externalSecret({ dataFrom: [{ find: {} }] })], {
+    outputDir,
+    add: true,
+  });
+  const { items } = parse(textOf('_objects/shop.yaml'));
+  assert.deepEqual(
+    items.map(({ metadata }: KubeObject) => metadata.name),
+    ['gone'],
+  );
+  assert.match(textOf('_grants.yaml'), /secret\/db/);
 });

@@ -18,6 +18,12 @@ spec:
       jsonPatch:
         expression: >-
           has(object.metadata.ownerReferences) ? [JSONPatch{op: 'remove', path: '/metadata/ownerReferences'}] : []
+    # If an ExternalSecret is given another target, the operator finds the former one by this label, and deletes it.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          object.metadata.?labels['reconcile.external-secrets.io/created-by'].hasValue()
+            ? [JSONPatch{op: 'remove', path: '/metadata/labels/reconcile.external-secrets.io~1created-by'}] : []
     # A Secret can inherit Argo CD's tracking label from its ExternalSecret. Without an owner, it would then be pruned.
     - patchType: ApplyConfiguration
       applyConfiguration:
