@@ -25,7 +25,7 @@ export interface Options {
 export const USAGE = `Measures the controller and the init container on real servers, beside a floor.
 Usage: tools/node bench/main.ts [OPTION ...]
 A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMARY},
-and the table in ${README}. With --runs, --quick, --subject or --beside, it does not.
+and the figures in ${README}. With --runs, --quick, --subject or --beside, it does not.
   --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, init, burst1000, closed1000, idle,
                     idle50000, sidecars, rollouts, admission, keep-alive, failover, failover-raft, token-life)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)

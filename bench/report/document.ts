@@ -94,7 +94,7 @@ export function withSectionsOf(newer: string, published: string, names: readonly
 const INTRODUCTION = `# Benchmarks: the full report
 
 \`make bench\` runs against real servers (OpenBao, etcd, kube-apiserver) and a real node, and writes this report,
-[the headline figures](../docs/explanation/benchmarks.md) and the README's table. The command below a section repeats that measurement alone. On a clean
+[the headline figures](../docs/explanation/benchmarks.md) and those in the README. The command below a section repeats that measurement alone. On a clean
 commit, and with the cores and servers in the table below, it replaces that section.
 
 - **The floor** is the baseline, unless a section names another: [a hundred lines](floor.ts) that watch pods, create

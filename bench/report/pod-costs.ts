@@ -1,7 +1,5 @@
-/** What a pod costs, compared with the Injector: the table that the README and the summary share. */
-import { replacePart } from '../../tools/docs/replace-part.ts';
-import { partsOf, scenarioOf, settingOf } from './document.ts';
-import { cell, hasRow, markdown, mediansIn, type Rows, rowsIn } from './rows.ts';
+/** The summary's table of what a pod costs, compared with the Injector. */
+import { cell, hasRow, type Rows } from './rows.ts';
 
 export const ONE_POD = 'one pod: time until the app runs';
 const OURS = ['default pod', 'pod with rollouts'];
@@ -50,26 +48,4 @@ function compared(peers: Rows, row: string, column: string): string {
   ];
   const value = cell(peers, row, column);
   return comparisons.length === 0 ? value : `${value} (${comparisons.join(', ')})`;
-}
-
-/** The README, with the figures of this full report. */
-export function withFigures(readme: string, report: string): string {
-  const textOf = (scenario: string) =>
-    partsOf(report).sections.find((text) => scenarioOf(text) === scenario) ?? '';
-  const recovery = (column: string) =>
-    cell(mediansIn(textOf('recovery')), 'Time from the write until the app runs, median', column);
-  const table = markdown([
-    ...podCosts(mediansIn(textOf('peers'))),
-    [
-      'Time to recover from a late secret',
-      recovery('Default pod'),
-      'not measured',
-      recovery('Injector'),
-    ],
-  ]);
-  const ratio = cell(rowsIn(textOf('peers')), `${ONE_POD}, ratio to the Injector`);
-  const [, least = '', most = ''] = /\((\S+) to (\S+)\)/.exec(ratio) ?? [];
-  const range = least && ` For one default pod, the runs gave ${least}× to ${most}×.`;
-  const origin = `These are medians on a node with ${settingOf(report).get('cores')} cores.${range}`;
-  return replacePart(readme, 'figures', `${table}\n\n${origin}\n`);
 }

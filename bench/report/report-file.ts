@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Document } from './document.ts';
-import { withFigures } from './pod-costs.ts';
+import { withFigures } from './readme-figures.ts';
 import { summary } from './summary.ts';
 
 export const FULL_REPORT = 'bench/README.md';

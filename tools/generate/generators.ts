@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { withFigures } from '../../bench/report/pod-costs.ts';
+import { withFigures } from '../../bench/report/readme-figures.ts';
 import { FULL_REPORT, README, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/shared/base/version.ts';

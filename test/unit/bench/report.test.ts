@@ -14,7 +14,8 @@ import {
   withSectionsOf,
 } from '../../../bench/report/document.ts';
 import { summarise } from '../../../bench/report/figure.ts';
-import { podCosts, withFigures } from '../../../bench/report/pod-costs.ts';
+import { podCosts } from '../../../bench/report/pod-costs.ts';
+import { withFigures } from '../../../bench/report/readme-figures.ts';
 import {
   FULL_REPORT,
   README,
@@ -67,12 +68,12 @@ test('the time to recover stands beside that of a real Secret and of the Injecto
   ]);
 });
 
-/** The figures in the first line of the README that depends on this one. */
-function readmeCellsOf(id: string): string[] | undefined {
-  return linesChangedBy(id, readme)[0]?.slice(0, -2).split(' | ').slice(1);
+/** The figures in the first line of the summary that depends on this one. */
+function cellsOf(id: string): string[] | undefined {
+  return linesChangedBy(id)[0]?.slice(0, -2).split(' | ').slice(1);
 }
 
-test('each figure of the README comes from its own kind of pod', () => {
+test('each cost comes from its own kind of pod', () => {
   const usual = '2 s (**2×**, +2 s)';
   const expected = {
     'sidecar-one': ['800 s (**2×**, +2 s)', usual, '2 s'],
@@ -81,24 +82,32 @@ test('each figure of the README comes from its own kind of pod', () => {
     'injector-all': ['2 s (**2×**)', '2 s (**2×**)', '800 s'],
     'injector-millicores': ['2 millicores', '2 millicores', '800 millicores'],
     'rollout-mebibytes': ['2 MiB', '800 MiB', '2 MiB'],
-    'ours-median': ['800 s', 'not measured', '2 s'],
-    'injector-median': ['2 s', 'not measured', '800 s'],
   };
-  for (const [id, cells] of Object.entries(expected))
-    assert.deepEqual(readmeCellsOf(id), cells, id);
+  for (const [id, cells] of Object.entries(expected)) assert.deepEqual(cellsOf(id), cells, id);
 });
 
-test('the README has the range of the ratio for one pod, and a negative difference keeps its sign', () => {
-  assert.match(readme(reportOf('sidecar-one/injector')), /700× to 900×/);
+test('the README tells our figures from those of the Injector', () => {
+  const expected = {
+    'sidecar-one': /starts in 800 s\. .* 2 s\.$/,
+    'injector-one': /starts in 2 s\. .* 800 s\.$/,
+    'ours-median': /starts 800 s after .* 2 s\.$/,
+    'injector-median': /starts 2 s after .* 800 s\.$/,
+    burst1000: /1,000 simulated pods in 800 s\.$/,
+  };
+  for (const [id, line] of Object.entries(expected))
+    assert.match(linesChangedBy(id, readme).join(), line);
+});
+
+test('a negative difference keeps its sign', () => {
   const faster = reportOf().replace(
     /(?<=difference from the Injector +\| )2 s \(1 to 3\)/,
     '-0.20 s (-0.31 to 0.05)',
   );
-  assert.ok(readme(faster).includes('| 2 s (**2×**, -0.20 s) |'));
+  assert.ok(summary(faster).includes('| 2 s (**2×**, -0.20 s) |'));
 });
 
-test('the README has every cost of a complete run, and does without those that an older run lacks', () => {
-  const rowsOf = (full: string) => readme(full).match(/^\|/gm)?.length ?? 0;
+test('the summary has every cost of a complete run, and does without those that an older run lacks', () => {
+  const rowsOf = (full: string) => summary(full).match(/^\|/gm)?.length ?? 0;
   const older = reportOf().replace(/^.*(reserved by default|difference from).*\n/gm, '');
   assert.equal(podCosts(mediansIn(partsOf(reportOf()).sections[0] ?? '')).length, 9);
   assert.equal(rowsOf(older), rowsOf(reportOf()) - 2);
