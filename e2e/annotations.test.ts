@@ -176,7 +176,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
     assert.deepEqual(Object.keys(files), ['ca.crt', 'db', 'conf/app.env']);
 
     assert.match(
-      await reader.types({ page: MOVE, heading: 'Move to AppRoles instead' }),
+      await reader.types(guide('how-to/injector-to-approles', 'Create the AppRoles')),
       /✓ Deployment shop\/web, role legacy/,
     );
     await reader.types({ page: MOVE, heading: 'Move an app' });

@@ -1,4 +1,4 @@
-/** docs/how-to/database.md and restart.md as they are typed, on the installation by `setup` and a real PostgreSQL. */
+/** The how-to pages on databases as they are typed, on the installation by `setup` and a real PostgreSQL. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -78,7 +78,9 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
   test('with the rules for all namespaces, the guide’s app gets a user that can log in', async () => {
     const { mount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
-    const rules = commandsIn(passage(guide('how-to/database', 'Let namespaces use the engine')));
+    const rules = commandsIn(
+      passage(guide('how-to/database-roles', 'Let namespaces use the engine')),
+    );
     await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
     await reader.types(guide('how-to/database', 'Connect Vault to the database'));
     await reader.types(EACH_POD);
@@ -170,7 +172,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
     const livenessProbe = { httpGet: { port: 8080 }, periodSeconds: 1 };
     reader.writes('web.yaml', manifestOf(shownIn(EACH_POD), { livenessProbe }));
-    await reader.types(guide('how-to/restart', 'One fixed user'));
+    await reader.types(guide('how-to/static-role', 'Create the role, and switch the app to it'));
     const pod = await readyPod();
     const first = await environmentOf(pod);
     await logIn(first);

@@ -1,4 +1,4 @@
-/** The real Flux and the real Argo CD install the files of gitops.md, with the charts from a real registry. */
+/** The real Flux and the real Argo CD install the files of their guides, with the charts from a real registry. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -42,13 +42,13 @@ const NEXT = '99.0.0';
 afterEach(reportIfFailed);
 
 /** Runs `setup` as install.md does, and stores the page's secrets. */
-async function prepare(reader: Reader): Promise<void> {
+async function prepare(tool: GitOpsTool, reader: Reader): Promise<void> {
   for (const tag of [undefined, NEXT]) await pushImages(reader, tag);
   const five = commandsIn(passage(guide('start/install', 'The five commands')));
   const [setup] = /^kubernetes-vault setup .*/m.exec(five) ?? assert.fail(five);
   await reader.typed(setup.replace(' && ', '\n'));
   reader.writes('values.own.yaml', stringify(QUICK));
-  await reader.typed(commandsIn(sectionOfPage('Prepare')));
+  await reader.typed(commandsIn(sectionOfPage(tool, 'Add the sample app')));
 }
 
 /** Two apps beside that of the page: one with `vault-env` and rollouts, and one with a Secret from Vault. */
@@ -140,7 +140,7 @@ function emptyCluster(tool: GitOpsTool) {
         await nothingLeft(objects);
       });
       running.use(await existingVault(reader));
-      await prepare(reader);
+      await prepare(tool, reader);
       await Promise.all([api.put('first'), reports.put('first')]);
       cluster = running.use(await GitOpsCluster.start(tool, reader));
       await cluster.registry.push('vault-secrets');
@@ -179,7 +179,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       await cluster().isHealthy();
       await Promise.all([webHas('dark'), api.serves('first'), reports.serves('first')]);
       assert.deepEqual(await healed(), []);
-      const printed = await reader.typed(commandsIn(sectionOfPage('Check the result')));
+      const printed = await reader.typed(commandsIn(sectionOfPage(tool, 'Check the result')));
       assert.match(printed, /^DB_PASSWORD: {2}7 characters$.*\D0 failed/ms);
     });
 
@@ -303,7 +303,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       assert.deepEqual(await namesOf('clusterrolebindings,rolebindings', ours), []);
       await secretHas('settings', 'THEME', 'light');
       await reader.typed(
-        commandsIn(passage(guide('how-to/upgrading', 'Uninstall'))).replace(/^helm .*/m, ''),
+        commandsIn(passage(guide('how-to/uninstall', 'Remove the chart'))).replace(/^helm .*/m, ''),
       );
     });
   });

@@ -78,7 +78,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     assert.match(await reader.typed(`${name}\n! ${doctor}`), /controller.* secret_ids for /);
     reader.exports({ pod: POD });
     assert.match(
-      await reader.types(guide('how-to/named-approles', 'When a pod waits')),
+      await reader.types(guide('reference/named-approles', 'When a pod waits')),
       /condition met/,
     );
   });
@@ -125,9 +125,11 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     assert.equal(await runningVersion(), FORMER_VERSION);
     await newPodIsServed();
     let isUpgraded = false;
-    const upgrade = reader.types(guide('how-to/upgrading', 'With the chart')).finally(() => {
-      isUpgraded = true;
-    });
+    const upgrade = reader
+      .types(guide('how-to/upgrading', 'Upgrade the controllers'))
+      .finally(() => {
+        isUpgraded = true;
+      });
     for (let isLast = false; !isLast; ) {
       isLast = isUpgraded;
       await newPodIsServed();
@@ -140,7 +142,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
-    const login = guide('how-to/named-approles', 'An AppRole of their own');
+    const login = guide('reference/controller-logins', 'An AppRole of their own');
     const { auth } = shownIn(login).vault;
     auth.approle.roleId = /[\da-f-]{36}/.exec(await reader.types(login))?.[0];
     const values = parse(await reader.typed('cat values.yaml'));
@@ -154,7 +156,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
 
   test('an uninstall leaves nothing behind', async () => {
     await Promise.all([
-      reader.types(guide('how-to/upgrading', 'Uninstall')),
+      reader.types(guide('how-to/uninstall', 'Remove the chart')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
     await removeMonitoring();
@@ -169,7 +171,7 @@ async function newPodIsServed(): Promise<void> {
 
 /** The pod in the init container's guide. */
 async function createPod(): Promise<void> {
-  const pod = shownIn({ page: 'docs/how-to/own-init-container.md', heading: 'A named AppRole' });
+  const pod = shownIn(guide('reference/own-init-container', 'A named AppRole'));
   const own: Readonly<Record<string, string>> = {
     VAULT_ADDR: vault.addr,
     VAULT_ROLE_ID: await reader.typed('vault read -field=role_id auth/approle/role/web/role-id'),

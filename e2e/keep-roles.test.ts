@@ -2,10 +2,8 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse } from 'yaml';
 import { AGENT_LABEL } from '../src/cli/inject/policy.ts';
 import type { KubeObject } from '../test/support/chart/rendered-chart.ts';
-import { blocksIn } from '../test/support/docs/markdown.ts';
 import { agentPod, workload } from '../test/support/inject/pods.ts';
 import { awkwardPods } from '../test/support/inject/role-pods.ts';
 import type { OpenBao } from '../test/support/real/openbao.ts';
@@ -19,7 +17,7 @@ import { buildPeerImages } from './support/injector-images.ts';
 import { applyObjects, kubectl, kubectlJson } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 import { logOf, type PodSeen, podsOf, readyPods } from './support/pods.ts';
-import { passage, Reader } from './support/reader.ts';
+import { Reader } from './support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -29,6 +27,7 @@ import {
   pushImages,
   readyPod,
   SHOP,
+  shownIn,
   uninstall,
 } from './support/shop.ts';
 
@@ -66,7 +65,7 @@ describe('apps that keep their role', {
         vault write auth/kubernetes/role/web token_policies=own-folder \
           bound_service_account_names='*' bound_service_account_namespaces=shop
         vault kv put secret/shop/web/db password=swordfish`);
-      await reader.types(section('Install'));
+      await reader.types(guide('how-to/without-controllers', 'Install'));
     }),
   );
   after(async () => {
@@ -180,10 +179,7 @@ describe('apps that keep their role', {
       [],
     );
     const pod = runnable('variables', agentPod());
-    Object.assign(
-      pod.metadata,
-      parse(blocksIn(passage(section('Get variables')), 'yaml')[0] ?? ''),
-    );
+    Object.assign(pod.metadata, shownIn(guide('reference/agent-injector', 'Get variables')));
     await applyObjects(pod);
     assert.equal((await environmentOf(await ready('variables'))).DB_PASSWORD, 'swordfish');
   });

@@ -81,7 +81,7 @@ describe('on Kubernetes 1.34, with Helm 3', () => {
     await app.put('typo');
     await app.event(/VaultRolloutStuck .*api .*version 3/);
     await app.serves('second', 1, 1);
-    const [undo = ''] = blocksIn(passage(guide('how-to/rollouts', 'Go back')), 'sh');
+    const [undo = ''] = blocksIn(passage(guide('how-to/wrong-value', 'Correct the value')), 'sh');
     await reader.typed(undo.replace('/shop/', '/orchard/'));
     await app.serves('second');
     assert.equal(await app.generation(), 4);
@@ -105,7 +105,7 @@ metadata:
   annotations: {{- tpl (toYaml .Values.podAnnotations) . | nindent 4 }}
 spec: { containers: [${JSON.stringify(IDLE_APP)}] }`,
     );
-    const recipe = commandsIn(passage(guide('how-to/inject', 'As a post-renderer of Helm 3')));
+    const recipe = commandsIn(passage(guide('how-to/inject-helm', 'With Helm 3')));
     await reader.typed(recipe.replace('helm template', 'helm install'));
     const [charted] = await readyPods('shop', 'app=charted', 1);
     const url = await inApp(charted ?? assert.fail(), fileIn('db-url'));

@@ -14,7 +14,7 @@ import { CONTROLLERS } from './support/controllers.ts';
 import { reportIfFailed } from './support/diagnostics.ts';
 import { kubectl } from './support/kubectl.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
-import { passage, Reader } from './support/reader.ts';
+import { type Passage, passage, Reader } from './support/reader.ts';
 import { existingVault, guide, SHOP, uninstall } from './support/shop.ts';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -78,18 +78,18 @@ describe('the README', { skip: !isOwnCluster() && 'runs a registry on the node' 
     const [prepare = '', deploy = ''] = blocksIn(passage(app), 'sh');
     await type(prepare);
     await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
-    await type(commandsIn(passage(guide('how-to/special-clusters', 'A private registry'))));
+    await type(commandsIn(passage(guide('how-to/private-registry', 'Add a pull secret'))));
     assert.match(await type(deploy), /DB_PASSWORD: +7 characters/);
     assert.match(await kubectl('events', SHOP), /Successfully pulled image \S+-init:/);
   });
 
   test('Helm installs the chart that the manifests for Flux and Argo CD name', async () => {
-    const specOf = (heading: string, kind: string) =>
-      blocksIn(passage(guide('how-to/gitops', heading)), 'yaml')
+    const specOf = (where: Passage, kind: string) =>
+      blocksIn(passage(where), 'yaml')
         .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
         .find((object) => object.kind === kind).spec;
-    const { url, ref } = specOf('Flux', 'OCIRepository');
-    const [argo] = specOf('Argo CD', 'Application').sources;
+    const { url, ref } = specOf(guide('how-to/gitops', 'Configure Flux'), 'OCIRepository');
+    const [argo] = specOf(guide('how-to/argo-cd', 'Configure Argo CD'), 'Application').sources;
     assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
     const chart = `${url.replace('registry.example', registry.host)} --version ${ref.tag}`;
     await type(`

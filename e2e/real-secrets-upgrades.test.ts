@@ -32,7 +32,7 @@ import {
   warningOf,
 } from './support/shop.ts';
 
-const PAGE = 'how-to/real-secrets';
+const PAGE = 'reference/real-secrets';
 const WRITERS = 'app.kubernetes.io/name=vault-secrets';
 const WRITTEN = '--selector=secret.boostport.com/release';
 const CERTIFICATE = (field: string) => `pki/issue/shop.web#${field} common_name=shop.example.com`;

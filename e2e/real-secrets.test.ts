@@ -25,7 +25,7 @@ import {
   warningOf,
 } from './support/shop.ts';
 
-const PAGE = 'how-to/real-secrets';
+const PAGE = 'reference/real-secrets';
 const VALUES = `deploy/helm/vault-secrets ${SHOP} -f secrets.yaml`;
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -56,7 +56,7 @@ describe('real Secrets', { skip: !isOwnCluster() && 'runs Vault on the node' }, 
   });
 
   test("the guide's Secrets exist when Helm returns, and the certificate is renewed", async () => {
-    await reader.types(guide(PAGE, 'Install the writer'));
+    await reader.types(guide('how-to/real-secrets', 'Install the writer'));
     reader.writes('more.yaml', stringify(shownIn(guide(PAGE, 'What an entry can say'))));
     await reader.typed(`vault kv put secret/apps/shop/registry config='{"auths":{}}'
       vault kv put secret/apps/shop/db password=a/b

@@ -44,7 +44,7 @@ describe('a Deployment of three replicas with vault-on-change: rollout', {
     diagnosed(async () => {
       vault = await existingVault(reader);
       await installWithPolicy(reader);
-      await reader.types(guide('how-to/named-approles', 'Turn on rollouts'));
+      await reader.types(guide('how-to/approle-rollouts', 'Turn on rollouts'));
       await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
       await put('first');
       const annotations = { env: 'API_KEY = secret/shop/api#key', 'on-change': 'rollout' };
@@ -92,7 +92,10 @@ describe('a Deployment of three replicas with vault-on-change: rollout', {
     await eventually('three pods serve again', async () => (await serving()).length === 3);
     const status = await reader.typed(`kubernetes-vault status -n ${CONTROLLERS}`);
     assert.match(status, /1 workload: .*\bstuck\b.*shop\/deployment\/web/s);
-    const [rollback = ''] = blocksIn(passage(guide('how-to/rollouts', 'Go back')), 'sh');
+    const [rollback = ''] = blocksIn(
+      passage(guide('how-to/wrong-value', 'Correct the value')),
+      'sh',
+    );
     await reader.typed(rollback.replace('apps/', ''));
     await allServe('second', 4);
   });

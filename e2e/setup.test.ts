@@ -149,7 +149,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   test('Vault’s CA is replaced as the guide says', async () => {
     const ca = await createTestCa('the next CA');
     reader.writes('new-ca.crt', ca.caPem);
-    await reader.types(guide('how-to/vault-connection', "Replace Vault's CA"));
+    await reader.types(guide('how-to/new-ca', 'Trust both CAs'));
     await rolledOut('shop', 'deployment/web');
     await vault.takeCertificateOf(ca);
     await eventually('Vault has its new certificate', () =>

@@ -1,4 +1,4 @@
-/** What differs between Flux and Argo CD when a test follows gitops.md. Only for long tests. */
+/** What differs between Flux and Argo CD when a test follows their guides. Only for long tests. */
 
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { startArgoCd } from './argo-cd.ts';
@@ -6,8 +6,9 @@ import { startFlux } from './flux-controllers.ts';
 import { applyObjects, kubectlJson } from './kubectl.ts';
 
 export interface GitOpsTool {
-  /** Also its heading on the page. */
   readonly name: string;
+  /** Its guide, which has the heading `Configure NAME`. */
+  readonly page: string;
   /** Starts it as the page expects to find it: syncing the folder `cluster` of this repository. */
   start(repository: string, registryCaFile: string): Promise<AsyncDisposable>;
   /** Shortens the waits in an object of the page. */
@@ -28,6 +29,7 @@ async function listed(kinds: string): Promise<KubeObject[]> {
 
 export const FLUX: GitOpsTool = {
   name: 'Flux',
+  page: 'how-to/gitops',
   async start(url, SSL_CERT_FILE) {
     const flux = await startFlux({ SSL_CERT_FILE });
     // `flux bootstrap` creates these two.
@@ -78,6 +80,7 @@ export const FLUX: GitOpsTool = {
 
 export const ARGO_CD: GitOpsTool = {
   name: 'Argo CD',
+  page: 'how-to/argo-cd',
   async start(repoURL, SSL_CERT_FILE) {
     const argoCd = await startArgoCd({
       SSL_CERT_FILE,

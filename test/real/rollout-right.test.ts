@@ -297,10 +297,14 @@ test('the guard stays if the right cannot be deleted', async () => {
 const howTo = (name: string) =>
   readFileSync(new URL(`../../docs/how-to/${name}.md`, import.meta.url), 'utf8');
 const [applyOverlay = '', applyRendered = '', deleteOverlay = ''] = blocksIn(
-  sectionOf(howTo('kustomize'), 'Apply the guard first'),
+  sectionOf(howTo('kustomize-rollouts'), 'Apply the guard first'),
   'sh',
 );
-const [removeGuard = ''] = blocksIn(sectionOf(howTo('rollouts'), 'Remove the guard'), 'sh');
+const reference = readFileSync(
+  new URL('../../docs/reference/rollouts.md', import.meta.url),
+  'utf8',
+);
+const [removeGuard = ''] = blocksIn(sectionOf(reference, 'Remove the guard'), 'sh');
 const folder = new ScratchFolder('rollout-right');
 symlinkSync(findBinary('kubectl'), folder.file('kubectl'));
 symlinkSync('.', folder.file('overlay'));

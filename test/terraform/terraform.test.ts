@@ -29,7 +29,7 @@ const BEFORE_GRANTS = {
   version: '1.0.0-alpha.6',
   commit: 'e329d64a7f6d2d8acdd7b808f2f6f656e6e0de5e',
 };
-const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/how-to/terraform.md'), 'utf8');
+const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/reference/terraform.md'), 'utf8');
 const DENIED = { status: 403 };
 const NO_CHANGES = 'plan -detailed-exitcode';
 const MAIL = 'secret/data/shared/mail';

@@ -63,7 +63,10 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'package-lock.json', rewrite: (text) => withLockVersion(text, version()) },
   { files: 'deploy/helm/*/Chart.yaml', rewrite: (text) => withChartVersion(text, version()) },
   { files: README, rewrite: (text) => withFigures(text, read(FULL_REPORT)) },
-  { files: 'docs/how-to/gitops.md', rewrite: (text) => withPinnedChart(text, version()) },
+  {
+    files: 'docs/how-to/{gitops,argo-cd,from-external-secrets}.md',
+    rewrite: (text) => withPinnedChart(text, version()),
+  },
   { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
   {
     files: '{README.md,docs/*/*.md,deploy/**/*.{yaml,md}}',

@@ -56,7 +56,7 @@ initImage:
 # Secrets for pulling the controllers' image: [{name: registry}]. The apps' pods use injection.imagePullSecrets.
 imagePullSecrets: []
 
-# How the controllers connect and log in to Vault: docs/how-to/named-approles.md.
+# How the controllers connect and log in to Vault: docs/reference/controller-logins.md.
 vault:
   # Address of Vault. The pods use it, too, so it must work in their namespaces: https://vault.vault:8200. Required.
   addr: ''
@@ -99,7 +99,7 @@ vault:
     pem: ''
   # The name in Vault's certificate, if that is not the host of addr. The policy gives it to the pods, too.
   tlsServerName: ''
-  # For a Vault that requires client certificates. The pods need one of their own: docs/how-to/vault-connection.md.
+  # For a Vault that requires client certificates. The pods need one of their own: docs/reference/connection.md.
   clientCertificate:
     # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
     existingSecret: ''
@@ -132,7 +132,7 @@ namespaceRoles:
   # Audience of the service account token for that login.
   audience: kubernetes-vault
   # A pod that admits no connections gets its push by connecting to this port of the controllers. 0 turns that off:
-  # docs/how-to/network-policies.md.
+  # docs/reference/network.md.
   reversePort: 28200
 
 # Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/how-to/rollouts.md.
@@ -219,7 +219,7 @@ injection:
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
   # Secrets in each app's namespace for pulling the init container's image: [{name: registry}]. They are added to the
-  # pod's pull secrets: docs/how-to/special-clusters.md.
+  # pod's pull secrets: docs/how-to/private-registry.md.
   imagePullSecrets: []
   # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/reference/init-container.md.
   env: {}
@@ -401,7 +401,7 @@ networkPolicy:
             kubernetes.io/metadata.name: monitoring
         podSelector: {}
     # Where the controllers can connect to, as in `egress` of a NetworkPolicy. The default is everywhere.
-    # They can always connect to each other. docs/how-to/network-policies.md has an example.
+    # They can always connect to each other. docs/how-to/limit-egress.md has an example.
     egress: []
   # For the namespaces of apps: only the controllers can connect to the port of the init containers. The namespaces must
   # exist. Without `ports`, the policy uses port ranges. Some network plugins ignore those, and then only the most common

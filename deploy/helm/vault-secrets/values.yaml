@@ -1,4 +1,4 @@
-# The Secrets to keep, by name: docs/how-to/real-secrets.md.
+# The Secrets to keep, by name: docs/reference/real-secrets.md.
 #   secrets:
 #     settings:
 #       from: secret/apps/shop/settings

@@ -56,7 +56,7 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, LeftError> = new Map(
     ),
     VaultPKISecret: new LeftError(
       "holds a certificate, which can't stay the same",
-      'write an entry that issues it, with takeOver: true (docs/how-to/real-secrets.md#what-an-entry-can-say)',
+      'write an entry that issues it, with takeOver: true (docs/reference/real-secrets.md#what-an-entry-can-say)',
     ),
   }),
 );

@@ -132,7 +132,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   ],
   'secret-not-owned': () => [
     'it belongs to another tool or release, so it is not written',
-    'choose another name, or take it over with takeOver: if-equal (docs/how-to/real-secrets.md#take-a-secret-over)',
+    'choose another name, or take it over with takeOver: if-equal (docs/how-to/take-over.md)',
   ],
   'secret-not-equal': ({ keys }) => [
     `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,

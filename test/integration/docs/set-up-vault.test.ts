@@ -9,7 +9,9 @@ import { startOpenBao } from '../../support/real/openbao.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const page = readFileSync(join(ROOT, 'docs/how-to/named-approles.md'), 'utf8');
+const page = ['how-to/named-approles', 'reference/named-approles', 'reference/controller-logins']
+  .map((name) => readFileSync(join(ROOT, `docs/${name}.md`), 'utf8'))
+  .join('');
 
 const vault = await shared(startOpenBao());
 
@@ -32,7 +34,7 @@ test('with the commands that set up Vault, the controllers’ token can only cre
   for (const heading of ['The AppRoles', "The controllers' policy", 'Role lockout']) {
     await run(commandsIn(sectionOf(page, heading)));
   }
-  const given = commandsIn(sectionOf(page, 'A token that is given'));
+  const given = commandsIn(sectionOf(page, 'A stored token'));
   // There is no cluster here: the token is printed instead of stored.
   const token = (await run(given.replace(/\|\n +kubectl .*/, ''))).split('\n').at(-1) ?? '';
   const asController = (command: string) => run(command, token);

@@ -13,15 +13,15 @@ import { creationRule, mintRules } from '../../support/installation/namespace-ro
 import { addToPolicy } from '../../support/real/provision-vault.ts';
 import { namespaceRolesOn } from '../../support/vault/service-accounts.ts';
 
-const GUIDE = new URL('../../../docs/how-to/own-init-container.md', import.meta.url);
 const CREDENTIALS = '/var/run/secrets/boostport.com';
 
-function podIn(heading: string): KubeObject {
-  return parse(blocksIn(sectionOf(readFileSync(GUIDE, 'utf8'), heading), 'yaml')[0] ?? '');
+function podIn(name: string, heading: string): KubeObject {
+  const page = readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8');
+  return parse(blocksIn(sectionOf(page, heading), 'yaml')[0] ?? '');
 }
 
 test('the app of the pod in the init container’s guide gets a token from a Vault with a private CA', async () => {
-  const manifest = podIn('A named AppRole');
+  const manifest = podIn('reference/own-init-container', 'A named AppRole');
   const { initContainers, containers, volumes } = manifest.spec;
   const volumeAt = (path: string, [{ volumeMounts }]: KubeObject): KubeObject => {
     const mount = volumeMounts.find(({ mountPath }: KubeObject) => mountPath === path);
@@ -46,7 +46,7 @@ test('the app of the pod in the init container’s guide gets a token from a Vau
 });
 
 test('the pod with a namespace role uses the names that setup creates, and gets its secret', async () => {
-  const manifest = podIn('The namespace role');
+  const manifest = podIn('how-to/own-init-container', 'Write the pod');
   const variables = envOf(manifest.spec.initContainers[0]);
   const { accounts, pods } = namesInVault('prod');
   const { projected } = manifest.spec.volumes.find((volume: KubeObject) => volume.projected);

@@ -17,7 +17,9 @@ interface Answer {
   readonly lease_id: string;
 }
 
-const PAGE = join(import.meta.dirname, '../../../docs/how-to/leaked-secret.md');
+const PAGES = ['how-to/stolen-node.md', 'reference/revocation.md']
+  .map((page) => readFileSync(join(import.meta.dirname, '../../../docs', page), 'utf8'))
+  .join('\n');
 const PODS = ['prod/shop', 'prod/shop.ledger', 'prod/shop-eu', 'prod/myshop', 'staging/shop'];
 
 const vault = await shared(startOpenBao());
@@ -34,7 +36,7 @@ await administrator.types(`vault secrets enable pki
   echo 'path "pki/issue/*" { capabilities = ["update"] }' | vault policy write issue -`);
 
 function follow(heading: string): Promise<string> {
-  const commands = commandsIn(sectionOf(readFileSync(PAGE, 'utf8'), heading));
+  const commands = commandsIn(sectionOf(PAGES, heading));
   return administrator.types(commands.replace('database/creds/', 'pki/issue/'));
 }
 

@@ -319,7 +319,7 @@ function follow(heading: string, guide = 'explanation/logins') {
 }
 
 test('with the guide’s rule for other engines, shop gets shop.orders, and not shop-eu.orders', async () => {
-  await follow('Let namespaces use the engine', 'how-to/database');
+  await follow('Let namespaces use the engine', 'how-to/database-roles');
   const paths = ['database/creds/shop.orders', 'database/creds/shop-eu.orders', secretOf('shop')];
   const { client_token: token } = await podOf('shop');
   const { data } = await write(token, 'sys/capabilities-self', { paths });

@@ -176,7 +176,10 @@ for (const [what, [fault, finding]] of Object.entries(FAULTS)) {
 }
 
 function follow(heading: string): Promise<string> {
-  const page = readFileSync(new URL('../../../docs/how-to/upgrading.md', import.meta.url), 'utf8');
+  const page = readFileSync(
+    new URL('../../../docs/how-to/remove-role.md', import.meta.url),
+    'utf8',
+  );
   return administrator.types(commandsIn(sectionOf(page, heading)));
 }
 

@@ -27,8 +27,8 @@ const planOf = (name: string, changes: Partial<SetupPlan> = {}) => ({
   ...planFor(vault, cluster, name),
   ...changes,
 });
-const pages = ['setup-script', 'access']
-  .map((name) => readFileSync(new URL(`../../../docs/how-to/${name}.md`, import.meta.url), 'utf8'))
+const pages = ['reference/setup', 'how-to/folder-layout']
+  .map((name) => readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('');
 const guide = (heading: string, name: string) =>
   sectionOf(pages, heading).replaceAll('prod-', `${name}-`);
@@ -303,7 +303,7 @@ test('a new layout waits until unlisted namespaces have no role, and keeps the o
   await administrator.setsUp(plan);
   assert.equal(await unlisted.reads('shared/mail'), false);
   assert.deepEqual([await shop.reads('apps/shop/db'), await shop.reads('shop/db')], [true, true]);
-  await administrator.types(commandsIn(guide('Change the folder', 'moved')));
+  await administrator.types(commandsIn(guide('Close the old folder', 'moved')));
   assert.equal(await administrator.setsUp(plan, '--dry-run'), '');
   assert.deepEqual([await shop.reads('apps/shop/db'), await shop.reads('shop/db')], [false, true]);
 });
@@ -350,7 +350,7 @@ test('the removal waits for the pods’ tokens, and then leaves nothing of ours 
     );
   const remover = await administratorWith(
     'remover',
-    blocksIn(guide('Remove everything', 'gone'), 'hcl').join(''),
+    blocksIn(guide('The policy for the removal', 'gone'), 'hcl').join(''),
   );
   await write('sys/auth/people', { type: 'userpass' });
   const person = (await write('identity/entity', { name: 'person' })).data['id'];

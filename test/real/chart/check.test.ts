@@ -9,8 +9,8 @@ import { builtProgram } from '../../support/installation/programs.ts';
 import { findBinary } from '../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
-const page = readFileSync('docs/how-to/charts.md', 'utf8');
-const section = sectionOf(page, 'Check a chart');
+const page = readFileSync('docs/reference/check.md', 'utf8');
+const section = sectionOf(page, 'An example');
 const LOOKUP = 'lookup "v1" "Secret" .Release.Namespace .Values.auth.existingSecret';
 const OWN_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "db"';
 const OTHER_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "old"';
@@ -46,14 +46,14 @@ test("the manual's chart is served, also with a lookup of its own objects, whate
   const printed = check(`{{ ${OWN_LOOKUP} | len }}`, flags.split(' '), {
     HELM_KUBECONTEXT: 'prod',
   });
-  assert.equal(printed, `0 ${blocksIn(page, 'text')[0]?.trim()}`);
+  assert.equal(printed, `0 ${blocksIn(section, 'text')[0]?.trim()}`);
 });
 
 test('a lookup that fails the upgrade is reported as in the manual', () => {
   const printed = check(
     `{{ if .Release.IsUpgrade }}{{ required "no password" (${LOOKUP}).data }}{{ end }}`,
   );
-  assert.equal(printed, `1 ${blocksIn(section, 'text')[0]?.trim()}`);
+  assert.equal(printed, `1 ${blocksIn(section, 'text')[1]?.trim()}`);
 });
 
 for (const [what, template, expected, ...flags] of [
@@ -166,7 +166,8 @@ test('manifests on standard input are checked without Helm, and an empty input f
     });
     return `${status} ${stdout}${stderr}`;
   };
-  const app = blocksIn(page, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
+  const guide = readFileSync('docs/how-to/charts.md', 'utf8');
+  const app = blocksIn(guide, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
   assert.match(piped(app), /^0 from-vault.db: served\n {2}Deployment web\n\nNote: .*lookup/);
   assert.match(piped(''), /^2 .*\n.*has no objects/);
 });

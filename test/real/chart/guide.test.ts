@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { CHART, helm, helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
-import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';
+import { blocksIn } from '../../support/docs/markdown.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 const read = (name: string) => readFileSync(`docs/${name}.md`, 'utf8');
@@ -12,10 +12,12 @@ const folder = new ScratchFolder('chart-guide');
 
 const pages = [
   read('reference/chart'),
-  read('how-to/network-policies'),
+  read('how-to/close-port'),
   read('how-to/named-approles'),
-  read('how-to/vault-connection'),
-  sectionOf(read('how-to/monitoring'), 'https'),
+  read('reference/controller-logins'),
+  read('reference/connection'),
+  read('how-to/monitoring'),
+  read('how-to/metrics-https'),
 ];
 const isManifest = (text: string) => 'apiVersion' in parse(text);
 const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter((text) => !isManifest(text));

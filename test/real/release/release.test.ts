@@ -67,7 +67,7 @@ test('helm installs the same from the package as from the folder, with images fr
   assert.equal(await render(chart), await render(join(DEPLOY, 'helm/kubernetes-vault')));
   const copy = folder.file('carried');
   cpSync(release, copy, { recursive: true });
-  await execute('sh', ['-ec', commandsIn(sectionOf(guide, 'With the chart'))], { cwd: copy });
+  await execute('sh', ['-ec', commandsIn(sectionOf(guide, 'Unpack the charts'))], { cwd: copy });
   assert.equal(await render(join(copy, 'deploy/helm/kubernetes-vault')), await render(chart));
   const own = await render(chart, '--set', `global.imageRegistry=${PREFIX.slice(0, -1)}`);
   const images = [...own.matchAll(/^ *image: "?([^"\n]*)/gm)].map(([, image]) => image);

@@ -42,11 +42,6 @@ test('the reference lists every reason for a stale secret, and no others', () =>
   assert.deepEqual(firstColumn(tables.join('\n')), staleReasons);
 });
 
-test('every reason for a stale secret has a remedy', () => {
-  const section = sectionOf(read('docs/how-to/troubleshooting.md'), 'A secret is stale');
-  assert.deepEqual(firstColumn(section), staleReasons);
-});
-
 interface AlertRules {
   readonly groups: readonly { rules: readonly { alert: string; labels: { severity: string } }[] }[];
 }

@@ -62,7 +62,7 @@ export function checkRolesAreListed(
   return [
     it.warning(
       `auth/${roles.mount} has roles of namespaces that are not listed, and their tokens still read their folders: ${firstOf(unlisted.map((role) => sanitize(role)))}`,
-      'list the namespace, or delete each role and revoke its tokens: docs/how-to/upgrading.md#remove-a-role',
+      'list the namespace, or delete each role and revoke its tokens: docs/how-to/remove-role.md#remove-a-role',
     ),
   ];
 }

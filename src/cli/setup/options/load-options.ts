@@ -43,7 +43,7 @@ export function loadOptions(
   }
   if (options.remove && options.output === 'terraform') {
     throw new SetupError(
-      '--remove prints a script, and the output is terraform. Let Terraform remove what it has created, as in docs/how-to/terraform.md',
+      '--remove prints a script, and the output is terraform. Let Terraform remove what it has created, as in docs/reference/terraform.md#remove-everything',
     );
   }
   return withShortPaths(options);

@@ -74,7 +74,7 @@ export const OPTIONS = {
     default: 'apps',
     help: "the parent of the namespaces' folders, or a path with {namespace}",
     reference:
-      "[The layout](../how-to/access.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment, which requires `namespaces`",
+      "[The layout](../how-to/folder-layout.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment, which requires `namespaces`",
     flag: { argument: '<path>', later: 'remembered' },
     key: { example: "'teams/{namespace}/prod'", limitsAccess: true },
   }),
@@ -110,8 +110,7 @@ export const OPTIONS = {
     type: types.address,
     otherwise: 'VAULT_ADDR',
     help: 'the address at which pods reach Vault',
-    reference:
-      '[The address at which pods reach Vault](../how-to/vault-connection.md#give-pods-another-address-or-ca)',
+    reference: '[The address at which pods reach Vault](../how-to/vault-connection.md)',
     flag: { argument: '<url>', later: 'guarded' },
     key: { example: 'https://vault.vault:8200' },
   }),

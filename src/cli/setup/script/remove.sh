@@ -4,7 +4,7 @@ main() {
   read_arguments "$@"
   start "$@"
   check_rights
-  read_mounts 'Remove the resources there. See docs/how-to/terraform.md for what to check first.'
+  read_mounts 'Remove the resources there. See docs/reference/terraform.md for what to check first.'
   check_mounts
   # A dry run shows its list first.
   $DRY_RUN || check_tokens

@@ -80,7 +80,7 @@ compare_setting() {
     token_period:* | *_ttl:[1-9]* | *_uses:[1-9]*) ;; # Your own limit stays.
     secret_id_*)
       refuse "$role has no limit in $1, and a grant would reach all its secret_ids." \
-        'Remove the role as docs/how-to/upgrading.md says under "Remove a role". The script then creates it again.' ;;
+        'Remove the role as docs/how-to/remove-role.md says. The script then creates it again.' ;;
     *) refuse_to_undo "$role" "$(role_update "\"$1\": $3")" "$role has $1 $2, and kubernetes-vault needs $3." ;;
   esac
 }

@@ -73,7 +73,7 @@ require_rights() {
   if $DRY_RUN; then needed=$(only "$1" ' (read|list)' | sed -E 's/ (create|update|delete)//g'); fi
   missing=$({ one_line_each "$held"; lines "$needed"; } | missing_rights)
   [ -z "$missing" ] || refuse 'Your token lacks some of these rights:' "$missing" \
-    'docs/how-to/setup-script.md has the smallest policy that suffices.'
+    'docs/reference/setup.md has the smallest policy that suffices.'
 }
 
 # Reads the rights that the token has, and then those that it needs. Prints a rule for each path that lacks one.

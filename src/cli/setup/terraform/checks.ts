@@ -138,7 +138,7 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: C
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
   const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
-  const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/terraform.md).`;
+  const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/remove-role.md).`;
   const { address, text } = check(
     'vault_kv_secrets_list',
     terraformName(plan, 'roles'),

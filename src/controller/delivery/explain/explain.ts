@@ -37,7 +37,7 @@ export function explain(report: ProblemReport, setup?: KnownSetup): Explanation 
       return {
         message: INTERCEPTIONS[report.certainty],
         remedy:
-          "search Vault's audit log for the accessor in the leader's log (docs/how-to/troubleshooting.md#interception)",
+          "search Vault's audit log for the accessor in the leader's log (docs/how-to/interception.md)",
       };
   }
 }

@@ -121,7 +121,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unguarded: () => [
     'no rollout starts without the guard, the admission policy that limits what the controllers can change',
-    advise`install the guard (docs/how-to/rollouts.md), and run ${runnable('kubernetes-vault doctor')}`,
+    advise`install the guard (docs/reference/rollouts.md#install-the-guard), and run ${runnable('kubernetes-vault doctor')}`,
   ],
   'held-back': (lostPath, { restart, fixSecret }) => [
     `its rollout failed and was undone, ${lostPath ? `and Vault no longer has the earlier version of ${lostPath}` : 'so the workload keeps the earlier value'}`,

@@ -28,7 +28,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning: "The pod can't get its credential or its secrets",
-    advice: 'See [A pod waits](../how-to/troubleshooting.md#a-pod-waits)',
+    advice: 'See [Fix a pod that is stuck in Init](../how-to/stuck-in-init.md)',
     isAboutDelivery: true,
   },
   VaultAnnotationIgnored: {
@@ -56,7 +56,7 @@ const TABLE = {
     object: 'pod',
     meaning:
       'A secret of a running pod is stale. For a missing writer of real Secrets, the Event is on its Deployment',
-    advice: 'See [A secret is stale](../how-to/troubleshooting.md#a-secret-is-stale)',
+    advice: 'See [Fix an app that has an old secret](../how-to/old-secret.md)',
   },
   VaultSecretCurrent: {
     type: 'Normal',
@@ -79,7 +79,7 @@ const TABLE = {
     object: 'workload',
     meaning:
       'A new pod keeps crashing, or no new pod has been created or become ready for 10 minutes',
-    advice: 'Correct the value, or [go back](../how-to/rollouts.md#go-back)',
+    advice: '[Undo the wrong value](../how-to/wrong-value.md)',
   },
   VaultRolloutBlocked: {
     type: 'Warning',

@@ -176,7 +176,10 @@ for (const [text, says] of MISTAKES) {
   });
 }
 
-const page = read('docs/how-to/access.md') + read('docs/reference/setup.md');
+const page = ['access', 'folder-layout', 'teams', 'terraform']
+  .map((name) => read(`docs/how-to/${name}.md`))
+  .concat(read('docs/reference/setup.md'))
+  .join('');
 
 test('setup and the JSON schema accept the files of the guide, and the schema refuses mistakes', () => {
   const schema = fromJSONSchema(JSON.parse(read('docs/access.schema.json')));
