@@ -26,7 +26,7 @@ import { existingVault, guide, installBySetup, SHOP, uninstall } from './support
 import { deleteNamespaces } from './support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
-const STEPS = ['Protect the Secrets', 'With Helm', 'Check the result', 'Delete the objects'];
+const STEPS = ['Protect the Secrets', 'Install the writers', 'Check the result', 'Delete the objects'];
 const ACCESS = { registry: 'registry.example/team' };
 const given = parse(readFileSync(new URL('values/external-secrets.yaml', import.meta.url), 'utf8'));
 const reader = new Reader();
@@ -119,7 +119,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   });
 
   test('convert leaves only the generator, and setup accepts its grants', async () => {
-    const ofVso = passage(guide('reference/convert', 'Input'));
+    const ofVso = passage({ page: 'docs/how-to/from-vault-secrets-operator.md' });
     const [kinds] = /\bvaultstaticsecrets\S+/.exec(ofVso) ?? assert.fail(ofVso);
     const commands = move.commandsOf('Convert').replace(' -A ', `,${kinds},configmaps -A `);
     const report = await reader.typed(`exec 2>&1\n${commands.trim()} || echo "exit code $?"`);
@@ -147,7 +147,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       api.keys.key = 'secret/apps/billing/api#url';
     });
     await move.follow('Protect the Secrets');
-    await move.follow('With Helm');
+    await move.follow('Install the writers');
     await statusSays(/billing\/api\b.*would change or remove the key key\b/);
     await assert.rejects(
       reader.typed(move.commandsOf('Check the result', 'billing').replace('10m', '5s')),
