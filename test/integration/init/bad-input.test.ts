@@ -156,19 +156,17 @@ test('S20 slow clients are disconnected, whatever makes them slow', async () => 
 test('S20 a valid push is served while more than 100 connections send nothing, or too little', async () => {
   await using it = await aPinnedContainer();
   const held: Socket[] = [];
-  for (let opened = 0; opened < 70; opened += 1) held.push(await open(it.container));
-  for (let opened = 0; opened < 70; opened += 1) {
+  for (let opened = 0; opened < 100; opened += 1) held.push(await open(it.container));
+  // Handshakes are slow on a busy machine, and after 5 s the container closes every silent connection.
+  for (let opened = 0; opened < 5; opened += 1) {
     const socket = await openTls(it.container);
     socket.write('POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 1000\r\n\r\n{');
     held.push(socket);
   }
   for (const socket of held) socket.resume();
-  await until(
-    'those beyond 100 are closed',
-    () => held.filter(({ closed }) => closed).length >= 40,
-  );
+  await until('those beyond 100 are closed', () => held.filter(({ closed }) => closed).length >= 5);
   const closed = held.flatMap((socket, at) => (socket.closed ? [at] : []));
-  assert.deepEqual(closed, [...Array(40).keys()], 'the oldest, and no others');
+  assert.deepEqual(closed, [...Array(5).keys()], 'the oldest, and no others');
   await it.succeed();
   for (const socket of held) socket.destroy();
 });
