@@ -130,10 +130,8 @@ function checkAnnotations({ pod, json }: FoundPod, result: Eligibility): Finding
   if (roleOf(pod) === undefined && initContainer === undefined) {
     const reason = 'it has no annotations for kubernetes-vault, so it requests no credential';
     if (!hasOurContainer(json.spec)) {
-      return it.failed(
-        reason,
-        explainIneligible({ reason: 'no-approle-annotation', detail: '' }).remedy,
-      );
+      const remedy = `add ${ANNOTATION.env} or ${ANNOTATION.secrets} to the workload's pod template, in spec.template.metadata.annotations`;
+      return it.failed(reason, remedy);
     }
     const remedy = `if it is a copy from kubectl debug --copy-to, copy it again with --keep-annotations; otherwise add ${ANNOTATION.initContainer}, and the annotation for its role`;
     return it.failed(`${reason}, although it has our init container`, remedy);
@@ -260,6 +258,9 @@ export function nativeSidecar(json: Pod, container: string | undefined): Contain
   return found?.restartPolicy === 'Always' ? found : undefined;
 }
 
+/** The admission policy adds these mounts. The second is an empty folder, with which the sidecar holds an app back. */
+const OWN_SUB_PATHS: readonly unknown[] = [COPY_FOLDER, 'gate/token'];
+
 /**
  * A container that mounts a part of the native sidecar's volume by `subPath` keeps seeing the first
  * files. No finding if all is well: it matters only for pods with that sidecar.
@@ -269,7 +270,7 @@ export function checkMounts(json: Pod, sidecar: string | undefined): Finding[] {
     .filter(({ readOnly }) => !readOnly)
     .map(({ name }) => name);
   const isPart = ({ name, subPath, subPathExpr }: VolumeMount) =>
-    volumes.includes(name) && subPath !== COPY_FOLDER && (subPath || subPathExpr);
+    volumes.includes(name) && !OWN_SUB_PATHS.includes(subPath) && (subPath || subPathExpr);
   const names = (json.spec?.containers ?? [])
     .filter(({ volumeMounts }) => volumeMounts?.some(isPart))
     .map(({ name }) => sanitize(name));

@@ -86,7 +86,10 @@ test('a pod with vault-role needs neither a rule nor a controller that watches i
 test('a copy that has our init container but no annotations is pointed to --keep-annotations', () => {
   const copy = POD.withNamespaceRole().withAnnotation(ANNOTATION.initContainer, undefined);
   assert.match(findings(copy), /^failed pod.annotations: .* → .* --keep-annotations/m);
-  assert.doesNotMatch(findings(aPod({ namespace: 'shop' })), /--keep-annotations/);
+});
+
+test('a pod without any annotation is told which ones ask for secrets, and where they belong', () => {
+  assert.match(findings(aPod({ namespace: 'shop' })), /→ add \S+vault-env or .* pod template/);
 });
 
 test('each warning of the admission policy is a finding', () => {

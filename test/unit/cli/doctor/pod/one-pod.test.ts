@@ -8,6 +8,7 @@ import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
 import { decodePod } from '../../../../../src/shared/kube/pod-facts.ts';
 import { answering } from '../../../../support/doctor/answering-client.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
+import { GATE_MOUNT } from '../../../../support/inject/pods.ts';
 import { asPod } from '../../../../support/kube/pod-json.ts';
 import { aPod } from '../../../../support/kube/pods.ts';
 
@@ -140,6 +141,7 @@ test('whole volumes, other volumes, and ordinary init containers cause no findin
   for (const json of [
     pod('Always', { name: 'credentials' }),
     pod('Always', { name: 'credentials', subPath: '..files' }),
+    pod('Always', { ...GATE_MOUNT, name: 'credentials' }),
     pod('Always', { name: 'ca', subPath: 'ca.crt' }),
     pod(undefined, part),
     {},

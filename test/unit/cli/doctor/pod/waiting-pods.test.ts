@@ -66,7 +66,7 @@ const STEPS: Record<string, readonly [PodBuilder, says: RegExp, more?: Partial<F
   'pod.annotations': [
     [
       POD.asking(undefined).naming(undefined).withoutContainer(),
-      /^failed .* requests no credential → .*vault-approle/,
+      /^failed .* requests no credential → .*vault-env/,
     ],
     [POD.asking(undefined), messageFor('VaultSecretFailed', 'no-approle-annotation', /^failed /)],
     [
