@@ -26,7 +26,12 @@ import { existingVault, guide, installBySetup, SHOP, uninstall } from './support
 import { deleteNamespaces } from './support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
-const STEPS = ['Protect the Secrets', 'Install the writers', 'Check the result', 'Delete the objects'];
+const STEPS = [
+  'Protect the Secrets',
+  'Install the writers',
+  'Check the result',
+  'Delete the objects',
+];
 const ACCESS = { registry: 'registry.example/team' };
 const given = parse(readFileSync(new URL('values/external-secrets.yaml', import.meta.url), 'utf8'));
 const reader = new Reader();

@@ -29,7 +29,7 @@ export function isServed(object: InputObject): boolean {
 }
 
 const repair = (object: InputObject) =>
-  `see why with \`kubectl describe ${object.kind.toLowerCase()}s -A\`. Once that is repaired, convert the output of ${exportOf(object)}`;
+  `see why with \`kubectl describe ${object.kind.toLowerCase()}s -A --show-events\`. Once that is repaired, convert the output of ${exportOf(object)}`;
 
 /**
  * An object that fails now is left even if it was served once, because someone may have withdrawn its access since.

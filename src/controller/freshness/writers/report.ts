@@ -36,7 +36,7 @@ export function explainAbsence(deployment: WriterDeployment): Absence {
   return {
     cause: 'no-ready-pod',
     message: `${because} has no ready pod`,
-    remedy: advise`find the cause with ${kubectl(`describe pods -l ${selectorOf(deployment)}`)}`,
+    remedy: advise`find the cause with ${kubectl(`describe pods -l ${selectorOf(deployment)} --show-events`)}`,
   };
 }
 

@@ -108,7 +108,7 @@ test('a writer on a dead node is reported, although its pod is still listed and 
   await rig.passes(180);
   assert.match(
     rig.writerEvents().join(),
-    messageFor('VaultSecretStale', 'no-ready-pod', 'kubectl -n shop describe pods -l '),
+    messageFor('VaultSecretStale', 'no-ready-pod', 'describe pods -l ', ' --show-events'),
   );
   assert.deepEqual(await rig.alarms(), MISSING);
 });
@@ -241,7 +241,7 @@ for (const [annotated, release] of [
     rig.kube.server.put(KINDS.deployments, { ...writer, metadata });
     rig.leads();
     await rig.passes(180);
-    assert.match(rig.events().join(), new RegExp(` ${release} .*/instance=app-tls$`));
+    assert.match(rig.events().join(), new RegExp(` ${release} .*/instance=app-tls --show-events$`));
   });
 }
 
