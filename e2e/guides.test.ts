@@ -124,6 +124,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     await runFormerVersion();
     assert.equal(await runningVersion(), FORMER_VERSION);
     await newPodIsServed();
+    await reader.types(guide('how-to/upgrading', 'Test the installation'));
     let isUpgraded = false;
     const upgrade = reader
       .types(guide('how-to/upgrading', 'Upgrade the controllers'))
