@@ -89,14 +89,15 @@ test('little stays in memory of an Event that waits to be written, whichever tex
   const variants = hugePartsOf(NOTICE)
     .filter(({ path }) => !['', '.pod', '.reason', '.urgency'].includes(path))
     .flatMap((part) => part.variants(HUGE));
-  const bytes = await bytesHeldBy(async () =>
+  const waiting = async () =>
     variants.map((json) => {
       const recorder = recorderOn(inMemoryKube());
       recorder.stop();
       recorder.write(JSON.parse(json));
       return recorder;
-    }),
-  );
+    });
+  // Whatever else V8 happens to free is counted too. Text that is really held shows both times.
+  const bytes = Math.min(await bytesHeldBy(waiting), await bytesHeldBy(waiting));
   assert.ok(bytes / variants.length < HUGE / 10, `${bytes} bytes for ${variants.length} Events`);
 });
 
