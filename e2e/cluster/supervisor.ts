@@ -31,7 +31,7 @@ async function keepRunning(node: Node, program: Program): Promise<never> {
 
 function start(node: Node, { name, args }: Program): ChildProcess {
   const log = openSync(logOf(node, name), 'a');
-  const env = { PATH: searchPath(), HOME: inNode(node) };
+  const env = { PATH: searchPath(), HOME: inNode(node), GOGC: process.env['GOGC'] };
   const child = spawn(findBinary(name), args, {
     cwd: inNode(node),
     env,
