@@ -23,6 +23,7 @@ export interface Entry {
   readonly keys: Texts;
   readonly binaryKeys: Texts;
   readonly constants: Texts;
+  readonly valuesLike?: 'vault-secrets-operator';
   readonly takeOver: boolean;
   /** `takeOver: if-equal` has a field of its own, because 1.0.0-rc.1 would take that text for `true`. */
   readonly takeOverIfEqual?: boolean;
@@ -32,9 +33,9 @@ export interface Entry {
 
 /** Identifies everything in an entry that shows in its Secret. It says nothing about the values in Vault. */
 export function digestOf(entry: Entry): string {
-  const { type, labels, annotations, from, keys, binaryKeys, constants } = entry;
+  const { type, labels, annotations, from, keys, binaryKeys, constants, valuesLike = '' } = entry;
   const shown = JSON.stringify([type, labels, annotations, from, keys, binaryKeys, constants]);
-  return hash('sha256', shown).slice(0, 16);
+  return hash('sha256', shown + valuesLike).slice(0, 16);
 }
 
 /**

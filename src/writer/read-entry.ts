@@ -4,7 +4,6 @@ import { keepDigits, type SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { RequestedSecret } from '../pod/secrets/read/request.ts';
 import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/outputs.ts';
-import { formatField } from '../pod/secrets/write/render.ts';
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
@@ -13,6 +12,7 @@ import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
 import { type Source, unusable } from './sources.ts';
+import { styleOf } from './value-style.ts';
 
 interface ReadDeps extends Omit<OutputDeps, 'plan'> {
   readonly clock: Clock;
@@ -46,7 +46,7 @@ export async function readEntry(
   const generated: SecretAnswer[] = [];
   let isMixed = false;
   for (const source of sources) {
-    const { values, answers } = await render(deps, source, kept !== undefined);
+    const { values, answers } = await render(deps, entry, source, kept !== undefined);
     const own = answers.filter(isGenerated);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
@@ -76,6 +76,7 @@ class WouldIssueError extends Error {}
 /** @param skipsIssuing whether a source that would have Vault issue something gives no values instead */
 async function render(
   deps: ReadDeps,
+  entry: Entry,
   { key, file }: Source,
   skipsIssuing: boolean,
 ): Promise<Rendered> {
@@ -93,12 +94,16 @@ async function render(
   if (output.error) throw output.error;
   const content = output.files[0]?.content ?? '';
   const values =
-    key === undefined ? splitFields(String(content), answers) : [[key, content] as const];
+    key === undefined ? splitFields(entry, String(content), answers) : [[key, content] as const];
   return { values, answers };
 }
 
 /** Turns the JSON object from a source in `from` into keys. */
-function splitFields(json: string, answers: readonly SecretAnswer[]): Rendered['values'] {
+function splitFields(
+  entry: Entry,
+  json: string,
+  answers: readonly SecretAnswer[],
+): Rendered['values'] {
   if (Object.keys(fieldsIn(json)).length === 0) {
     throw unusable(
       'a source in from has no fields: add them in Vault, or use keys for a single value',
@@ -106,13 +111,14 @@ function splitFields(json: string, answers: readonly SecretAnswer[]): Rendered['
   }
   // A static role's ttl counts down, and would change the Secret at each refresh.
   const hasCountdown = answers.some(({ lifetime }) => lifetime.kind === 'rotated');
+  const { format } = styleOf(entry);
   return Object.entries(JSON.parse(json, keepDigits)).flatMap(([key, value]) => {
     if (!isSecretKey(key)) {
       throw unusable(
         `a Secret can't have the key "${sanitize(key)}": list the fields below keys, with other names`,
       );
     }
-    return hasCountdown && key === 'ttl' ? [] : [[key, formatField(key, value)] as const];
+    return hasCountdown && key === 'ttl' ? [] : [[key, format(key, value)] as const];
   });
 }
 

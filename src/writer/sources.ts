@@ -6,6 +6,7 @@ import { splitCertificate } from '../pod/secrets/plan/split-certificate.ts';
 import { parseTemplate, TemplateError } from '../pod/secrets/template/template.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import type { Entry } from './list.ts';
+import { styleOf } from './value-style.ts';
 
 export interface Source {
   /** Undefined for a source in `from`, each of whose fields becomes a key. */
@@ -16,12 +17,13 @@ export interface Source {
 }
 
 /** Returns the sources in the order in which they override each other, or the entry's first mistake. */
-export function parseSources({ from, keys, binaryKeys }: Entry): readonly Source[] | InitError {
+export function parseSources(entry: Entry): readonly Source[] | InitError {
+  const { from, keys, binaryKeys } = entry;
   try {
     const sources = [
-      ...from.map((text) => parseSource(undefined, text)),
-      ...Object.entries(keys).map(([key, text]) => parseSource(key, text)),
-      ...Object.entries(binaryKeys).map(([key, text]) => parseSource(key, text, 'base64')),
+      ...from.map((text) => parseSource(entry, undefined, text)),
+      ...Object.entries(keys).map(([key, text]) => parseSource(entry, key, text)),
+      ...Object.entries(binaryKeys).map(([key, text]) => parseSource(entry, key, text, 'base64')),
     ];
     const problem = splitCertificate(sources.map(({ file }) => file));
     return problem === undefined ? sources : unusable(problem);
@@ -38,13 +40,16 @@ export function pathsIn(sources: readonly Source[]): string[] {
 }
 
 /** @param text the right side of a line of vault-secrets, or a template of any length */
-function parseSource(key: string | undefined, text: string, option = ''): Source {
+function parseSource(entry: Entry, key: string | undefined, text: string, option = ''): Source {
   const name = key ?? 'from';
+  const { format, noValue } = styleOf(entry);
   try {
     const isTemplate = text.includes('{{') && option === '';
     const line = isTemplate ? undefined : parseLine(`key [${option}] = ${text}`, '{{', []).source;
     const source: PlannedFile['source'] =
-      line?.kind === 'secret' ? line : { kind: 'template', template: parseTemplate(text) };
+      line?.kind === 'secret'
+        ? { ...line, format }
+        : { kind: 'template', template: { ...parseTemplate(text), noValue } };
     const reference = { name, optional: false };
     return { key, text, file: { path: name, mode: undefined, source, reference } };
   } catch (error) {

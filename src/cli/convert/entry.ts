@@ -26,6 +26,7 @@ export interface Entry {
   readonly annotations: Readonly<Record<string, string>>;
   readonly from: readonly string[];
   readonly keys: ReadonlyMap<string, KeySource>;
+  readonly valuesLike?: 'vault-secrets-operator';
   readonly reads: readonly Read[];
   readonly differences: readonly Difference[];
 }

@@ -31,7 +31,7 @@ export function filesOf(
   registry: string | undefined,
   earlier: Earlier,
 ): Map<string, string> {
-  const files = new Map([[GRANTS_FILE, grantsFile(access)]]);
+  const files = new Map(converted.length > 0 ? [[GRANTS_FILE, grantsFile(access)]] : []);
   const sorted = converted.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
   const byNamespace = Map.groupBy(sorted, ({ object }) => object.namespace);
   for (const namespace of new Set([...byNamespace.keys(), ...earlier.namespaces])) {
@@ -72,7 +72,7 @@ export function hasOtherEntry({ object, entry }: Converted, earlier: Earlier): b
 }
 
 /** Returns the entry as the chart takes it, without what the chart would assume anyway. */
-export function valuesOf({ type, from, keys, labels, annotations }: Entry): object {
+export function valuesOf({ type, from, keys, valuesLike, labels, annotations }: Entry): object {
   const ofKind = (wanted: KeySource['kind']) =>
     Object.fromEntries(
       [...keys].flatMap(([key, { kind, text }]) => (kind === wanted ? [[key, text]] : [])),
@@ -83,6 +83,7 @@ export function valuesOf({ type, from, keys, labels, annotations }: Entry): obje
     keys: ofKind('keys'),
     binaryKeys: ofKind('binaryKeys'),
     constants: ofKind('constants'),
+    valuesLike,
     labels,
     annotations: Object.fromEntries(
       Object.entries(annotations).filter(([key]) => !SET_BY_WRITER.test(key)),

@@ -60,7 +60,7 @@ export class KvSecret {
     if (!isGrantable(this.path) || !/^\d*$/.test(version)) {
       throw new LeftError(
         `reads ${this.path}, whose path or version has unusual characters`,
-        'check the path, also in its store, or write its entry by hand',
+        'if an overlay fills the path in, convert the output of `kustomize build`. Otherwise check the path, also in its store, or write its entry by hand',
       );
     }
     const apiPath = kvVersion === 2 ? `${mount}/data/${name}` : this.path;

@@ -10,7 +10,7 @@ import { parseManifest } from '../inject/manifests.ts';
 import { loadOptions } from '../setup/options/load-options.ts';
 import { SetupError } from '../setup/options/options.ts';
 import { convertAll } from './conversion.ts';
-import { filesOf, GRANTS_FILE, hasOtherEntry } from './files.ts';
+import { filesOf, hasOtherEntry } from './files.ts';
 import { missingAccess } from './grants.ts';
 import { ESO, LeftError, nameOf, Objects, VSO } from './objects.ts';
 import { earlierIn, NOTHING_EARLIER, writeAll } from './output-folder.ts';
@@ -56,10 +56,7 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
     const { outputDir, add = false, force = false } = command;
     const access = missingAccess(converted, layout);
     const earlier = add ? earlierIn(outputDir, objects.all, deps.readFile) : NOTHING_EARLIER;
-    const files = filesOf(converted, access, layout.registry, earlier);
-    // Objects that no longer convert must leave the lists, even if nothing else changes.
-    if (converted.length === 0) files.delete(GRANTS_FILE);
-    writeAll(outputDir, files, add || force);
+    writeAll(outputDir, filesOf(converted, access, layout.registry, earlier), add || force);
     const kept = converted
       .filter((one) => hasOtherEntry(one, earlier))
       .map(({ object }) => [nameOf(object), 'other-entry'] as const);

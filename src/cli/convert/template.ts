@@ -15,7 +15,7 @@ import type { KeySource } from './kv-secret.ts';
 import { LeftError } from './objects.ts';
 
 const SAME_NAME =
-  'and or not eq ne lt le gt ge len index print println printf urlquery html contains join trimPrefix trimSuffix dict list get squote nindent';
+  'and or not eq ne lt le gt ge len index print println printf urlquery html contains join trimPrefix trimSuffix dict list get squote nindent splitList first';
 
 /** Each of ours gives the same result as Sprig's, or fails. The arguments follow the first word. */
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([

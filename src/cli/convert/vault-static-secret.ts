@@ -98,7 +98,8 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
   const from = chosen === undefined ? [secret.source] : [];
   const isWhole = chosen === undefined || keys.has('_raw');
   const reads = [{ secret, parts: isWhole ? undefined : [...chosen, ...templates.values()] }];
-  return { name, type, labels, annotations, from, keys, reads, differences };
+  const valuesLike = 'vault-secrets-operator';
+  return { name, type, labels, annotations, from, keys, valuesLike, reads, differences };
 }
 
 /** Adds the templates and filters of the SecretTransformations to the object's own. */

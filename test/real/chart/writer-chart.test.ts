@@ -126,6 +126,12 @@ test('if-equal gives an older image no permission to take a Secret over', async 
   await assert.rejects(entryWith('false'), /takeOver/);
 });
 
+test('valuesLike reaches the writer', async () => {
+  const like = { valuesLike: 'vault-secrets-operator' };
+  const objects = await rendered(WRITER_CHART, { secrets: { db: { ...DB, ...like } } });
+  assert.partialDeepStrictEqual(entriesIn(theOnly('ConfigMap', objects)), [like]);
+});
+
 test('a required user and group apply to the whole pod', async () => {
   const ids = { runAsUser: 1_000_650_000, runAsGroup: 10_001 };
   const objects = await rendered(WRITER_CHART, { podSecurityContext: { ...ids, fsGroup: null } });

@@ -44,7 +44,7 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
   "argocd.argoproj.io/compare-options" "IgnoreExtraneous" -}}
 {{- /* The image of 1.0.0-rc.1 reads any text in takeOver as true, so if-equal has a field of its own. */ -}}
 {{- $takeOver := ternary (dict "takeOver" false "takeOverIfEqual" true) (dict "takeOver" (default false .takeOver)) (eq (toString .takeOver) "if-equal") -}}
-{{- $entries = append $entries (merge $takeOver (dict
+{{- $entries = append $entries (merge $takeOver (pick . "valuesLike") (dict
   "name" $name
   "list" (printf "%s/%s" $.Release.Namespace (include "vault-secrets.name" $))
   "namespaces" (default (list $.Release.Namespace) .namespaces)

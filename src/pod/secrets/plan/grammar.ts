@@ -34,6 +34,8 @@ export interface SecretSource extends RequestedSecret {
   readonly base64: boolean;
   /** Whether the line is `A, B = PATH`, which takes the field from the name of the variable. */
   readonly isListed?: boolean;
+  /** Turns the value of `field` into text, in place of `formatField`. */
+  readonly format?: (field: string, value: unknown) => string;
 }
 
 export interface ParsedSecrets {

@@ -32,10 +32,15 @@ const TOP_LEVEL_DOT = new Missing(
 
 /**
  * Evaluates a parsed template. The result is a byte string, with one character for each byte.
+ * @param noValue what to print for a null or a missing field, which is otherwise an error
  * @throws TemplateProblem, and whatever `callExternal` throws
  */
-export function evaluateTemplate(nodes: readonly Node[], callExternal: CallExternal): string {
-  const evaluation = new Evaluation(callExternal);
+export function evaluateTemplate(
+  nodes: readonly Node[],
+  callExternal: CallExternal,
+  noValue?: string,
+): string {
+  const evaluation = new Evaluation(callExternal, noValue);
   evaluation.run(nodes, TOP_LEVEL_DOT);
   return evaluation.output;
 }
@@ -46,10 +51,12 @@ class Evaluation {
   readonly #variables: { readonly name: string; value: Value }[] = [
     { name: '$', value: TOP_LEVEL_DOT },
   ];
+  readonly #noValue: string | undefined;
   #steps = 0;
 
-  constructor(callExternal: CallExternal) {
+  constructor(callExternal: CallExternal, noValue: string | undefined) {
     this.#callExternal = callExternal;
+    this.#noValue = noValue;
   }
 
   /**
@@ -80,7 +87,8 @@ class Evaluation {
   #print(pipe: Pipe, dot: Value): void {
     const value = this.#pipe(pipe, dot);
     if (pipe.variables.length > 0) return;
-    this.#write(print(requireValue(value, pipe.offset)), pipe.offset);
+    const standIn = value === null || value instanceof Missing ? this.#noValue : undefined;
+    this.#write(standIn ?? print(requireValue(value, pipe.offset)), pipe.offset);
   }
 
   #ifOrWith({ kind, pipe, body, otherwise }: Block, dot: Value): Jump {

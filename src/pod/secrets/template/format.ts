@@ -169,6 +169,11 @@ export function toJson(value: Value, lineBreak = ''): string {
   return `{${joined([...value].map(([key, item]) => toJson(key) + colon + toJson(item, inner)))}}`;
 }
 
+/** Also escapes `<`, `>` and `&`, as Go's JSON encoder does by default. */
+export function toGoJson(value: Value, lineBreak = ''): string {
+  return toJson(value, lineBreak).replace(/[<>&]/g, unicodeEscape);
+}
+
 /** Formats a value as Go's YAML library does, except that long lines are not folded. */
 export function toYaml(value: Value, lineBreak = '\n'): string {
   const inner = `${lineBreak}  `;

@@ -4,7 +4,7 @@
  */
 
 import { hash } from 'node:crypto';
-import { print, printAll, printf, quote, toJson, toYaml, unicodeEscape } from './format.ts';
+import { print, printAll, printf, quote, toGoJson, toJson, toYaml } from './format.ts';
 import {
   fromByteString,
   fromJson,
@@ -57,8 +57,8 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   printf,
   urlquery: (...values) => escapeUrl(printAll(values)),
   html: stringFunction((text) => text.replace(/["'&<>]/g, (found) => `&${HTML_ENTITIES[found]};`)),
-  toJSON: fixedArity((value) => escapeHtmlInJson(toJson(value))),
-  toJSONPretty: fixedArity((value) => escapeHtmlInJson(toJson(value, '\n'))),
+  toJSON: fixedArity((value) => toGoJson(value)),
+  toJSONPretty: fixedArity((value) => toGoJson(value, '\n')),
   toUnescapedJSON: fixedArity((value) => toJson(value)),
   toUnescapedJSONPretty: fixedArity((value) => toJson(value, '\n')),
   toYAML: fixedArity((value) => toYaml(value)),
@@ -89,7 +89,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   modulo: integerFunction((a, b) => a % b),
 };
 
-/** Vault Agent lacks these. `convert` needs them for the operators' templates, where the first five are Sprig's. */
+/** Vault Agent lacks these. `convert` needs them for the operators' templates, where all but the last two are Sprig's. */
 export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   list: (...items) => items,
   dict(...items) {
@@ -105,6 +105,13 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
   nindent: fixedArity((spaces, text) =>
     join(['', ...stringOf(text).split('\n')], `\n${' '.repeat(nonNegativeIntegerOf(spaces))}`),
   ),
+  splitList: stringFunction((separator, text) =>
+    separator === '' ? Array.from(fromByteString(text), toByteString) : text.split(separator),
+  ),
+  first: fixedArity((list) => {
+    if (isList(list)) return list[0] ?? null;
+    throw new TemplateProblem(`takes a list, not ${kindOf(list)}`);
+  }),
   textFields: (...maps) =>
     sortedMap(maps.flatMap((map) => [...mapOf(map)]).map(([name, value]) => [name, asText(value)])),
   prefixKeys: fixedArity((prefix, map) =>
@@ -124,7 +131,7 @@ function mapOf(value: Value): ReadonlyMap<string, Value> {
 
 /** A field's value as a Secret holds it. */
 function asText(value: Value): string {
-  return value === null ? '' : (textOf(value) ?? escapeHtmlInJson(toJson(value)));
+  return value === null ? '' : (textOf(value) ?? toGoJson(value));
 }
 
 /** Wraps a function so that it rejects calls with the wrong number of arguments. */
@@ -251,11 +258,6 @@ const HTML_ENTITIES: Record<string, string> = {
   '<': 'lt',
   '>': 'gt',
 };
-
-/** Escapes `<`, `>` and `&`, as Go's JSON encoder does by default. */
-function escapeHtmlInJson(json: string): string {
-  return json.replace(/[<>&]/g, unicodeEscape);
-}
 
 function escapeUrl(text: string): string {
   return text.replace(/[^\w.~-]/g, (byte) => {

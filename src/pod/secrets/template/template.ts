@@ -28,6 +28,8 @@ export interface Template {
   readonly nodes: readonly Node[];
   /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
   readonly requests: readonly SecretRequest[];
+  /** What to print for a null or a missing field, which is otherwise an error. */
+  readonly noValue?: string | undefined;
 }
 
 /** Thrown if a template is invalid, or if a secret lacks a field that it uses. The message never contains a secret. */
@@ -87,7 +89,7 @@ export function parseTemplate(
  * @throws TemplateError, and whatever `read` throws
  */
 export async function renderTemplate(
-  { source, nodes }: Template,
+  { source, nodes, noValue }: Template,
   read: ReadSecret,
   environment: Environment = {},
   warn?: (request: SecretRequest, message: string) => void,
@@ -109,7 +111,7 @@ export async function renderTemplate(
       // The evaluator's strings hold one byte per character, and the latin1 encoding keeps those bytes unchanged.
       const content = withPosition(
         source,
-        () => Buffer.from(evaluateTemplate(nodes, callExternal), 'latin1'),
+        () => Buffer.from(evaluateTemplate(nodes, callExternal, noValue), 'latin1'),
         secrets,
       );
       for (const [request, data] of secrets)

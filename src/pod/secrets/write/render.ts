@@ -40,11 +40,11 @@ export class MissingFieldError extends UnusableSecretError {
 export function renderSecret(
   path: string,
   mode: number | undefined,
-  { field, only, base64 }: SecretSource,
+  { field, only, base64, format = formatField }: SecretSource,
   data: Fields,
 ): RenderedFile[] {
   if (field !== undefined) {
-    const text = formatField(field, fieldOf({ ...fullChainOf(data), ...data }, field));
+    const text = format(field, fieldOf({ ...fullChainOf(data), ...data }, field));
     return [{ path, mode, content: base64 ? decodeBase64(text, field) : text }];
   }
   const fields = only === undefined ? data : pick(data, only);

@@ -128,6 +128,10 @@ test("an ExternalSecret's templates give what they give with Sprig, where every 
     '{{ $a := .user }}{{ if eq $a "x" }}1{{ else if contains "ho" $a }}{{ $a = 2 }}{{ end }}{{ $a }}':
       '2',
     '{{ `{{ text }}` }}': '{{ text }}',
+    '{{ .password | splitList " " | first }} {{ splitList "," " a,, " | toJson }}':
+      'a<b [" a",""," "]',
+    '{{ splitList "," "" | toJson }} {{ splitList "" "aé" | toJson }} {{ first list | toJson }}':
+      '[""] ["a","é"] null',
   };
   await assertResults(cases, (data) =>
     externalSecret({ dataFrom: [extract('db')], ...templated(data) }),
@@ -174,6 +178,7 @@ test("a VaultStaticSecret's templates treat absent fields and JSON's types as Go
       '{{ eq (get .Secrets "absent") "" }} {{ get .Secrets "none" | toJson }}': 'true null',
       '{{ get .Secrets "map" }}': 'map[a:< b:[1 <nil>]]',
       '{{ .Secrets.list }}': '[a 1]',
+      '{{ get .Secrets "none" }} {{ .Secrets.absent }}': '<no value> <no value>',
       '{{ get .Secrets "off" }} {{ get .Secrets "zero" }}': 'false 0',
       '{{ .Secrets.absent | default 1 }}{{ .Secrets.none | default 2 }}': '12',
       '{{ .Secrets.off | default 1 }}{{ .Secrets.zero | default 2 }}': '10',
@@ -187,6 +192,20 @@ test("a VaultStaticSecret's templates treat absent fields and JSON's types as Go
       );
     },
   );
+});
+
+test("a VaultStaticSecret's fields that are not strings become Go's JSON", async () => {
+  const map = '{"a":"\\u003c","b":[1,null]}';
+  const fieldsWith = (filter: object) =>
+    secretOf(staticSecret({ excludeRaw: true, ...filter }, { path: 'typed' }));
+  assert.deepEqual(await fieldsWith({}), {
+    none: 'null',
+    zero: '0',
+    off: 'false',
+    map,
+    list: '["a",1]',
+  });
+  assert.deepEqual(await fieldsWith({ includes: ['^(none|map)$'] }), { none: 'null', map });
 });
 
 test('a template keeps its lines, comments and trim markers in a block', async () => {
