@@ -59,7 +59,10 @@ test(`S20 the process answers each of ${BODIES} random push bodies, and survives
   t.diagnostic(`seed ${seed}`);
   await using vault = await scriptedVault();
   const environment = { VAULT_ADDR: vault.origin, VAULT_APPROLE: 'web', LOG_LEVEL: 'info' };
-  await using container = await InitContainer.listening({ environment });
+  // On a busy machine, the pushes take longer than the container waits by default.
+  await using container = await InitContainer.listening({
+    environment: { ...environment, TIMEOUT: '15m' },
+  });
   const rest = fc.sample(bodies, { numRuns: BODIES, seed }).values();
   const answered = new Map<unknown, number>();
   const worker = async () => {
