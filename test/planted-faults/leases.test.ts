@@ -3,12 +3,6 @@ import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
 noticedBy('simulation/leases', { SEEDS: '12' }, [
   {
-    title: 'starts with a saved secret that is dead',
-    file: 'src/pod/secrets/secret-files.ts',
-    from: 'isNewPod || run.hasWritten',
-    to: 'true',
-  },
-  {
     title: 'lets an app restart with a dead secret',
     file: 'src/pod/credential/app-gate.ts',
     from: 'isOpen ? TARGETS[this.#link] : BROKEN',
@@ -29,6 +23,12 @@ noticedBy('simulation/leases', { SEEDS: '12' }, [
 ]);
 
 noticedBy('unit/pod/dead-secrets', {}, [
+  {
+    title: 'keeps a saved secret that is dead',
+    file: 'src/pod/secrets/secret-files.ts',
+    from: 'isNewPod || run.hasWritten',
+    to: 'true',
+  },
   {
     title: "doesn't ask whether a saved lease was revoked",
     file: 'src/pod/secrets/restored-outputs.ts',
