@@ -32,6 +32,8 @@ test('a controller serves a pod and writes its Event, and the doctor works, alth
     const events = await plane.request('GET', '/api/v1/namespaces/shop/events');
     return JSON.stringify(events).includes('VaultSecretDelivered');
   });
+  // A running controller could take the turn that leads to the bad server.
+  await controller.stop();
   front.turnTo(0);
   const { findings } = await examined(home, { environment });
   assertFinds(findings, /^warning kubernetes\.api: one node .* works, but not another/);
@@ -39,7 +41,6 @@ test('a controller serves a pod and writes its Event, and the doctor works, alth
     findings.filter((one) => one.includes('etcdserver')),
     [],
   );
-  await controller.stop();
   assert.ok(bad.requests.length > 0);
   assert.ok(bad.requests.length <= bad.connections(), 'no connection to it is used twice');
 });
