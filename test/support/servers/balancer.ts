@@ -1,5 +1,10 @@
 import dns, { type LookupAddress } from 'node:dns';
-import { connect, type Socket } from 'node:net';
+import {
+  connect,
+  getDefaultAutoSelectFamilyAttemptTimeout,
+  type Socket,
+  setDefaultAutoSelectFamilyAttemptTimeout,
+} from 'node:net';
 import type { TestContext } from 'node:test';
 import { type Peer, tcpPeer } from './tls-peer.ts';
 
@@ -55,6 +60,10 @@ export async function nameWithAddresses(
   t.mock.method(dns, 'lookup', (_: string, __: object, done: Done) =>
     setImmediate(done, null, addresses),
   );
+  // Node turns to the next address after 250 ms, even if this process was only waiting for the CPU.
+  const usualMs = getDefaultAutoSelectFamilyAttemptTimeout();
+  setDefaultAutoSelectFamilyAttemptTimeout(60_000);
+  t.after(() => setDefaultAutoSelectFamilyAttemptTimeout(usualMs));
   return `http://nodes.test:${port}`;
 }
 
