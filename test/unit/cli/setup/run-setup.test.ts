@@ -7,13 +7,13 @@ import { after, test } from 'node:test';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../../../src/bin/command-line/subcommands.ts';
 import { runSetup, shortClusterName } from '../../../../src/cli/setup/run-setup.ts';
-import { systemClock } from '../../../../src/shared/base/clock.ts';
 import type { Environment } from '../../../../src/shared/base/user-text.ts';
 import { FinalKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { answering } from '../../../support/doctor/answering-client.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { webProxyTo } from '../../../support/servers/web-proxy.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const UID = '3f9a1c07-52be-4f0e-9d53-0a6c1f3e7b42';
 const { publicKeyPem } = tokenIssuer();
@@ -62,7 +62,7 @@ async function setUp(
     variables,
     readFile,
     connect: () => answering(...cluster),
-    clock: systemClock,
+    clock: virtualClock(),
     print: (text) => (script += text),
     complain: (text) => (said += text),
   });

@@ -34,7 +34,7 @@ async function twoNodes(t: TestContext, reaction: Reaction, { byDns = false } = 
   const failovers: string[] = [];
   const vault = createVaultClient(
     { address, onFailover: ({ detail }) => failovers.push(detail) },
-    systemClock,
+    virtualClock(),
   );
   t.after(() => Promise.all([bad, good, front].map((one) => one[Symbol.asyncDispose]())));
   const counts = () => [bad.requests.length, good.requests.length];
