@@ -1,20 +1,21 @@
+/** Gossip members on real sockets and in real time. A member that is short of CPU declares no other failed, so this is no unit test. */
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import type { NodeRules } from '../../../../../../src/controller/raft/gossip/node/local-member.ts';
-import type { Keyring } from '../../../../../../src/controller/raft/gossip/wire/keyring.ts';
+import type { NodeRules } from '../../src/controller/raft/gossip/node/local-member.ts';
+import type { Keyring } from '../../src/controller/raft/gossip/wire/keyring.ts';
 import {
   aGossipKey,
   aLiveNode,
   type LiveNode,
   LOOPBACK,
   tagged,
-} from '../../../../../support/raft/gossip/live-node.ts';
-import { freePort } from '../../../../../support/real/process/free-port.ts';
-import { until, within } from '../../../../../support/until.ts';
-import { virtualClock } from '../../../../../support/virtual-clock.ts';
+} from '../support/raft/gossip/live-node.ts';
+import { freePort } from '../support/real/process/free-port.ts';
+import { until, within } from '../support/until.ts';
+import { virtualClock } from '../support/virtual-clock.ts';
 
 /** Fast rules that a loaded machine can still follow. */
 const QUICK: Partial<NodeRules> = {
