@@ -1,8 +1,9 @@
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PODS, SERVERS } from '../support/network/network.ts';
 import { until } from '../support/until.ts';
 import { ENGINE, expectWays } from './rig/election.ts';
-import { underLoad, WARM } from './rig/load.ts';
+import { underLoad } from './rig/load.ts';
 import type { Node } from './rig/node.ts';
 import { cluster } from './rig/shared-cluster.ts';
 import { onStage, type Stage } from './rig/stage.ts';
@@ -46,9 +47,15 @@ for (const [what, lost, cut] of CUTS) {
       await cut(stage, leader);
       const says = new RegExp(`"reason":"${lost}".*"successor":"m\\d+"`);
       await until('it steps aside', () => says.test(leader.printed), STEPS_ASIDE_WITHIN_MS);
-      await stage.crowd.serves(WARM);
+      stage.crowd.stopArriving();
+      await stage.crowd.serves();
+      // The pods that have waited can take all of a small machine's CPU, which causes another Raft election.
+      const handedOver = stage.figures();
+      expectWays(handedOver, { lease: /^free unfit$/, raft: /^free( (free|superseded))+$/ });
+      assert.notEqual(await stage.leader(), leader);
+      await underLoad(stage);
       await stage.harm.repair(leader);
       await until('it is fit', () => leader.printed.includes('is fit to lead again'));
-      expectWays(await stage.end(), { lease: /^free unfit$/, raft: /^free (free|superseded)$/ });
+      assert.deepEqual((await stage.end()).ways, handedOver.ways);
     }));
 }
