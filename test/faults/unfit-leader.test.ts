@@ -52,7 +52,8 @@ for (const [what, lost, cut] of CUTS) {
       // The pods that have waited can take all of a small machine's CPU, which causes another Raft election.
       const handedOver = stage.figures();
       expectWays(handedOver, { lease: /^free unfit$/, raft: /^free( (free|superseded))+$/ });
-      assert.notEqual(await stage.leader(), leader);
+      const leaders = handedOver.takeovers.map(({ write }) => write.by);
+      assert.equal(leaders.lastIndexOf(leader.name), 0, leaders.join(', '));
       await underLoad(stage);
       await stage.harm.repair(leader);
       await until('it is fit', () => leader.printed.includes('is fit to lead again'));
