@@ -34,7 +34,7 @@ async function twoServers(t: TestContext, reaction: Reaction, { byDns = false } 
   );
   const access = { server, tls: {}, token: undefined, headers: {} };
   const credentials = { access: async () => access, refused: () => {} };
-  return { bad, credentials, kube: createKubeClient(credentials, systemClock) };
+  return { bad, credentials, kube: createKubeClient(credentials, virtualClock()) };
 }
 
 const behind = (byDns: boolean) => (byDns ? 'under one name' : 'behind a load balancer');
