@@ -135,8 +135,10 @@ function buildArguments(source: GoSource, output: string): string[] {
   const ldflags = ['-s', '-w', ...stamps].join(' ');
   const tags = source.tags ? [`-tags=${source.tags.join(',')}`] : [];
   const modfile = source.modfile ? [`-modfile=${source.modfile}`] : [];
-  // The standard library keeps the usual flags, so that it comes from Go's cache.
-  const gcflags = source.isUnoptimized ? ['-gcflags=all=-N -l -dwarf=false', '-gcflags=std='] : [];
+  // The linker drops the debugging information, which would only cost time and space in Go's cache.
+  // The standard library keeps the usual flags, so that all builds share it.
+  const compiler = source.isUnoptimized ? '-N -l -dwarf=false' : '-dwarf=false';
+  const gcflags = [`-gcflags=all=${compiler}`, '-gcflags=std='];
   const options = ['-trimpath', `-ldflags=${ldflags}`, ...gcflags, ...tags, ...modfile];
   return ['build', ...options, '-o', output, source.package];
 }
