@@ -54,13 +54,6 @@ export const DELIBERATE: readonly DeliberateDifference[] = [
       'rc.1 called a pod served although its NetworkPolicy keeps it from getting its secrets.',
   },
   {
-    subjects: ['check'],
-    input: /^networkPolicy: .*\.ports\[\]\.\w+ = "\$/,
-    outcome: /^1, and now 0/,
-    reason: 'a wrong result was corrected',
-    because: 'rc.2 took a placeholder for a closed port.',
-  },
-  {
     subjects: ['kubernetes-vault', 'vault-secrets'],
     input:
       /^((injection\.)?resources\.\S+|imagePullSecrets\[\]\.name|extraEnv\[\]\.value) = ([[{]|true$|1$)/,
