@@ -9,6 +9,12 @@ updates:
     # Compromised releases are usually withdrawn within days. Security updates do not wait.
     cooldown:
       default-days: 7
+    # Otherwise it would offer the newest major version of Node.js, and no patch of the pinned one.
+    ignore:
+      - dependency-name: node-linux-*
+        update-types: [version-update:semver-major]
+      - dependency-name: '@types/node'
+        update-types: [version-update:semver-major]
     groups:
       node:
         patterns: [node-linux-*, '@types/node']

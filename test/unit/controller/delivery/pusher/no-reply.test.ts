@@ -63,7 +63,7 @@ const UPGRADE = 'HTTP/1.1 101 Switch\r\nconnection: upgrade\r\nupgrade: x\r\n\r\
 
 const UNANSWERED: readonly [what: string, typeof greetingPeer, (socket: TLSSocket) => void][] = [
   ['resets before it has read the push', greetingPeer, reset],
-  ['closes before it has read the push', greetingPeer, (socket) => socket.end()],
+  ['closes before it has read the push', greetingPeer, (socket) => socket.resume().end()],
   ['resets when it has read the push', tlsPeer, reset],
   ['closes when it has read the push', tlsPeer, (socket) => socket.end()],
   ['answers no HTTP', tlsPeer, (socket) => socket.end('SSH-2.0-OpenSSH\r\n')],
