@@ -94,6 +94,7 @@ const FUNCTIONS = {
   'list.flatten(): list': (list: unknown[]) => list.flat(),
   'list.distinct(): list': (list: unknown[]) => [...new Set(list)],
   'list.sort(): list': (list: string[]) => list.toSorted(),
+  // biome-ignore lint/complexity/useMathMinMax: Math.max throws on a bigint
   'list.max(): int': (list: bigint[]) => list.reduce((max, item) => (item > max ? item : max)),
   'quantity(string): double': quantity,
   'double.isGreaterThan(double): bool': (a: number, b: number) => a > b,

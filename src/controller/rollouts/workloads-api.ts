@@ -38,12 +38,7 @@ import { readVersionsAnnotation } from './versions-annotation.ts';
  * Argo Rollout takes its template from another object.
  */
 export type BlockingSetting =
-  | 'paused'
-  | 'recreate'
-  | 'on-delete'
-  | 'partition'
-  | 'not-asked'
-  | 'workload-ref';
+  'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked' | 'workload-ref';
 
 export interface WorkloadFacts {
   readonly uid: string;

@@ -17,12 +17,7 @@ export interface RaftMember {
 }
 
 export type MemberAction =
-  | 'bootstrap'
-  | 'add-nonvoter'
-  | 'add-voter'
-  | 'transfer'
-  | 'snapshot'
-  | 'apply';
+  'bootstrap' | 'add-nonvoter' | 'add-voter' | 'transfer' | 'snapshot' | 'apply';
 
 export interface MemberStatus {
   readonly role: 'Follower' | 'Candidate' | 'Leader' | 'Shutdown';

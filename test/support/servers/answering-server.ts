@@ -15,8 +15,7 @@ export interface RecordedRequest {
 
 /** The answer: status, body and headers, or a function that gets the connection. */
 export type Reaction =
-  | { status: number; body?: string; headers?: Record<string, string> }
-  | ((socket: Socket) => void);
+  { status: number; body?: string; headers?: Record<string, string> } | ((socket: Socket) => void);
 
 export interface AnsweringServer extends AsyncDisposable {
   readonly origin: string;

@@ -3,15 +3,7 @@
  * increases it.
  */
 export type Message =
-  | Ping
-  | IndirectPing
-  | Ack
-  | Nack
-  | Suspect
-  | Alive
-  | Dead
-  | User
-  | ProtocolError;
+  Ping | IndirectPing | Ack | Nack | Suspect | Alive | Dead | User | ProtocolError;
 
 /** A ping for `node`. Other members do not answer it. */
 export interface Ping {

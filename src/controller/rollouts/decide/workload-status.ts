@@ -33,11 +33,7 @@ export type SecretWarning = Cause<
 >;
 
 export type StuckReason =
-  | 'pod-unready'
-  | 'pod-not-running'
-  | 'pod-to-delete'
-  | 'no-new-pod'
-  | 'unpromoted';
+  'pod-unready' | 'pod-not-running' | 'pod-to-delete' | 'no-new-pod' | 'unpromoted';
 
 /** Why a workload's revisions are not in its namespace's ConfigMap, so that all of its new pods read the latest versions. */
 export type RecordProblem = Cause<'not-recorded' | 'record-full'>;

@@ -11,13 +11,7 @@ import { MsgpackError } from '../../msgpack/reader.ts';
  * - `malformed`: anything else.
  */
 export type WireFault =
-  | 'label'
-  | 'unreadable'
-  | 'replayed'
-  | 'checksum'
-  | 'too-large'
-  | 'unknown-type'
-  | 'malformed';
+  'label' | 'unreadable' | 'replayed' | 'checksum' | 'too-large' | 'unknown-type' | 'malformed';
 
 /** Received bytes are invalid. They are dropped, and counted by `fault`. */
 export class GossipWireError extends Error {
