@@ -30,7 +30,7 @@ defaults:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 180 # with an empty cache
     container:
       # tools/servers unpacks packages of Debian 12.
       image: node:24-bookworm
@@ -62,7 +62,7 @@ jobs:
         uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
           path: ~/.cache/kubernetes-vault/servers
-          key: bookworm-${{ runner.arch }}-${{ inputs.servers }}-${{ hashFiles('tools/servers/**', 'tools/supply.json') }}
+          key: bookworm-${{ runner.arch }}-${{ inputs.servers }}-${{ hashFiles('tools/servers/**', 'tools/supply.json', 'test/support/former/**') }}
       - name: Obtain the servers
         run: make "$SERVERS"
       # Before the tests, so that a failed or cancelled run keeps what it has built.
@@ -72,7 +72,10 @@ jobs:
         with:
           path: ~/.cache/kubernetes-vault/servers
           key: ${{ steps.restore.outputs.cache-primary-key }}
+      - name: Free the disk of Go's caches
+        run: rm -rf ~/.cache/go-build ~/go
       - name: Run the tests
+        timeout-minutes: 60
         run: bash -c "$COMMAND"
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

@@ -19,24 +19,39 @@ jobs:
       servers: servers-node
       command: .ci/run
 
-  long:
+  # Fills the cache once, so that no part has to build a server.
+  servers:
     uses: ./.github/workflows/in-debian.yml
     with:
-      servers: servers-node
-      # It obtains an older Kubernetes and Helm 3.
-      micromamba: true
-      # That step has a job of its own.
-      command: make test-long WITHOUT=test-claims
-      report: e2e-report-long
+      servers: servers-long
+      command: df -h .
+      report: e2e-report-servers
 
-  claims:
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        run: echo "names=$(make long-parts | jq --raw-input --compact-output 'split(" ")')" >> "$GITHUB_OUTPUT"
+
+  long:
+    needs: [servers, parts]
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
     uses: ./.github/workflows/in-debian.yml
     with:
-      servers: openbao
-      # It obtains Vault 2, OpenTofu and the Terraform provider.
+      servers: servers-long
+      # Some parts obtain Vault 2, OpenTofu, an older Kubernetes or Helm 3.
       micromamba: true
-      command: make test-claims
-      report: e2e-report-claims
+      command: make test-long PART=${{ matrix.part }}
+      report: e2e-report-${{ matrix.part }}
 
   vault:
     runs-on: ubuntu-24.04

@@ -34,8 +34,6 @@ E2E_IPV6=1            the cluster has only IPv6; set it for every command
 `;
 
 const TESTS = join(import.meta.dirname, '..', '*.test.ts');
-/** These need older programs, which `make e2e-older` chooses. */
-const OLDER_TESTS = join(import.meta.dirname, '..', 'older-*');
 const REPORTER = `--test-reporter=${join(import.meta.dirname, '../../tools/file-times.ts')}`;
 const another = anotherCluster();
 
@@ -117,7 +115,7 @@ async function test(files: readonly string[]): Promise<number> {
 
 async function testOn(files: readonly string[]): Promise<number> {
   await loadAll([]);
-  const chosen = files.length > 0 ? files : globSync(TESTS, { exclude: [OLDER_TESTS] });
+  const chosen = files.length > 0 ? files : globSync(TESTS);
   return run([process.execPath, '--test', '--test-concurrency=1', REPORTER, ...chosen]);
 }
 

@@ -1,4 +1,4 @@
-/** One address leads to a Vault that works and to one that is sealed. e2e/sealed-node.test.ts has a real cluster of three. */
+/** One address leads to a Vault that works and to one that is sealed. e2e/long/network/sealed-node.test.ts has a real cluster of three. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assertFinds, type Diagnosis, examined } from '../support/installation/doctor.ts';

@@ -33,6 +33,7 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'runc',
     'ptp',
     'host-local',
+    'docker-registry',
     'pause',
     'etcd',
     'kube-apiserver',
@@ -59,6 +60,8 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   ],
   /** For `make e2e` and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
+  /** For the long tests of GitOps. */
+  flux: ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'],
   /** For `make images`. */
   images: ['buildah'],
 };

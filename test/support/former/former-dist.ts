@@ -1,5 +1,5 @@
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, globSync, mkdirSync, renameSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { untar } from '../../../tools/images/engine/archive.ts';
 import { cacheFolder, isExecutable } from '../../../tools/servers/cache.ts';
 import { placeAtOnce } from '../../../tools/servers/place.ts';
@@ -23,6 +23,12 @@ export const FIRST_RELEASE: Release = {
   commit: '0f07ac94e2eb600201bca89f958b5f1436ed6e96',
 };
 
+/** The last version whose pods report no leases, and whose writers report no changes. */
+export const BEFORE_LEASE_REPORTS: Release = {
+  version: '1.0.0-rc.2',
+  commit: '607afa4a1e3b76cd70ce34e5cbd023bac41ed9f5',
+};
+
 /**
  * The folder with the programs of a release, by default the previous one. If they are missing, builds them from git
  * with the libraries of its own lock file.
@@ -35,6 +41,22 @@ export async function formerDist(release: Release = former): Promise<string> {
     await placeAtOnce(target, (content, scratch) => buildFormer(release, content, scratch));
   }
   return target;
+}
+
+/** The archives of the previous release's images. If they are missing, builds them by its own `make images`. */
+export async function formerImages(): Promise<string[]> {
+  const target = `${await formerDist()}-images`;
+  if (!existsSync(target)) {
+    await placeAtOnce(target, async (content, scratch) => {
+      const cwd = await formerCheckout(former, scratch);
+      const settings = ['ENGINE=buildah', `REVISION=${former.commit}`];
+      const built = await run('make', ['images', ...settings], { cwd });
+      if (!built.ok) throw new Error(`make images failed for ${former.version}: ${built.tail}`);
+      for (const archive of globSync(join(cwd, 'dist/images/*.tar')))
+        renameSync(archive, join(content, basename(archive)));
+    });
+  }
+  return globSync(join(target, '*.tar'));
 }
 
 /**

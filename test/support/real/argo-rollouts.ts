@@ -5,7 +5,7 @@ import type { Plane } from './plane.ts';
 export const ROLLOUT_DEFINITION =
   '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/rollouts.argoproj.io';
 
-/** A stand-in for Argo's CRD, with its subresources and one default. e2e/argo-rollouts.test.ts has the real one. */
+/** A stand-in for Argo's CRD, with its subresources and one default. e2e/long/rollouts/argo-rollouts.test.ts has the real one. */
 export async function defineRollouts(kube: Plane): Promise<void> {
   const definition = definitionOf('Rollout');
   const open = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };

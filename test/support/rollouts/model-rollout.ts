@@ -2,7 +2,7 @@ import type { KubeObject } from '../chart/rendered-chart.ts';
 import { ModelWorkload } from './model-workload.ts';
 
 /**
- * An Argo Rollout with one step, at which it pauses until it is promoted. e2e/argo-rollouts.test.ts has the real
+ * An Argo Rollout with one step, at which it pauses until it is promoted. e2e/long/rollouts/argo-rollouts.test.ts has the real
  * controller.
  */
 export class ModelRollout extends ModelWorkload {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -28,6 +28,49 @@ test('timed steps stop at the first failure, fail with it, and list their times'
   await assert.rejects(steps, {
     stdout: /\d:\d\d {2}make good\n +\d:\d\d {2}make bad FAILED\n +\d:\d\d {2}in all\n$/,
   });
+});
+
+test('with --keep-going, the steps after a failure run, and the whole still fails', async () => {
+  const folder = new ScratchFolder('timed-make');
+  folder.write('Makefile', 'last:\n\t@true\nbad:\n\t@false\n');
+  const args = ['--keep-going', 'bad', 'last'];
+  await assert.rejects(execute(join(ROOT, 'tools/timed-make'), args, { cwd: folder.path, env }), {
+    stdout: /make bad FAILED\n +\d:\d\d {2}make last\n/,
+  });
+});
+
+/** The commands that make would run. */
+async function plan(...args: string[]): Promise<string> {
+  return (await execute('make', ['--dry-run', ...args], { cwd: ROOT, env })).stdout;
+}
+
+test('each test file belongs to make ci or to a part of the long tests', async () => {
+  const [, steps = ''] = /--keep-going (.*)/.exec(await plan('test-long')) ?? [];
+  const words = (await plan('ci', ...steps.split(' '))).split(/[\s']+/);
+  const planned = globSync(
+    words.filter((word) => word.endsWith('.test.ts')),
+    { cwd: ROOT },
+  );
+  // The unit tests' runner finds its files by itself.
+  const all = globSync('{test,e2e}/**/*.test.ts', { cwd: ROOT, exclude: ['test/unit/**'] });
+  assert.deepEqual(planned.toSorted(), all.toSorted());
+});
+
+test('a mistyped part is refused with the names of the parts', async () => {
+  await assert.rejects(plan('test-long', 'PART=gitop'), /no part gitop, only .*\bgitops\b/);
+});
+
+test('the tests begin by naming all that the machine lacks', async () => {
+  const folder = new ScratchFolder('preflight');
+  const link = 'for name in uname grep id; do ln -s "$(command -v $name)" .; done';
+  await execute('sh', ['-c', link], { cwd: folder.path });
+  const OS_RELEASE = folder.write('os-release', 'VERSION_CODENAME=noble\n');
+  const check = (level: string) =>
+    execute(join(ROOT, 'tools/preflight'), [level], { env: { PATH: folder.path, OS_RELEASE } });
+  await assert.rejects(check('test'), { stderr: /missing: openssl.*\nmissing: Python.*\n$/ });
+  await assert.rejects(check('ci'), { stderr: /openssl.*Debian 12.*iproute2.*chromium/s });
+  assert.match(await plan('test'), /^tools\/preflight test\n/);
+  assert.match(await plan('ci'), /^tools\/preflight ci\n/);
 });
 
 test('the report with the times of the files names each file, and still fails with a test', async () => {

@@ -1,4 +1,4 @@
-/** test/integration/setup/doctor-access.test.ts compares the same decisions with those of real servers. */
+/** test/integration/long/claims/doctor-access.test.ts compares the same decisions with those of real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

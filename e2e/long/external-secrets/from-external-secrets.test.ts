@@ -1,0 +1,244 @@
+/**
+ * 30 objects of the real External Secrets Operator move with Helm by the commands of from-external-secrets.md, while a watch
+ * sees no Secret vanish or change. So does one imitated object of the Vault Secrets Operator. Each test goes on from the last.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { parse, stringify } from 'yaml';
+import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
+import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import type { ServerProcess } from '../../../test/support/real/process/server-process.ts';
+import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { eventually } from '../../support/eventually.ts';
+import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
+import { OperatorMove } from '../../support/operator-move.ts';
+import { isOwnCluster } from '../../support/own-cluster.ts';
+import { passage, Reader } from '../../support/reader.ts';
+import {
+  deleteDefinitions,
+  imitateStaticSecret,
+  startOperator,
+  storeFor,
+} from '../../support/secret-operators.ts';
+import { SecretWatch } from '../../support/secret-watch.ts';
+import { existingVault, guide, installBySetup, SHOP, uninstall } from '../../support/shop.ts';
+import { deleteNamespaces } from '../../support/users.ts';
+
+const NAMESPACES = ['shop', 'billing', 'tools', 'ledger'];
+const STEPS = [
+  'Protect the Secrets',
+  'Install the writers',
+  'Check the result',
+  'Delete the objects',
+];
+const ACCESS = { registry: 'registry.example/team' };
+const given = parse(
+  readFileSync(new URL('../../values/external-secrets.yaml', import.meta.url), 'utf8'),
+);
+const reader = new Reader();
+afterEach(reportIfFailed);
+/** The Secrets whose values a test has changed in Vault. */
+const changed: string[] = [];
+let vault: OpenBao;
+let operator: ServerProcess | undefined;
+let watch: SecretWatch | undefined;
+
+const move = new OperatorMove(reader);
+const textOf = (file: string) => readFileSync(reader.path(file), 'utf8');
+const secret = (namespace: string, name: string) =>
+  kubectlJson<KubeObject>('get', 'secret', name, `--namespace=${namespace}`);
+
+function externalSecret(namespace: string, name: string): object {
+  const secretStoreRef = { kind: 'ClusterSecretStore', name: 'vault' };
+  return {
+    apiVersion: 'external-secrets.io/v1',
+    kind: 'ExternalSecret',
+    // ESO copies this label of Argo CD to the Secret.
+    metadata: { name, namespace, labels: { 'app.kubernetes.io/instance': namespace } },
+    spec: { secretStoreRef, ...given.externalSecrets[namespace][name] },
+  };
+}
+
+/** Changes the entries in a namespace's values, and returns the file's former text. */
+function editEntries(namespace: string, edit: (entries: KubeObject) => void): string {
+  const former = textOf(`converted/${namespace}.yaml`);
+  const values = parse(former);
+  edit(values.secrets);
+  reader.writes(`converted/${namespace}.yaml`, stringify(values));
+  return former;
+}
+
+async function objectsIn(namespace: string): Promise<unknown[]> {
+  const { items } = await kubectlJson<KubeObject>('get', 'externalsecrets', `-n=${namespace}`);
+  return items.map(({ metadata }: KubeObject) => [metadata.name, metadata.generation]);
+}
+
+async function statusSays(text: RegExp): Promise<void> {
+  const status = () => reader.typed('kubernetes-vault status || true');
+  await eventually(`status says ${text}`, async () => text.test(await status()), 240_000, 2_000);
+}
+
+async function assertUnharmed(): Promise<void> {
+  assert.deepEqual(await watch?.harmed('shop'), changed);
+}
+
+async function installOperators(): Promise<void> {
+  await reader.typed(`vault secrets enable -path=legacy -version=1 kv
+    vault secrets enable -path=teams/kv -version=2 kv`);
+  operator = await startOperator();
+  for (const [path, data] of Object.entries(given.vault))
+    await vault.request('POST', path, path.includes('/data/') ? { data } : data);
+  const newer = { ...given.vault['secret/data/apps/billing/api'], key: 'k-2' };
+  await vault.request('POST', 'secret/data/apps/billing/api', { data: newer });
+  await applyObjects(
+    ...NAMESPACES.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+    ...given.stores.flatMap((store: KubeObject) => storeFor(vault, store, 'tools')),
+    ...given.others.toReversed(),
+    ...Object.entries<object>(given.externalSecrets).flatMap(([namespace, specs]) =>
+      Object.keys(specs).map((name) => externalSecret(namespace, name)),
+    ),
+  );
+  await imitateStaticSecret(vault, 'ledger', 'api');
+  await kubectl('wait', '--for=create', 'externalsecret/mail', '-n=tools', '--timeout=2m');
+  await kubectl('wait', '--for=condition=Ready', 'externalsecrets', '--all', '-A', '--timeout=2m');
+}
+
+describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
+  before(
+    diagnosed(async () => {
+      vault = await existingVault(reader);
+      reader.writes('access.yaml', stringify(ACCESS));
+      await installBySetup(reader, '-f access.yaml');
+      await installOperators();
+      watch = new SecretWatch();
+      await assertUnharmed();
+    }),
+  );
+  after(async () => {
+    watch?.[Symbol.dispose]();
+    await move.removePolicy();
+    await deleteDefinitions();
+    await operator?.stop();
+    await deleteNamespaces(...NAMESPACES);
+    await uninstall(reader);
+    await vault[Symbol.asyncDispose]();
+  });
+
+  test('convert leaves only the generator, and setup accepts its grants', async () => {
+    const ofVso = passage({ page: 'docs/how-to/from-vault-secrets-operator.md' });
+    const [kinds] = /\bvaultstaticsecrets\S+/.exec(ofVso) ?? assert.fail(ofVso);
+    const commands = move.commandsOf('Convert').replace(' -A ', `,${kinds},configmaps -A `);
+    const report = await reader.typed(`exec 2>&1\n${commands.trim()} || echo "exit code $?"`);
+    assert.match(report, /cookie.*exit code 1\n$/s);
+    const counts = NAMESPACES.map(
+      (name) => Object.keys(parse(textOf(`converted/${name}.yaml`)).secrets).length,
+    );
+    assert.deepEqual(counts, [11, 10, 9, 1], report);
+    await move.grant(ACCESS);
+  });
+
+  test('one namespace moves first, and neither the object that is left nor another namespace is touched', async () => {
+    for (const step of STEPS) await move.follow(step, 'shop');
+    assert.deepEqual(await objectsIn('shop'), [['cookie', 1]]);
+    const owned = await move.owned();
+    assert.deepEqual(
+      [owned.length, owned.filter((name) => name.startsWith('shop/'))],
+      [20, ['shop/cookie']],
+    );
+    await assertUnharmed();
+  });
+
+  test('a spoiled entry is refused, and its Secret outlives an object that is deleted regardless', async () => {
+    const right = editEntries('billing', ({ api }) => {
+      api.keys.key = 'secret/apps/billing/api#url';
+    });
+    await move.follow('Protect the Secrets');
+    await move.follow('Install the writers');
+    await statusSays(/billing\/api\b.*would change or remove the key key\b/);
+    await assert.rejects(
+      reader.typed(move.commandsOf('Check the result', 'billing').replace('10m', '5s')),
+      /timed out .* secrets\/api/,
+    );
+    await kubectl('delete', 'externalsecret/api', '--namespace=billing', '--cascade=foreground');
+    await assertUnharmed();
+    reader.writes('converted/billing.yaml', right);
+  });
+
+  test('all steps can be repeated, and then the other namespaces have moved', async () => {
+    for (const step of STEPS) await move.follow(step);
+    assert.equal(await kubectl('get', 'vaultstaticsecrets', '-A', '--output=name'), '');
+    assert.deepEqual([await objectsIn('billing'), await objectsIn('tools')], [[], [['mail', 1]]]);
+    await kubectl('delete', 'clusterexternalsecret/mail', '--cascade=foreground');
+    assert.deepEqual(await move.owned(), ['shop/cookie']);
+    await assertUnharmed();
+  });
+
+  test('an object that comes later moves by the same steps, even after a change in Vault, and the earlier entries stay', async () => {
+    const later = (name: string) => ({
+      ...externalSecret('billing', 'api'),
+      metadata: { name: 'later', namespace: 'billing' },
+      spec: {
+        secretStoreRef: { kind: 'ClusterSecretStore', name: 'vault' },
+        target: { name },
+        dataFrom: [{ extract: { key: 'apps/billing/later' } }],
+      },
+    });
+    await reader.typed('vault kv put secret/apps/billing/later key=first');
+    await applyObjects(later('later'));
+    await kubectl('wait', '--for=condition=Ready', 'externalsecret/later', '--namespace=billing');
+    await assert.rejects(move.follow('Convert'), /Converted 1 of 2 /);
+    await reader.typed('vault kv put secret/apps/billing/later key=second');
+    for (const step of STEPS.slice(0, 2)) await move.follow(step, 'billing');
+    await statusSays(/billing\/later\b.*would change/);
+    const [, refresh = ''] =
+      /`(kubectl .*force-sync.*?)`/.exec(move.section('Check the result')) ?? [];
+    await reader.typed(refresh.replace('shop', 'billing').replace('NAME', 'later'));
+    await move.follow('Check the result', 'billing');
+    assert.equal(Object.keys(parse(textOf('converted/billing.yaml')).secrets).length, 11);
+
+    // Without the protection, ESO would now delete its former target.
+    const { uid } = (await secret('billing', 'later')).metadata;
+    await applyObjects(later('renamed'));
+    await kubectl('wait', '--for=create', 'secret/renamed', '--namespace=billing');
+    await move.follow('Delete the objects', 'billing');
+    assert.equal((await secret('billing', 'later')).metadata.uid, uid);
+    assert.deepEqual(await objectsIn('billing'), []);
+    changed.push('billing/later');
+    await assertUnharmed();
+  });
+
+  test('a namespace goes back to the operator, and moves again', async () => {
+    await reader.types({ page: 'docs/how-to/back-to-operator.md' });
+    await kubectl(
+      'annotate',
+      `--filename=${reader.path('converted/_objects/shop.yaml')}`,
+      'force-sync=1',
+    );
+    await eventually('ESO owns the Secrets', async () => (await move.owned()).length === 12);
+    const { labels } = (await secret('shop', 'settings')).metadata;
+    assert.equal(labels['secret.boostport.com/release'], undefined);
+    for (const step of STEPS) await move.follow(step, 'shop');
+    await assertUnharmed();
+  });
+
+  test('the Secrets outlive the operator and its CRDs, and follow Vault', async () => {
+    const needed = () =>
+      reader.types(guide('how-to/remove-operator', 'Check that nothing needs it'));
+    assert.match(await needed(), /^NAMESPACE .*\nshop +\S*cookie .*\n$/);
+    await kubectl('delete', 'externalsecret/cookie', SHOP, '--cascade=orphan');
+    assert.equal(await needed(), '');
+    await reader.types(guide('how-to/remove-operator', 'Remove it'));
+    await operator?.stop();
+    await deleteDefinitions();
+    await assertUnharmed();
+    await reader.typed('vault kv patch secret/apps/shop/settings LEVEL=info');
+    await reader.types(guide('reference/real-secrets', 'Refresh now'));
+    await eventually(
+      'the Secret has the new value',
+      async () => atob((await secret('shop', 'settings')).data.LEVEL) === 'info',
+    );
+    changed.push('shop/settings');
+    await assertUnharmed();
+  });
+});

@@ -1,0 +1,164 @@
+/** docs/start/install.md as it is typed, from a Vault that has nothing but a KV engine. */
+
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { parse, stringify } from 'yaml';
+import { commandsIn } from '../../../test/support/docs/markdown.ts';
+import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
+import { messageFor } from '../../../test/support/messages.ts';
+import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { createTestCa } from '../../../test/support/real/test-ca.ts';
+import { CONTROLLERS } from '../../support/controllers.ts';
+import { reportIfFailed } from '../../support/diagnostics.ts';
+import { eventually } from '../../support/eventually.ts';
+import { applyObjects, kubectl } from '../../support/kubectl.ts';
+import { isOwnCluster } from '../../support/own-cluster.ts';
+import { type PodSeen, readyPods } from '../../support/pods.ts';
+import { passage, Reader } from '../../support/reader.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  IDLE_APP,
+  inApp,
+  installBySetup,
+  readyPod,
+  SHOP,
+  shownIn,
+  UPGRADE,
+  uninstall,
+  warningOf,
+} from '../../support/shop.ts';
+import { deleteNamespaces, restart, rolledOut } from '../../support/users.ts';
+
+const FIRST_APP = guide('start/first-app', 'The first app');
+
+const reader = new Reader();
+afterEach(reportIfFailed);
+let vault: OpenBao;
+
+describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
+  before(async () => {
+    vault = await existingVault(reader);
+  });
+  after(async () => {
+    await Promise.all([uninstall(reader), deleteNamespaces('shop-eu')]);
+    await vault[Symbol.asyncDispose]();
+  });
+
+  test('after two commands, an app in a new namespace gets its variable with one annotation', async () => {
+    const printed = await installBySetup(reader);
+    assert.match(printed, /\D0 failed/);
+    assert.match(printed, /✓ namespace-roles\.keys +Vault's copy of the cluster's keys is current/);
+    assert.doesNotMatch(printed, /[!–] namespace-roles/);
+    await reader.types(FIRST_APP);
+    assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
+  });
+
+  test('a pod that the policy has missed is reported, helm test fails, and its advice repairs both', async () => {
+    const helmTest = `helm test kubernetes-vault -n ${CONTROLLERS} 2>&1`;
+    await kubectl('delete', 'mutatingadmissionpolicybinding/kubernetes-vault');
+    await eventually('helm test fails', async () =>
+      /✗ injection/.test(await reader.typed(`! ${helmTest}`).catch(() => '')),
+    );
+    const asking = { env: 'DB_PASSWORD = secret/apps/shop/db#password' };
+    const app = workload('Deployment', podAskingFor(asking, { containers: [IDLE_APP] }));
+    await applyObjects(
+      JSON.parse(JSON.stringify(app).replace(/"(app|name)":"web"/g, '"$1":"missed"')),
+    );
+    const onlyPod = async () => (await readyPods('shop', 'app=missed', 1))[0] as PodSeen;
+    const missed = await onlyPod();
+    assert.equal((await environmentOf(missed)).DB_PASSWORD, undefined);
+    await warningOf(missed, 'VaultSecretFailed', messageFor('VaultSecretFailed', 'not-in-effect'));
+
+    await reader.typed(UPGRADE);
+    await kubectl('wait', SHOP, '--for=delete', `pod/${missed.metadata.name}`, '--timeout=2m');
+    assert.equal((await environmentOf(await onlyPod())).DB_PASSWORD, 'example');
+    await reader.typed(helmTest);
+    await kubectl('delete', SHOP, 'deployment/missed');
+  });
+
+  test('a second namespace needs no step of the platform team, and cannot read the first one’s secret', async () => {
+    await reader.typed('sed s/shop/shop-eu/ web.yaml > eu.yaml');
+    const commands = commandsIn(passage(FIRST_APP))
+      .replaceAll('shop', 'shop-eu')
+      .replaceAll('web.yaml', 'eu.yaml')
+      .replace('=example', '=another-one');
+    assert.match(await reader.typed(commands), /DB_PASSWORD: +11 characters/);
+
+    await reader.typed('sed s,apps/shop-eu/,apps/shop/, eu.yaml | kubectl apply -f -');
+    await eventually('an Event names the folder that the pod may read', async () =>
+      /VaultSecretFailed.*secret\/apps\/shop-eu\//.test(await kubectl('events', '-n', 'shop-eu')),
+    );
+    await kubectl('delete', '-n', 'shop-eu', 'deployment/web', '--wait=false');
+  });
+
+  test('the first app gets more variables and a file, as the guide to the annotations says', async () => {
+    const annotated = guide('reference/annotations', 'Annotate the pod template');
+    const web = shownIn(FIRST_APP);
+    Object.assign(web.spec.template.metadata, shownIn(annotated).spec.template.metadata);
+    reader.writes('web.yaml', stringify(web));
+    await reader.types(annotated);
+    const file = "fs.readFileSync('/var/run/secrets/boostport.com/mail-password', 'utf8')";
+    const seen = await inApp(await readyPod(), `[process.env.MAIL_USER, ${file}]`);
+    assert.deepEqual(seen, ['shop', 'example']);
+  });
+
+  test('a StatefulSet with its namespace’s role and a DaemonSet with an existing one roll out a new value', async () => {
+    const { loginMount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
+    await reader.typed(`
+      echo 'path "secret/data/apps/shop/*" { capabilities = ["read"] }' | vault policy write web -
+      vault write auth/${loginMount}/role/web role_type=jwt user_claim=sub bound_audiences=vault \\
+        bound_subject=system:serviceaccount:shop:default token_policies=web
+      vault kv put secret/apps/shop/api key=first
+      ${UPGRADE} --set rollouts.interval=5s --set injection.login.mount=${loginMount} --set injection.login.audience=vault`);
+    const rolled = { env: 'KEY = secret/apps/shop/api#key', 'on-change': 'rollout' };
+    const set = (kind: string, annotations: Record<string, string>) => {
+      const object = workload(kind, podAskingFor(annotations, { containers: [IDLE_APP] }));
+      return JSON.parse(
+        JSON.stringify(object).replaceAll('"app":"web"', `"app":"sets","kind":"${kind}"`),
+      );
+    };
+    await applyObjects(set('StatefulSet', rolled), set('DaemonSet', { ...rolled, role: 'web' }));
+    await readyPods('shop', 'app=sets', 2);
+    await reader.typed('vault kv put secret/apps/shop/api key=second');
+    await eventually(
+      'both rollouts are complete',
+      async () => (await kubectl('events', SHOP)).match(/VaultRolloutComplete/g)?.length === 2,
+      120_000,
+    );
+    for (const pod of await readyPods('shop', 'app=sets', 2))
+      assert.equal((await environmentOf(pod)).KEY, 'second');
+    await kubectl('delete', SHOP, 'statefulset/web', 'daemonset/web');
+  });
+
+  test('a pod whose existing role is missing has its Event, and the doctor and the status name the cause', async () => {
+    await applyObjects(podAskingFor({ role: 'wbe' }, { containers: [IDLE_APP] }));
+    const cause = /has no role wbe/;
+    await eventually('an Event names the cause', async () =>
+      cause.test(await kubectl('events', SHOP, '--for=pod/web')),
+    );
+    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
+    assert.match(await reader.typed(`${doctor} pod shop/web || true`), cause);
+    await eventually('the status names it', async () =>
+      cause.test(await reader.typed('kubernetes-vault status || true')),
+    );
+    await kubectl('delete', SHOP, 'pod/web');
+  });
+
+  test('Vault’s CA is replaced as the guide says', async () => {
+    const ca = await createTestCa('the next CA');
+    reader.writes('new-ca.crt', ca.caPem);
+    await reader.types(guide('how-to/new-ca', 'Trust both CAs'));
+    await rolledOut('shop', 'deployment/web');
+    await vault.takeCertificateOf(ca);
+    await eventually('Vault has its new certificate', () =>
+      reader.typed('vault status -ca-cert=new-ca.crt').catch(() => undefined),
+    );
+    await Promise.all([
+      reader.typed(`helm test kubernetes-vault -n ${CONTROLLERS}`),
+      restart('shop', 'deployment/web'),
+    ]);
+    assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
+  });
+});

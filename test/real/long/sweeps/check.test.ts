@@ -1,0 +1,173 @@
+/** `kubernetes-vault check` with the real Helm. What it makes of the manifests is tested in test/unit/cli/check. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { test } from 'node:test';
+import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
+import { builtProgram } from '../../../support/installation/programs.ts';
+import { findBinary } from '../../../support/real/process/binaries.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
+
+const page = readFileSync('docs/reference/check.md', 'utf8');
+const section = sectionOf(page, 'An example');
+const LOOKUP = 'lookup "v1" "Secret" .Release.Namespace .Values.auth.existingSecret';
+const OWN_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "db"';
+const OTHER_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "old"';
+const SETTINGS = 'apiVersion: example.com/v1\nkind: Settings\nmetadata: { name: db }';
+
+/** Types the manual's command, for the manual's chart with one more piece of template. */
+function check(template: string, flags: string[] = [], variables = {}, input = ''): string {
+  const folder = new ScratchFolder('check');
+  for (const block of blocksIn(page, 'yaml')) {
+    const file = /^# (\S+\.yaml)\n/.exec(block)?.[1];
+    if (file) folder.write(file, block);
+  }
+  folder.write('postgresql/templates/more.yaml', `${SETTINGS}\nspec: "${template}"`);
+  const args = [
+    builtProgram('kubernetes-vault'),
+    ...commandsIn(section).trim().split(' ').slice(1),
+    ...flags,
+  ];
+  const env = { HOME: folder.path, PATH: dirname(findBinary('helm')), ...variables };
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd: folder.path,
+    env,
+    input,
+    timeout: 60_000,
+    encoding: 'utf8',
+  });
+  return `${status} ${stdout}${stderr}`.trim();
+}
+
+test("the manual's chart is served, also with a lookup of its own objects, whatever the user's cluster and Helm's other flags", () => {
+  const flags =
+    '--version 1.0.0 --wait --wait=legacy --create-namespace --timeout 5m --username me --kube-context=prod --devel';
+  const printed = check(`{{ ${OWN_LOOKUP} | len }}`, flags.split(' '), {
+    HELM_KUBECONTEXT: 'prod',
+  });
+  assert.equal(printed, `0 ${blocksIn(section, 'text')[0]?.trim()}`);
+});
+
+test('a lookup that fails the upgrade is reported as in the manual', () => {
+  const printed = check(
+    `{{ if .Release.IsUpgrade }}{{ required "no password" (${LOOKUP}).data }}{{ end }}`,
+  );
+  assert.equal(printed, `1 ${blocksIn(section, 'text')[1]?.trim()}`);
+});
+
+for (const [what, template, expected, ...flags] of [
+  [
+    'a silent lookup',
+    `{{ ${LOOKUP} | dig "data" "password" "" }}`,
+    /^1 .* needs .*\n {2}helm install/,
+  ],
+  [
+    'a lookup once the app exists',
+    `{{ if ${OWN_LOOKUP} }}{{ ${LOOKUP} }}{{ end }}`,
+    /^1 .* needs .*\n {2}helm upgrade/,
+  ],
+  [
+    'a lookup on some clusters',
+    `{{ if and (.Capabilities.APIVersions.Has "a.example/v1/B") (eq .Capabilities.KubeVersion.Minor "50") }}{{ ${LOOKUP} }}{{ end }}`,
+    /^1 .* needs /,
+    '--api-versions=a.example/v1/B',
+    '--kube-version=1.50.0',
+  ],
+  [
+    'a list of all Secrets',
+    '{{ lookup "v1" "Secret" "shop" "" }}',
+    /^1 .* may need .*\n.*shop\/secrets\n/,
+  ],
+  [
+    'a lookup behind that of an unknown kind',
+    `{{ if lookup "v1" "Node" "" "" }}{{ ${LOOKUP} }}{{ end }}`,
+    /^1 .* may need /,
+  ],
+  [
+    'a misspelled value',
+    '',
+    /^1 .*from-vault.api: reaches no pod/,
+    '--set=auth.exsting=from-vault.api',
+  ],
+  [
+    'an upgrade that cannot be rendered',
+    '{{ if .Release.IsUpgrade }}{{ fail "broken" }}{{ end }}',
+    /^2 .*not checked\n.*broken/,
+  ],
+  [
+    'a lookup of any key, with a random default',
+    `{{ get ((${LOOKUP}).data | default dict) "rare" | default (randAlphaNum 9) }}`,
+    /^1 .* needs .*\n.*\n\nUnder Argo CD/,
+  ],
+  [
+    'a second value with the same name, which the chart ignores',
+    '',
+    /^1 from-vault.db: a value reaches no pod\n {2}admin.existingSecret: [^\n]*$/,
+    '--set-literal=admin.existingSecret=from-vault.db',
+  ],
+  [
+    'an object that only an upgrade in a cluster has',
+    `{{ if ${OWN_LOOKUP} }}"\n---\n${SETTINGS.replace('Settings', 'Backup')}\nsecret: "from-vault.db{{ end }}`,
+    /^1 .* needs .*\n {2}Backup db/,
+  ],
+  [
+    'a long message, which stays whole but for the passwords',
+    '{{ fail (print (repeat 300 "x") .Values.auth.password " hunter3. Do this.") }}',
+    /^2 .*\n.*x{300}\[secret\] \[secret\]. Do this.$/,
+    '--set=auth.password=hunter2',
+    '--password=hunter3',
+  ],
+  ['a mistyped flag', '', /^2 error: unknown option '--pasword'\n/, '--pasword=hunter2'],
+] as const) {
+  test(`the check fails for ${what}`, () => {
+    assert.match(check(template, flags), expected);
+  });
+}
+
+test('without Helm, the error says so, and shows no value', () => {
+  const printed = check('', ['--set=password=hunter2'], { PATH: '/nonexistent' });
+  assert.match(printed, /^2 .*\n.*put Helm 3.13 or later on the PATH$/);
+  assert.doesNotMatch(printed, /hunter2/);
+});
+
+test('values on standard input reach every run of Helm', () => {
+  const printed = check(
+    `{{ if .Values.acl }}{{ (${LOOKUP}).data }}{{ end }}`,
+    ['-f', '-'],
+    {},
+    'acl: true',
+  );
+  assert.match(printed, /^1 .* needs /);
+});
+
+test('lookups that change no object are no alarm, also beside a random value', () => {
+  const printed = check(
+    `{{ $_ := ${LOOKUP} }}{{ if ${OTHER_LOOKUP} }}{{ fail "migrate" }}{{ end }}{{ randAlphaNum 9 }}`,
+  );
+  assert.match(printed, /^0 from-vault.db: served\n.*\n {2}note: .* lookup/);
+});
+
+test('with the advised real Secret, the upgrade is rendered, and Argo CD is warned of', () => {
+  const printed = check(
+    `{{ if .Release.IsUpgrade }}{{ required "no password" ((${LOOKUP}).data).password }}{{ end }}`,
+    ['--set=auth.existingSecret=db'],
+  );
+  assert.match(printed, /^0 Nothing to check.*\n\nUnder Argo CD/);
+});
+
+test('manifests on standard input are checked without Helm, and an empty input fails', () => {
+  const piped = (input: string) => {
+    const args = [builtProgram('kubernetes-vault'), 'check', '-', '-n', 'shop'];
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+      env: {},
+      input,
+      encoding: 'utf8',
+    });
+    return `${status} ${stdout}${stderr}`;
+  };
+  const guide = readFileSync('docs/how-to/charts.md', 'utf8');
+  const app = blocksIn(guide, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
+  assert.match(piped(app), /^0 from-vault.db: served\n {2}Deployment web\n\nNote: .*lookup/);
+  assert.match(piped(''), /^2 .*\n.*has no objects/);
+});
