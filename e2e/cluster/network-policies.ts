@@ -3,7 +3,7 @@
  * tests compare with it. Call it only on the first node: it changes the filter of the current network namespace.
  */
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
-import { execute } from '../../test/support/execute.ts';
+import { list } from './api.ts';
 import { keepWatching } from './keep-watching.ts';
 import { IS_IPV6, type Node } from './layout.ts';
 import { onEachNode } from './workers.ts';
@@ -51,9 +51,19 @@ export async function enforceNetworkPolicies(): Promise<Enforcer> {
 }
 
 async function writeFilter(): Promise<void> {
-  const args = ['get', KINDS.join(), '--all-namespaces', '--output=json'];
-  const { items } = JSON.parse((await execute('kubectl', args)).stdout);
-  await onEachNode(['nft', '-f', '-'], (node) => REMOVE_TABLE + tableFor(node, items));
+  const [all, namespaces, policies] = await Promise.all([
+    list<KubeObject>('/api/v1/pods'),
+    list<KubeObject>('/api/v1/namespaces'),
+    list<KubeObject>('/apis/networking.k8s.io/v1/networkpolicies'),
+  ]);
+  const pods = all.filter(
+    ({ spec, status }) =>
+      status.podIP && !spec.hostNetwork && ['Pending', 'Running'].includes(status.phase),
+  );
+  await onEachNode(
+    ['nft', '-f', '-'],
+    (node) => REMOVE_TABLE + tableFor(node, { pods, namespaces, policies }),
+  );
 }
 
 interface Cluster {
@@ -67,13 +77,7 @@ interface Cluster {
  * outside the pods' network, so egress rules apply to it. A node's connections to its own pods, such as probes, always
  * pass, and so does ICMPv6, by which a pod finds its gateway.
  */
-function tableFor(node: Node, items: readonly KubeObject[]): string {
-  const all = (wanted: string) => items.filter(({ kind }) => kind === wanted);
-  const pods = all('Pod').filter(
-    ({ spec, status }) =>
-      status.podIP && !spec.hostNetwork && ['Pending', 'Running'].includes(status.phase),
-  );
-  const cluster = { pods, namespaces: all('Namespace'), policies: all('NetworkPolicy') };
+function tableFor(node: Node, cluster: Cluster): string {
   const hook = (name: string) =>
     `type filter hook ${name} priority 10; ct state established,related accept; meta l4proto ipv6-icmp accept; jump from_pods`;
   return `${TABLE} {

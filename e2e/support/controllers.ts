@@ -5,6 +5,7 @@ import { type PodSeen, podsOf, readyPods } from './pods.ts';
 
 /** The controllers' namespace, and the names of their Service, Lease and Deployment. */
 export const CONTROLLERS = 'kubernetes-vault';
+export const DOCTOR = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
 
 interface KubeLease {
   readonly spec: {

@@ -1,5 +1,6 @@
+import { list } from '../cluster/api.ts';
 import { eventually } from './eventually.ts';
-import { kubectl, kubectlJson, kubectlWith } from './kubectl.ts';
+import { kubectl, kubectlWith } from './kubectl.ts';
 
 /** The needed part of a container's status. */
 export interface ContainerStatus {
@@ -38,8 +39,9 @@ export interface PodSeen {
 
 /** The pods with a label, such as `app=web`, without those that are being deleted. */
 export async function podsOf(namespace: string, selector: string): Promise<readonly PodSeen[]> {
-  const which = [`--namespace=${namespace}`, `--selector=${selector}`];
-  const { items } = await kubectlJson<{ items: readonly PodSeen[] }>('get', 'pods', ...which);
+  const items = await list<PodSeen>(`/api/v1/namespaces/${namespace}/pods`, {
+    labelSelector: selector,
+  });
   return items.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
 }
 

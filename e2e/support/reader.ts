@@ -1,4 +1,4 @@
-import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { blocksIn, commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
@@ -7,6 +7,8 @@ import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 const ROOT = join(import.meta.dirname, '..', '..');
 
 const COMMAND_LINE = `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-vault.mjs')}'`;
+/** Some pages wait in a loop without an end, as a person can. */
+const PATIENCE_MS = 900_000;
 const FILES_OF_SETUP = /(?:values\.setup\.yaml -f )?values\.own\.yaml/g;
 
 /** A section of a page, or the whole page without a heading. */
@@ -24,15 +26,23 @@ export function passage({ page, heading }: Passage): string {
 /** A user with a shell, in a folder with the project's deploy/, who types the guides' commands. */
 export class Reader {
   readonly #folder = new ScratchFolder('reader').path;
-  readonly #environment = { ...process.env };
+  readonly #environment: NodeJS.ProcessEnv;
+  readonly #colleague: Reader | undefined;
+  readonly #substitutions: [example: RegExp, own: string][] = [];
   /** Types values.yaml in place of the two files of `setup`, as named-approles.md says to. */
   hasOneValuesFile = false;
 
-  constructor() {
+  /** @param colleague another reader, whose programs, variables and substitutions this one shares */
+  constructor(colleague?: Reader) {
+    this.#colleague = colleague;
+    this.#environment = colleague ? colleague.#environment : { ...process.env };
     const prefix = process.env['E2E_IMAGE_PREFIX'];
     cpSync(join(ROOT, 'deploy'), this.path('deploy'), { recursive: true });
-    mkdirSync(this.path('bin'));
-    this.installs('kubernetes-vault', COMMAND_LINE);
+    if (colleague) symlinkSync(colleague.path('bin'), this.path('bin'));
+    else {
+      mkdirSync(this.path('bin'));
+      this.installs('kubernetes-vault', COMMAND_LINE);
+    }
     if (prefix) this.#takeImagesFrom(prefix);
   }
 
@@ -48,6 +58,11 @@ export class Reader {
     Object.assign(this.#environment, variables);
   }
 
+  /** From now on, types and saves the reader's own value in place of an example. */
+  substitutes(example: RegExp, own: string): void {
+    this.#substitutions.push([example, own]);
+  }
+
   /** Saves the YAML blocks of a passage that have a file's name in their first line. */
   saves(where: Passage): void {
     for (const block of blocksIn(passage(where), 'yaml')) {
@@ -58,17 +73,21 @@ export class Reader {
 
   /** Saves a file in the folder. */
   writes(name: string, content: string): void {
-    writeFileSync(this.path(name), content);
+    writeFileSync(this.path(name), this.#substituted(content));
   }
 
   /**
    * Saves the files of a passage, types its commands one after another, and stops at the first that fails.
+   * @param without matches the code blocks to leave out
    * @returns the output
    * @throws Error with the output, if a command fails
    */
-  types(where: Passage): Promise<string> {
+  types(where: Passage, without?: RegExp): Promise<string> {
     this.saves(where);
-    return this.typed(commandsIn(passage(where)));
+    const text = passage(where).replace(/^```sh\n.*?^```$/gms, (block) =>
+      without?.test(block) ? '' : block,
+    );
+    return this.typed(commandsIn(text));
   }
 
   /** Like `types`, for commands outside of code blocks. */
@@ -77,8 +96,22 @@ export class Reader {
     const adapted = this.hasOneValuesFile
       ? commands.replace(FILES_OF_SETUP, 'values.yaml')
       : commands;
-    const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${adapted}`];
-    return (await execute('bash', args, { cwd: this.#folder, env: this.#environment })).stdout;
+    const args = [
+      '-euo',
+      'pipefail',
+      '-c',
+      `PATH='${this.path('bin')}':$PATH\n${this.#substituted(adapted)}`,
+    ];
+    const options = { cwd: this.#folder, env: this.#environment, timeout: PATIENCE_MS };
+    return (await execute('bash', args, options)).stdout;
+  }
+
+  #substituted(text: string): string {
+    const shared = this.#colleague ? this.#colleague.#substituted(text) : text;
+    return this.#substitutions.reduce(
+      (result, [example, own]) => result.replace(example, own),
+      shared,
+    );
   }
 
   #takeImagesFrom(prefix: string): void {

@@ -11,6 +11,7 @@ import { IMAGES } from '../../tools/images/programs.ts';
 import { ADDRESSES } from '../cluster/layout.ts';
 import { onEachNode } from '../cluster/workers.ts';
 import { CONTROLLERS } from './controllers.ts';
+import { eventsIn } from './events.ts';
 import { eventually } from './eventually.ts';
 import { imageOf } from './images.ts';
 import { kubectl } from './kubectl.ts';
@@ -89,11 +90,16 @@ export async function administer(reader: Reader, vault: OpenBao): Promise<void> 
 
 /** The nodes reach no registry, so their images get the names that a push would give them. */
 export async function pushImages(reader: Reader, tag = version()): Promise<void> {
+  await tagImages(REGISTRY, version(), tag);
+  reader.exports({ REGISTRY });
+}
+
+/** Gives the nodes' images of a version their names in a registry. */
+export async function tagImages(registry: string, built: string, tag = built): Promise<void> {
   for (const { name } of IMAGES) {
-    const names = [`docker.io/library/${name}:${version()}`, `${REGISTRY}/${name}:${tag}`];
+    const names = [`docker.io/library/${name}:${built}`, `${registry}/${name}:${tag}`];
     await onEachNode(['ctr', '--namespace=k8s.io', 'images', 'tag', '--force', ...names]);
   }
-  reader.exports({ REGISTRY });
 }
 
 /** Follows named-approles.md up to the first app. */
@@ -135,12 +141,12 @@ export async function uninstall(reader: Reader): Promise<void> {
 }
 
 /** The Deployment's only pod, once its first init container and its app have restarted so many times. */
-export async function readyPod(restarts = '0 0'): Promise<PodSeen> {
-  await kubectl('rollout', 'status', SHOP, 'deployment/web', '--timeout=2m');
+export async function readyPod(restarts = '0 0', namespace = 'shop'): Promise<PodSeen> {
+  await kubectl('rollout', 'status', '-n', namespace, 'deployment/web', '--timeout=2m');
   return await eventually(
     `the pod is ready after the restarts ${restarts}`,
     async () => {
-      const [pod, other] = await podsOf('shop', 'app=web');
+      const [pod, other] = await podsOf(namespace, 'app=web');
       const statuses = [pod?.status.initContainerStatuses, pod?.status.containerStatuses];
       const counts = statuses.map((list) => list?.[0]?.restartCount).join(' ');
       return pod && !other && isReady(pod) && counts === restarts && pod;
@@ -163,8 +169,8 @@ export async function warningOf(
   reason: string,
   text: RegExp,
 ): Promise<void> {
-  const selector = `--field-selector=involvedObject.uid=${metadata.uid},reason=${reason},type=Warning`;
+  const selector = `involvedObject.uid=${metadata.uid},reason=${reason},type=Warning`;
   await eventually(`the pod has an Event ${reason} that says ${text.source}`, async () =>
-    text.test(await kubectl('get', 'events', SHOP, selector)),
+    text.test((await eventsIn(metadata.namespace, selector)).join('\n')),
   );
 }

@@ -5,8 +5,9 @@ import { existsSync } from 'node:fs';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
 import { PAUSE } from '../cluster/node-images.ts';
+import { eventsIn } from './events.ts';
 import { eventually } from './eventually.ts';
-import { kubectl, kubectlJson, kubectlWith } from './kubectl.ts';
+import { kubectl, kubectlWith } from './kubectl.ts';
 import { isReady, logOf, type PodSeen, podsOf } from './pods.ts';
 import type { Reader } from './reader.ts';
 
@@ -130,11 +131,7 @@ export class TeamApp {
 
   /** The rollouts' Events as `REASON MESSAGE`, each as often as it has been reported. */
   async events(): Promise<string[]> {
-    type List = { items: readonly { reason: string; message: string; count?: number }[] };
-    const { items } = await kubectlJson<List>('get', 'events', `--namespace=${this.namespace}`);
-    return items
-      .filter(({ reason }) => reason.startsWith('Vault'))
-      .flatMap(({ reason, message, count = 1 }) => Array(count).fill(`${reason} ${message}`));
+    return (await eventsIn(this.namespace)).filter((event) => event.startsWith('Vault'));
   }
 
   /** Waits for such an Event, and returns it. */

@@ -1,18 +1,14 @@
 /** An operator's jobs, typed as their guides show them, on one installation. Those of apps are in annotations.test.ts. */
 
 import assert from 'node:assert/strict';
-import { chmodSync, cpSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { version } from '../../../src/shared/base/version.ts';
 import { definitionOf, OPERATOR_KINDS } from '../../../test/support/chart/chart-cluster.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
-import { FORMER_VERSION, formerDist } from '../../../test/support/former/former-dist.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
-import { inState } from '../../cluster/layout.ts';
 import { CONTROLLERS, leader, readyControllers } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -30,7 +26,6 @@ import {
   readyPod,
   SHOP,
   shownIn,
-  UPGRADE,
   uninstall,
 } from '../../support/shop.ts';
 import { deleteNamespaces, restart } from '../../support/users.ts';
@@ -120,26 +115,16 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     assert.ok(ports.some(({ name }: KubeObject) => name === endpoints[0].port));
   });
 
-  test('new pods are served before, during and after an upgrade from the former version, and after a rollback', async () => {
-    await runFormerVersion();
-    assert.equal(await runningVersion(), FORMER_VERSION);
-    await newPodIsServed();
+  test('the page on rollouts for named AppRoles brings a changed secret to the app', async () => {
     await reader.types(guide('how-to/upgrading', 'Test the installation'));
-    let isUpgraded = false;
-    const upgrade = reader
-      .types(guide('how-to/upgrading', 'Upgrade the controllers'))
-      .finally(() => {
-        isUpgraded = true;
-      });
-    for (let isLast = false; !isLast; ) {
-      isLast = isUpgraded;
-      await newPodIsServed();
-    }
-    await upgrade;
-    assert.equal(await runningVersion(), version());
-    await reader.types(guide('how-to/upgrading', 'Roll back'));
-    assert.equal(await runningVersion(), FORMER_VERSION);
-    await newPodIsServed();
+    await reader.types(guide('how-to/approle-rollouts', 'Turn on rollouts'));
+    const annotations = { 'pod.boostport.com/vault-on-change': 'rollout' };
+    const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
+    await kubectl('patch', SHOP, 'deployment/web', '--patch', patch);
+    await readyPod();
+    await reader.typed('vault kv patch secret/shop/db more=example');
+    const isComplete = async () => /VaultRolloutComplete/.test(await kubectl('events', SHOP));
+    await eventually('the rollout is complete', isComplete, 180_000, 2_000);
   });
 
   test('the controllers switch to Raft and to an AppRole of their own, and keep serving', async () => {
@@ -181,29 +166,6 @@ async function createPod(): Promise<void> {
     variable.value = own[variable.name] ?? variable.value;
   }
   await applyObjects({ ...pod, metadata: { ...pod.metadata, name: POD, namespace: 'shop' } });
-}
-
-/** Mounts the former release's programs over those of the image. */
-async function runFormerVersion(): Promise<void> {
-  const path = inState('former');
-  cpSync(await formerDist(), path, { recursive: true });
-  chmodSync(path, 0o755);
-  const former = {
-    extraVolumes: [{ name: 'former', hostPath: { path } }],
-    extraVolumeMounts: [{ name: 'former', mountPath: '/app' }],
-    // The chart is this version's, and 1.0.0-rc.2 refuses a configuration with the key `healing`.
-    healing: { enabled: false },
-  };
-  reader.writes('former.yaml', stringify(former));
-  await kubectl('label', 'namespace', CONTROLLERS, 'pod-security.kubernetes.io/enforce-');
-  await reader.typed(`${UPGRADE} -f former.yaml`);
-}
-
-async function runningVersion(): Promise<string> {
-  await readyControllers(3, SELECTOR);
-  const { name } = (await leader(SELECTOR)).metadata;
-  const program = ['/usr/bin/node', '/app/kubernetes-vault.mjs', 'version'];
-  return (await kubectl('exec', '-n', CONTROLLERS, name, '--', ...program)).trim();
 }
 
 /** The node's Prometheus in a pod, with the reader's configuration. The image only supplies the C library. */

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { commandsIn } from '../../../test/support/docs/markdown.ts';
+import { definitionOf, OPERATOR_KINDS } from '../../../test/support/chart/chart-cluster.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type PodSeen, readyPods } from '../../support/pods.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -29,7 +29,7 @@ import {
   uninstall,
   warningOf,
 } from '../../support/shop.ts';
-import { deleteNamespaces, restart, rolledOut } from '../../support/users.ts';
+import { restart, rolledOut } from '../../support/users.ts';
 
 const FIRST_APP = guide('start/first-app', 'The first app');
 
@@ -42,7 +42,9 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     vault = await existingVault(reader);
   });
   after(async () => {
-    await Promise.all([uninstall(reader), deleteNamespaces('shop-eu')]);
+    await uninstall(reader);
+    const definitions = OPERATOR_KINDS.map((kind) => `crd/${definitionOf(kind).metadata.name}`);
+    await kubectl('delete', 'priorityclass/kubernetes-vault', ...definitions, '--ignore-not-found');
     await vault[Symbol.asyncDispose]();
   });
 
@@ -76,21 +78,6 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     assert.equal((await environmentOf(await onlyPod())).DB_PASSWORD, 'example');
     await reader.typed(helmTest);
     await kubectl('delete', SHOP, 'deployment/missed');
-  });
-
-  test('a second namespace needs no step of the platform team, and cannot read the first one’s secret', async () => {
-    await reader.typed('sed s/shop/shop-eu/ web.yaml > eu.yaml');
-    const commands = commandsIn(passage(FIRST_APP))
-      .replaceAll('shop', 'shop-eu')
-      .replaceAll('web.yaml', 'eu.yaml')
-      .replace('=example', '=another-one');
-    assert.match(await reader.typed(commands), /DB_PASSWORD: +11 characters/);
-
-    await reader.typed('sed s,apps/shop-eu/,apps/shop/, eu.yaml | kubectl apply -f -');
-    await eventually('an Event names the folder that the pod may read', async () =>
-      /VaultSecretFailed.*secret\/apps\/shop-eu\//.test(await kubectl('events', '-n', 'shop-eu')),
-    );
-    await kubectl('delete', '-n', 'shop-eu', 'deployment/web', '--wait=false');
   });
 
   test('the first app gets more variables and a file, as the guide to the annotations says', async () => {
@@ -144,6 +131,19 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
       cause.test(await reader.typed('kubernetes-vault status || true')),
     );
     await kubectl('delete', SHOP, 'pod/web');
+  });
+
+  test('the settings for production survive an upgrade, and a new pod is served', async () => {
+    const type = (heading: string) => reader.types(guide('start/production', heading), /git pull/);
+    await applyObjects(...OPERATOR_KINDS.map(definitionOf));
+    await type('Keep the controllers running');
+    await type('Turn on alerts');
+    await type('Decide who may read what');
+    await type('Upgrade');
+    assert.match(await type('The checklist'), /\b0 failed/);
+    await kubectl('get', '-n', CONTROLLERS, 'prometheusrule/kubernetes-vault');
+    await restart('shop', 'deployment/web');
+    assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
   });
 
   test('Vault’s CA is replaced as the guide says', async () => {

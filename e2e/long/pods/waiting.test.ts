@@ -111,23 +111,6 @@ describe('a pod that cannot start yet', {
     );
   });
 
-  test('says that Vault is sealed, and starts when it is unsealed', async () => {
-    const env = 'KEY = secret/apps/shop/sealed#key';
-    const earlier = await create('earlier', { env });
-    await warningOf(earlier, 'VaultSecretFailed', /shop\/sealed/);
-    await vault.seal();
-    const pods = [earlier, await create('later', { env })];
-    for (const pod of pods)
-      await warningOf(
-        pod,
-        'VaultSecretFailed',
-        messageFor('VaultSecretFailed', 'vault-unavailable, sealed'),
-      );
-    await vault.unseal();
-    await put('sealed', { key: 'here' });
-    for (const pod of pods) await assertStarts(pod);
-  });
-
   test('has no warning if it is just slow', async () => {
     await put('present', { key: 'here' });
     const env = 'KEY = secret/apps/shop/present#key';

@@ -1,4 +1,4 @@
-/** Slow apps whose database logins change under load, for rotation.test.ts and the benchmark's scenario `rotation`. */
+/** Slow apps whose database logins change under load, for the tests and the benchmark's scenario `rotation`. */
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -49,12 +49,21 @@ export function writerValues(name: string): string {
   return `deploy/helm/vault-secrets ${SHOP} --set global.imageRegistry=$REGISTRY,${values}`;
 }
 
+interface Pace {
+  /** The max TTL of a database user. */
+  readonly leaseSeconds: number;
+  /** How long an app takes to start. */
+  readonly startSeconds: number;
+}
+
 export class RotationRig implements AsyncDisposable {
+  readonly pace: Pace;
   readonly #reader: Reader;
   readonly #vault: OpenBao;
   readonly #postgres: Postgres;
 
-  private constructor(reader: Reader, vault: OpenBao, postgres: Postgres) {
+  private constructor(reader: Reader, vault: OpenBao, postgres: Postgres, pace: Pace) {
+    this.pace = pace;
     this.#reader = reader;
     this.#vault = vault;
     this.#postgres = postgres;
@@ -66,14 +75,23 @@ export class RotationRig implements AsyncDisposable {
    * @param leased the names of the apps that get a database role
    */
   static async start(reader: Reader, vault: OpenBao, leased: readonly string[]) {
-    await using undo = new AsyncDisposableStack();
-    const rig = undo.use(new RotationRig(reader, vault, await startPostgres(ADDRESSES.node)));
-    await rig.#connectVault(leased);
+    await vault.request('POST', 'sys/mounts/database', { type: 'database' });
     const grants = [{ namespaces: ['shop'], read: leased.map(leasePath) }];
     reader.writes('access.yaml', JSON.stringify({ grants }));
     await kubectl('create', 'namespace', 'shop');
     await installBySetup(reader, '-f access.yaml');
     await reader.typed(`${UPGRADE} --set rollouts.minLifetime=1m`);
+    return await RotationRig.attach(reader, vault, leased, {
+      leaseSeconds: LEASE_SECONDS,
+      startSeconds: START_SECONDS,
+    });
+  }
+
+  /** Like `start`, for an installation that has the namespace `shop`, the database engine and the grants. */
+  static async attach(reader: Reader, vault: OpenBao, leased: readonly string[], pace: Pace) {
+    await using undo = new AsyncDisposableStack();
+    const rig = undo.use(new RotationRig(reader, vault, await startPostgres(ADDRESSES.node), pace));
+    await rig.#connectVault(leased);
     const data = Object.fromEntries(
       ['app.ts', 'query.ts'].map((file) => [
         file,
@@ -113,7 +131,7 @@ export class RotationRig implements AsyncDisposable {
 
   /** Deploys the app, and returns a load that all of its replicas have answered. */
   async serve(app: App): Promise<Load> {
-    await applyObjects(...objectsOf(app, this.#postgres.port));
+    await applyObjects(...objectsOf(app, this.#postgres.port, this.pace));
     await readyPods('shop', `app=${app.name}`, REPLICAS);
     const address = await kubectl('get', SHOP, `svc/${app.name}`, '-o=jsonpath={.spec.clusterIP}');
     // kube-proxy learns of ready pods a little later, and the requests until then must not count.
@@ -137,7 +155,6 @@ export class RotationRig implements AsyncDisposable {
     const { port, admin } = this.#postgres;
     await this.#postgres.run(`CREATE ROLE shop; CREATE TABLE orders AS SELECT 1 AS id;
       ALTER TABLE orders OWNER TO shop;`);
-    await this.#vault.request('POST', 'sys/mounts/database', { type: 'database' });
     await this.#vault.request('POST', 'database/config/shop', {
       plugin_name: 'postgresql-database-plugin',
       allowed_roles: 'shop.*',
@@ -148,8 +165,8 @@ export class RotationRig implements AsyncDisposable {
       await this.#vault.request('POST', `database/roles/shop.${name}`, {
         db_name: 'shop',
         // A lease that is not extended ends before its rollout is due.
-        default_ttl: LEASE_SECONDS / 2,
-        max_ttl: LEASE_SECONDS,
+        default_ttl: this.pace.leaseSeconds / 2,
+        max_ttl: this.pace.leaseSeconds,
         creation_statements: `CREATE USER "{{name}}" PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE shop;`,
       });
     }
@@ -163,8 +180,12 @@ function allAnswer({ answers }: Load) {
   );
 }
 
-function objectsOf({ name, annotations, labels, env = [], envFrom }: App, port: number): object[] {
-  const variables = { PGHOST: ADDRESSES.node, PGPORT: port, START_SECONDS };
+function objectsOf(
+  { name, annotations, labels, env = [], envFrom }: App,
+  port: number,
+  pace: Pace,
+): object[] {
+  const variables = { PGHOST: ADDRESSES.node, PGPORT: port, START_SECONDS: pace.startSeconds };
   const probe = { httpGet: { path: '/ready', port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 };
   const container = {
     name: 'web',

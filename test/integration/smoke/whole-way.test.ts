@@ -10,7 +10,10 @@ import { initProcess } from '../../support/installation/image.ts';
 import { sharedInstallation } from '../../support/installation/installation.ts';
 import { deployFile } from '../../support/real/deploy-file.ts';
 
-const home = await sharedInstallation({ roles: ['web', 'office', 'sample-app'], tls: true });
+const home = await sharedInstallation({
+  roles: ['web', 'office', 'reader', 'sample-app'],
+  tls: true,
+});
 const controller = await home.controller();
 
 const UNPINNED = { VAULT_ADDR: undefined, VAULT_APPROLE: undefined, VAULT_CACERT: undefined };
@@ -25,6 +28,18 @@ test('a pod gets a valid token from the real programs, over https, with the pins
   assert.equal(pod.file('ca.crt').trim(), home.servers.vault.caPem?.trim());
   assert.equal(statSync(join(pod.folder, 'vault-token')).mode & 0o777, 0o444);
   await controller.says({ msg: /^delivered/, pod: pod.name });
+});
+
+test('a pod gets a secret as a file from the real programs', async () => {
+  const { vault } = home.servers;
+  await vault.request('POST', 'sys/mounts/shop', { type: 'kv', options: { version: '1' } });
+  await vault.request('POST', 'shop/db', { password: 'correct-horse' });
+  const policy = 'path "shop/db" { capabilities = ["read"] }';
+  await vault.request('PUT', 'sys/policies/acl/shop', { policy });
+  await vault.request('POST', 'auth/approle/role/reader', { token_policies: 'default,shop' });
+  const environment = { VAULT_SECRETS: 'password = shop/db#password' };
+  const pod = await home.servedPod({ role: 'reader', image: initProcess, environment });
+  assert.equal(pod.file('password'), 'correct-horse');
 });
 
 test('S12 S21 dozens of pods of two roles each get their own token, minted once, or again for a reported reason', async () => {

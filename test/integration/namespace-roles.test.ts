@@ -1,22 +1,18 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { examined } from '../../support/installation/doctor.ts';
-import { idle } from '../../support/installation/image.ts';
-import { sharedInstallation } from '../../support/installation/installation.ts';
-import {
-  creationRule,
-  mintRules,
-  namespacePods,
-} from '../../support/installation/namespace-roles.ts';
-import type { Pod } from '../../support/installation/pod.ts';
-import { receiver } from '../../support/installation/receiver.ts';
-import { messageFor } from '../../support/messages.ts';
-import { deployFile } from '../../support/real/deploy-file.ts';
-import { addToPolicy } from '../../support/real/provision-vault.ts';
-import { sampleOf } from '../../support/telemetry/read-metrics.ts';
-import { until } from '../../support/until.ts';
-import { NAMESPACE_ROLE, namespaceRolesOn } from '../../support/vault/service-accounts.ts';
+import { examined } from '../support/installation/doctor.ts';
+import { idle } from '../support/installation/image.ts';
+import { sharedInstallation } from '../support/installation/installation.ts';
+import { creationRule, mintRules, namespacePods } from '../support/installation/namespace-roles.ts';
+import type { Pod } from '../support/installation/pod.ts';
+import { receiver } from '../support/installation/receiver.ts';
+import { messageFor } from '../support/messages.ts';
+import { deployFile } from '../support/real/deploy-file.ts';
+import { addToPolicy } from '../support/real/provision-vault.ts';
+import { sampleOf } from '../support/telemetry/read-metrics.ts';
+import { until } from '../support/until.ts';
+import { NAMESPACE_ROLE, namespaceRolesOn } from '../support/vault/service-accounts.ts';
 
 const podNamespaces = ['shop', 'office', 'race', 'refused', 'no-mint', 'no-create', 'other'];
 const home = await sharedInstallation({ roles: ['shop'], podNamespaces, proxied: true });

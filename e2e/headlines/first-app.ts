@@ -1,0 +1,39 @@
+/** docs/start/first-app.md as it is typed, in a namespace that denies all traffic. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { messageFor } from '../../test/support/messages.ts';
+import { environmentOf, guide } from '../support/shop.ts';
+import { DENY_ALL } from './installation.ts';
+import type { Team } from './team.ts';
+
+export function firstApp(team: Team): void {
+  const { reader, folder } = team;
+  const type = (heading: string) => reader.types(guide('start/first-app', heading));
+
+  test('an app gets a variable and a file, and a chart its Secret', async () => {
+    await team.apply(DENY_ALL);
+    await reader.types(
+      guide('how-to/network-policies', 'If the namespace denies outgoing traffic'),
+    );
+    assert.match(await type('The first app'), /DB_PASSWORD: +7 characters/);
+    assert.match(await type('Add a file'), /^api-key$/m);
+    assert.match(await type('Give a chart its Secret'), /^password\nusername$/m);
+    await reader.typed('helm uninstall reports -n shop');
+  });
+
+  test('a changed secret rolls out', async () => {
+    await type('Roll out a changed secret');
+    assert.equal((await environmentOf(await team.readyPod())).DB_PASSWORD, 'a-better-password');
+  });
+
+  test('a pod in Init names its missing secret, and starts once that exists', async () => {
+    await team.run('stuck', `TOKEN = ${folder}/mail#token`);
+    await team.event(
+      'stuck',
+      messageFor('VaultSecretFailed', 'missing-secret', 'VaultSecretFailed', `${folder}/mail`),
+    );
+    await team.put('mail', { token: 'example' });
+    await team.started('stuck');
+  });
+}

@@ -1,0 +1,67 @@
+/** Pods that the admission policy has missed heal by themselves. */
+
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { messageFor } from '../../test/support/messages.ts';
+import { readyControllers } from '../support/controllers.ts';
+import { eventually } from '../support/eventually.ts';
+import { imageOf } from '../support/images.ts';
+import { kubectl, kubectlWith } from '../support/kubectl.ts';
+import { annotatedPod, app, healed, STUCK } from '../support/missed-pods.ts';
+import { type PodSeen, readyPods } from '../support/pods.ts';
+import { UPGRADE } from '../support/shop.ts';
+import type { Team } from './team.ts';
+
+/** Creates workloads while the policy is out of effect, so nothing else may create pods meanwhile. */
+export async function missPods(team: Team): Promise<void> {
+  const { reader, namespace } = team;
+  const annotated = annotatedPod(namespace);
+  const isInEffect = async () => {
+    const pod = JSON.stringify({ ...annotated, metadata: { ...annotated.metadata, namespace } });
+    return /initContainers/.test(
+      await kubectlWith(pod, 'create', '--dry-run=server', '--filename=-', '--output=json'),
+    );
+  };
+  await team.create();
+  await team.put('api', { key: 'real' });
+  await kubectl('delete', 'mutatingadmissionpolicybinding/kubernetes-vault');
+  await eventually('the policy is out of effect', async () => !(await isInEffect()));
+  await reader.typed(`helm install secrets deploy/helm/vault-secrets -n shop \\
+    --set image=${imageOf('kubernetes-vault-init')},secrets.api.from=${team.folder}/api`);
+  await team.apply(
+    app('web', 'Deployment', annotated, { replicas: 2 }),
+    app('db', 'StatefulSet', STUCK, { replicas: 2 }),
+    app('agent', 'DaemonSet', annotated),
+    app('migrate', 'Job', STUCK),
+  );
+  for (const pod of await readyPods(namespace, 'app in (web, agent)', 3))
+    assert.equal(pod.status.initContainerStatuses, undefined);
+  await team.installation.admin.typed(UPGRADE);
+  await eventually('the policy is in effect', isInEffect);
+}
+
+export function healing(team: Team): void {
+  after(() => team.remove());
+
+  test('each kind of workload gets its secret, and so does a writer', async () => {
+    for (const [name, count] of Object.entries({ web: 2, db: 2, agent: 1, migrate: 1 })) {
+      await healed(team.namespace, name, count);
+      await team.event(name, messageFor('VaultPodReplaced', 'replaced'));
+    }
+    await team.kubectl('wait', '--for=create', 'secret/api', '--timeout=2m');
+  });
+
+  test('the metric counts each replaced pod', async () => {
+    const scrape = ({ status }: PodSeen) =>
+      fetch(`http://${status.podIP}:9102/metrics`).then((response) => response.text());
+    const texts = await Promise.all((await readyControllers(3)).map(scrape));
+    const counts = texts.map((text) =>
+      Number(/^kubernetesvault_missed_pods_replaced_total (\d+)/m.exec(text)?.[1] ?? 0),
+    );
+    // Two pods of web, and one each of db, agent, migrate and the writer. db-1 never came before db-0 had healed.
+    assert.equal(
+      counts.reduce((sum, count) => sum + count),
+      6,
+    );
+  });
+}

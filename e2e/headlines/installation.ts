@@ -1,0 +1,129 @@
+/** The platform team's side: a Vault, a registry that wants a login, and the controllers in a namespace that denies all traffic. */
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { blocksIn } from '../../test/support/docs/markdown.ts';
+import {
+  FORMER_COMMIT,
+  FORMER_VERSION,
+  formerCheckout,
+  formerDist,
+  formerImages,
+} from '../../test/support/former/former-dist.ts';
+import type { OpenBao } from '../../test/support/real/openbao.ts';
+import { startRegistry } from '../../test/support/real/registry.ts';
+import { platformOf } from '../../tools/images/platform.ts';
+import { pathOfInstalled } from '../../tools/servers/cache.ts';
+import { importImages } from '../cluster/import-images.ts';
+import { type Enforcer, enforceNetworkPolicies } from '../cluster/network-policies.ts';
+import { CONTROLLERS } from '../support/controllers.ts';
+import { applyObjects } from '../support/kubectl.ts';
+import { passage, Reader } from '../support/reader.ts';
+import { existingVault, guide, tagImages, uninstall } from '../support/shop.ts';
+
+const ROOT = join(import.meta.dirname, '../..');
+const { architecture } = platformOf(undefined, process.arch);
+/** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
+const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
+
+export const [FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn(
+  passage({ page: 'README.md', heading: 'Install' }),
+  'sh',
+);
+
+export const DENY_ALL = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'deny-all', namespace: CONTROLLERS },
+  spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] },
+};
+
+export class Installation implements AsyncDisposable {
+  readonly admin = new Reader();
+  vault!: OpenBao;
+  enforcer!: Enforcer;
+  /** The value of REGISTRY. */
+  registry = '';
+  /** The folder with the last release's files. */
+  lastRelease = '';
+  readonly #undo = new AsyncDisposableStack();
+
+  async installLastRelease(): Promise<void> {
+    const { admin } = this;
+    this.enforcer = this.#undo.use(await enforceNetworkPolicies());
+    await Promise.all([this.#startVault(), this.#startRegistry()]);
+    this.#undo.defer(() => uninstall(admin));
+    await admin.typed(PULL_SECRET);
+    await applyObjects(DENY_ALL);
+    await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
+    await this.setValues({
+      rollouts: { interval: '1h' },
+      injection: { login: { mount: 'kubernetes' } },
+    });
+
+    // What that release's `make install` and `make push` build comes from the cache.
+    this.lastRelease = await formerCheckout(
+      { version: FORMER_VERSION, commit: FORMER_COMMIT },
+      admin.path(),
+    );
+    admin.installs(
+      'kubernetes-vault',
+      `'${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs'`,
+    );
+    for (const archive of await formerImages()) await importImages(archive);
+    await tagImages(this.registry, FORMER_VERSION);
+    await admin.typed(
+      FIVE_COMMANDS.replace(/^make .*\n/gm, '').replace('deploy/', `${this.lastRelease}/$&`),
+    );
+    await admin.typed('rm bin/kubernetes-vault');
+  }
+
+  /** Replaces these top-level keys of values.own.yaml, for the next `helm upgrade`. */
+  async setValues(values: object): Promise<void> {
+    const before = parse(await this.admin.typed('cat values.own.yaml'));
+    this.admin.writes('values.own.yaml', stringify({ ...before, ...values }));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#undo.disposeAsync();
+  }
+
+  async #startVault(): Promise<void> {
+    this.vault = this.#undo.use(await existingVault(this.admin));
+    this.admin.substitutes(/port: 8200/g, `port: ${new URL(this.vault.addr).port}`);
+    await this.vault.request('DELETE', 'sys/mounts/secret');
+    await this.admin.types(guide('start/install', 'Vault has no KV engine at `secret/`'));
+    const listed = await this.admin.types(guide('start/install', 'What you need'), /export/);
+    assert.match(listed, /^secret\/ +kv/m);
+  }
+
+  async #startRegistry(): Promise<void> {
+    const { admin } = this;
+    assert.ok(existsSync(BASE), 'run `make images ENGINE=buildah` first');
+    const { host, user, password, caFile } = this.#undo.use(await startRegistry());
+    this.registry = `${host}/team`;
+    admin.installs(
+      'make',
+      `'${pathOfInstalled('make', process.env)}' -C '${ROOT}' PREFIX='${admin.path()}'`,
+    );
+    admin.substitutes(/=(USER|PASSWORD)\b/g, '=$$LOGIN_$1');
+    admin.substitutes(/linux\/amd64/g, `linux/${architecture}`);
+    // The shell would go on after a failure before &&.
+    admin.substitutes(/ && sh /g, '\nsh ');
+    admin.exports({
+      REGISTRY: this.registry,
+      LOGIN_USER: user,
+      LOGIN_PASSWORD: password,
+      SSL_CERT_FILE: caFile,
+      HELM_REGISTRY_CONFIG: admin.path('logins.json'),
+      ENGINE: 'buildah',
+      BASE,
+      // The kubelet remembers which images need a login, so these must differ from those of the other tests.
+      REVISION: host,
+    });
+    await admin.typed(
+      `helm registry login ${host} -u "$LOGIN_USER" --password-stdin <<< "$LOGIN_PASSWORD"`,
+    );
+  }
+}

@@ -1,0 +1,124 @@
+/** A Deployment of three replicas with `vault-on-change: rollout`, which must keep three pods ready. */
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
+import { messageFor } from '../../test/support/messages.ts';
+import { list } from '../cluster/api.ts';
+import { DOCTOR, killLeader, leaderLease } from '../support/controllers.ts';
+import { diagnosed } from '../support/diagnostics.ts';
+import { eventually } from '../support/eventually.ts';
+import { imageOf } from '../support/images.ts';
+import { isReady, type PodSeen, podsOf, readyPods } from '../support/pods.ts';
+import { environmentOf, guide } from '../support/shop.ts';
+import type { Team } from './team.ts';
+
+const SERVE = `if (process.env.API_KEY === 'typo') process.exit(1);
+  process.on('SIGTERM', process.exit);
+  require('net').createServer((socket) => socket.end()).listen(8080)`;
+const APP = {
+  name: 'web',
+  image: imageOf('kubernetes-vault-sample-app'),
+  command: ['/usr/bin/node', '--eval', SERVE],
+  readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 },
+};
+
+export function wrongValue(team: Team): void {
+  const { reader, namespace } = team;
+  before(
+    diagnosed(async () => {
+      // The guide returns to version 2.
+      await team.put('api', { key: 'older' });
+      await deploy(team);
+    }),
+  );
+
+  test('stops at one pod, and does not reach a replaced old pod', async () => {
+    await team.put('api', { key: 'typo' });
+    const stuck = messageFor(
+      'VaultRolloutStuck',
+      'pod-unready, new secret',
+      'VaultRolloutStuck',
+      `${team.folder}/api`,
+      'version 3',
+    );
+    await whileThreeServe(team, 'it is stuck', () => team.hasEvent('web', stuck));
+    await team.kubectl('delete', `pod/${(await serving(team))[0]?.metadata.name}`);
+    await eventually('three pods serve again', async () => (await serving(team)).length === 3);
+    const status = await reader.typed('kubernetes-vault status --filter namespace:shop');
+    assert.match(status, new RegExp(`1 workload: .*\\bstuck\\b.*${namespace}/deployment/web`, 's'));
+  });
+
+  test('the guide’s command repairs it', async () => {
+    await reader.types(guide('how-to/wrong-value', 'Correct the value'));
+    await allServe(team, 'first', 3);
+    await team.event('web', /VaultRolloutStarted.*version 4/);
+  });
+}
+
+export function leaderLoss(team: Team): void {
+  before(diagnosed(() => deploy(team)));
+
+  test('the app has no sidecar, and the doctor proves the guards', async () => {
+    const restarts = '--output=jsonpath={.items[*].spec.initContainers[*].restartPolicy}';
+    assert.equal(await team.kubectl('get', 'pods', restarts), '');
+    const report = await team.reader.typed(DOCTOR);
+    assert.match(report, /✓ rollouts.guard .*\/web.*accepts vault-versions/);
+    assert.match(report, /✓ healing\.guard/);
+  });
+
+  test('a new value reaches all pods in one rollout, although the leader is killed', async () => {
+    const { holderIdentity } = (await leaderLease()).spec;
+    await team.put('api', { key: 'second' });
+    await whileThreeServe(team, 'the rollout has started', () =>
+      team.hasEvent('web', /Started .*api .*version 2/),
+    );
+    await killLeader();
+    await allServe(team, 'second', 2);
+    assert.notEqual((await leaderLease()).spec.holderIdentity, holderIdentity);
+  });
+}
+
+async function deploy(team: Team): Promise<void> {
+  await team.put('api', { key: 'first' });
+  const annotations = { env: `API_KEY = ${team.folder}/api#key`, 'on-change': 'rollout' };
+  const web = workload('Deployment', podAskingFor(annotations, { containers: [APP] }));
+  await team.apply({ ...web, spec: { ...web.spec, replicas: 3 } });
+  await readyPods(team.namespace, 'app=web', 3);
+}
+
+async function serving({ namespace }: Team): Promise<PodSeen[]> {
+  return (await podsOf(namespace, 'app=web')).filter(isReady);
+}
+
+/** Waits for a condition, and fails if fewer than three pods are ready at any look in the meantime. */
+async function whileThreeServe(
+  team: Team,
+  what: string,
+  isDone: () => Promise<boolean>,
+): Promise<void> {
+  let fewest = 3;
+  const look = async () => {
+    fewest = Math.min(fewest, (await serving(team)).length);
+    return await isDone();
+  };
+  await eventually(what, look, 180_000);
+  assert.equal(fewest, 3);
+}
+
+/** @param generation that of the Deployment, which each patch raises by one */
+async function allServe(team: Team, value: string, generation: number): Promise<void> {
+  type Deployment = { metadata: { generation: number }; status: Record<string, number> };
+  await whileThreeServe(team, 'all pods are replaced', async () => {
+    const [{ metadata, status } = assert.fail()] = await list<Deployment>(
+      `/apis/apps/v1/namespaces/${team.namespace}/deployments`,
+    );
+    const counts = [status['replicas'], status['updatedReplicas'], status['readyReplicas']];
+    const isSeen =
+      metadata.generation === generation && status['observedGeneration'] === generation;
+    return isSeen && counts.every((count) => count === 3);
+  });
+  for (const pod of await podsOf(team.namespace, 'app=web')) {
+    assert.equal((await environmentOf(pod)).API_KEY, value);
+  }
+}

@@ -1,0 +1,36 @@
+/** A running pod whose secret is not current. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
+import { messageFor } from '../../test/support/messages.ts';
+import { DOCTOR } from '../support/controllers.ts';
+import { environmentOf, IDLE_APP, inApp, warningOf } from '../support/shop.ts';
+import type { Team } from './team.ts';
+
+export function staleSecret(team: Team): void {
+  const { reader, folder } = team;
+
+  test('a value that does not fit is named by the kubelet, the leader and the doctor, and the others rotate', async () => {
+    const put = (data: object) => team.put('db', data);
+    await put({ password: 'first', key: 'first', empty: '' });
+    const annotations = {
+      env: `PASSWORD = ${folder}/db#password\nEMPTY = ${folder}/db#empty`,
+      secrets: `key = ${folder}/db#key`,
+    };
+    const app = { ...IDLE_APP, env: [{ name: 'URL', value: 'smtp://me:$(EMPTY)@mail' }] };
+    await team.apply(workload('Deployment', podAskingFor(annotations, { containers: [app] })));
+    const pod = await team.readyPod();
+    assert.partialDeepStrictEqual(await environmentOf(pod), { EMPTY: '', URL: 'smtp://me:@mail' });
+
+    await put({ password: "it's", key: 'second', empty: '' });
+    const text = messageFor('VaultSecretStale', 'unusable', 'PASSWORD');
+    for (const reason of ['ProbeWarning', 'VaultSecretStale']) await warningOf(pod, reason, text);
+    assert.match(await reader.typed(`${DOCTOR} pod shop/${pod.metadata.name} || true`), text);
+    assert.equal(
+      await inApp(pod, "fs.readFileSync('/var/run/secrets/boostport.com/key', 'utf8')"),
+      'second',
+    );
+    await team.readyPod();
+  });
+}

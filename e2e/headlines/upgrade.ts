@@ -1,0 +1,154 @@
+/** The README's commands and the page on upgrades, while an app and a writer of the last release are running. */
+
+import assert from 'node:assert/strict';
+import { before, test } from 'node:test';
+import { parseAllDocuments, stringify } from 'yaml';
+import { version } from '../../src/shared/base/version.ts';
+import { blocksIn, commandsIn } from '../../test/support/docs/markdown.ts';
+import { FORMER_VERSION } from '../../test/support/former/former-dist.ts';
+import { CONTROLLERS, leader, readyControllers } from '../support/controllers.ts';
+import { diagnosed } from '../support/diagnostics.ts';
+import { eventually } from '../support/eventually.ts';
+import { kubectl } from '../support/kubectl.ts';
+import { podsOf, readyPods } from '../support/pods.ts';
+import { type Passage, passage } from '../support/reader.ts';
+import { leasePath } from '../support/rotation/rig.ts';
+import { LEASED } from '../support/rotation/under-load.ts';
+import { environmentOf, guide } from '../support/shop.ts';
+import { TeamApp } from '../support/team-app.ts';
+import { FIVE_COMMANDS } from './installation.ts';
+import type { Team } from './team.ts';
+
+const WRITER = 'app.kubernetes.io/name=vault-secrets';
+const step = (heading: string) => guide('how-to/upgrading', heading);
+
+export function upgrade(team: Team): void {
+  const { installation, reader, namespace } = team;
+  const rolling = new TeamApp(reader, namespace);
+  before(
+    diagnosed(async () => {
+      await team.create();
+      await rolling.put('first');
+      await rolling.deploy();
+      const writer = commandsIn(passage(guide('how-to/real-secrets', 'Install the writer')));
+      await reader.typed(
+        writer
+          .replace('deploy/', `${installation.lastRelease}/$&`)
+          .replace('secrets:\n', 'imagePullSecrets: [{ name: registry }]\n$&'),
+      );
+      await rolling.serves('first');
+      await rolling.isRecorded();
+      assert.equal(await runningVersion(), FORMER_VERSION);
+    }),
+  );
+
+  test('the README’s commands work with a private registry, each prints the next, and new pods are served meanwhile', async () => {
+    const pods = async () =>
+      (await podsOf(namespace, ''))
+        .filter(({ metadata }) => !metadata.name.startsWith('new-'))
+        .map(({ metadata }) => metadata.uid);
+    const running = await pods();
+    const [prepare = '', install = ''] = FIVE_COMMANDS.split(/^(?=helm upgrade)/m);
+    let printed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
+    printed += await whileNewPodsAreServed(team, installation.admin.typed(install));
+    assert.match(printed, /\D0 failed/);
+    for (const command of install.replace(/\\\n */, '').match(/^helm .*\n/gm) ?? assert.fail()) {
+      assert.ok(printed.includes(command), command);
+    }
+    assert.equal(await runningVersion(), version());
+    assert.match(await kubectl('events', '-n', CONTROLLERS), /Successfully pulled image/);
+    assert.match(await team.kubectl('events'), /Successfully pulled image \S+-init:/);
+    assert.deepEqual(await pods(), running);
+  });
+
+  test('the last release’s app and writer follow a change, and the writer’s upgrade leaves its Secret alone', async () => {
+    await rolling.put('second');
+    await team.put('settings', { PASSWORD: "it's new" });
+    await reader.types(guide('how-to/leaked-secret', '2. Tell the pods'));
+    await eventually(
+      'the Secret follows',
+      async () => (await team.valueIn('settings', 'PASSWORD')) === "it's new",
+    );
+    const secret = () =>
+      team.kubectl('get', 'secret/settings', '-o=jsonpath={.metadata.uid} {.data}');
+    const former = await secret();
+    await reader.types(guide('how-to/upgrade-writers', 'Upgrade a writer'));
+    await readyPods(namespace, WRITER, 1);
+    assert.equal(await secret(), former);
+    await rolling.serves('second');
+  });
+}
+
+/** The second upgrade brings the grants and the short intervals that the later scenarios need. */
+export function rollback(team: Team): void {
+  const { installation } = team;
+  const { admin } = installation;
+
+  test('after helm rollback, the last release serves a new pod', async () => {
+    await admin.types(step('Roll back'));
+    assert.equal(await runningVersion(), FORMER_VERSION);
+    await newPodIsServed(team);
+  });
+
+  test('the page’s upgrade works with an access file, and with the pushed chart that Flux and Argo CD name', async () => {
+    const grants = [
+      { namespaces: ['shop'], read: [leasePath(LEASED.name)] },
+      { namespaces: ['real'], write: ['pki/issue/real.web'] },
+    ];
+    admin.writes('access.yaml', stringify({ registry: installation.registry, grants }));
+    await admin.typed('vault secrets enable pki; vault secrets enable database');
+    await installation.setValues({
+      rollouts: { interval: '5s', minLifetime: '1m' },
+      injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
+    });
+    await admin.types(step('Update Vault'));
+    const commands = commandsIn(passage(step('Upgrade the controllers')));
+    assert.match(
+      await admin.typed(commands.replace('deploy/helm/kubernetes-vault', pushedChart())),
+      /\D0 failed/,
+    );
+    assert.equal(await runningVersion(), version());
+  });
+}
+
+function pushedChart(): string {
+  const specOf = (where: Passage, kind: string) =>
+    blocksIn(passage(where), 'yaml')
+      .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
+      .find((object) => object.kind === kind).spec;
+  const { url, ref } = specOf(guide('how-to/gitops', 'Configure Flux'), 'OCIRepository');
+  const [argo] = specOf(guide('how-to/argo-cd', 'Configure Argo CD'), 'Application').sources;
+  assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
+  return `${url.replace('registry.example/team', '$REGISTRY')} --version ${ref.tag}`;
+}
+
+async function runningVersion(): Promise<string> {
+  await readyControllers(3);
+  const { name } = (await leader()).metadata;
+  const program = ['/usr/bin/node', '/app/kubernetes-vault.mjs', 'version'];
+  return (await kubectl('exec', '-n', CONTROLLERS, name, '--', ...program)).trim();
+}
+
+/** Starts one pod after another, and a last one when the work has ended. */
+async function whileNewPodsAreServed(team: Team, work: Promise<string>): Promise<string> {
+  let isDone = false;
+  const serve = async () => {
+    while (!isDone) await newPodIsServed(team);
+    await newPodIsServed(team);
+  };
+  const [printed] = await Promise.all([
+    work.finally(() => {
+      isDone = true;
+    }),
+    serve(),
+  ]);
+  return printed;
+}
+
+async function newPodIsServed(team: Team): Promise<void> {
+  const name = `new-${Date.now()}`;
+  await team.put(name, { key: name });
+  await team.run(name, `KEY = ${team.folder}/${name}#key`);
+  assert.equal((await environmentOf(await team.started(name))).KEY, name);
+  await team.kubectl('delete', `pod/${name}`, '--wait=false');
+}
