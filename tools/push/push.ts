@@ -9,7 +9,7 @@ import { type Engine, findEngine } from '../images/engine/engine.ts';
 import { readLock } from '../images/lock.ts';
 import { removeFolder } from '../images/remove-folder.ts';
 import { readSettings } from '../images/settings.ts';
-import { CHARTS } from '../release/chart-and-manifests.ts';
+import { CHARTS, copyChart } from '../release/charts.ts';
 import { policyFlag } from '../servers/buildah.ts';
 import { pathOfInstalled } from '../servers/cache.ts';
 import { Failure, runTool } from '../servers/failure.ts';
@@ -58,6 +58,7 @@ await runTool('push', async () => {
 /** @returns their addresses */
 async function pushCharts({
   charts,
+  images,
   isPlainHttp,
   login,
   version,
@@ -67,7 +68,9 @@ async function pushCharts({
   await step(`Pushing the charts to ${charts}`, 'charts', async () => {
     for (const name of CHARTS) {
       const helm = (...args: string[]) => send(`the chart ${name}`, ['helm', ...args], login);
-      await helm('package', join(CHECKOUT, 'deploy', 'helm', name), '--destination', scratch);
+      const copy = join(scratch, 'charts', name);
+      copyChart(join(CHECKOUT, 'deploy', 'helm', name), copy, images);
+      await helm('package', copy, '--destination', scratch);
       const archive = join(scratch, `${name}-${version}.tgz`);
       await helm('push', archive, charts, ...(isPlainHttp ? ['--plain-http'] : []));
     }

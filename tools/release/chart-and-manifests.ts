@@ -1,15 +1,13 @@
-import { cpSync, globSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { extname, join, relative } from 'node:path';
 import { untar } from '../images/engine/archive.ts';
 import { IMAGES } from '../images/programs.ts';
 import { Failure } from '../servers/failure.ts';
 import { obtained } from '../servers/obtained.ts';
 import { run } from '../servers/run.ts';
+import { CHARTS, copyChart } from './charts.ts';
 import { packCompressed } from './pack.ts';
 import type { Place } from './place.ts';
-
-/** The charts that are published, by their folder in deploy/helm. */
-export const CHARTS = ['kubernetes-vault', 'vault-secrets'] as const;
 
 /** The manifests to render, by their folder in deploy: whole installations, and a single component. */
 const RENDERED = {
@@ -35,10 +33,10 @@ const SOURCES = [
 const KINDS = ['', '.yaml', '.yml', '.json', '.hcl', '.md'];
 
 /**
- * Renders the manifests, and packs their sources, because components and other changes of the configuration
- * need an overlay.
+ * Packages the charts, and renders the manifests. The sources of both go into an archive with the paths of a checkout, so
+ * that the commands in the manual and in messages work wherever it is unpacked.
  */
-export async function releaseManifests(place: Place): Promise<void> {
+export async function releaseChartsAndManifests(place: Place): Promise<void> {
   const folder = join(place.content, 'manifests');
   mkdirSync(folder, { recursive: true });
   for (const [name, parts] of Object.entries(RENDERED)) {
@@ -49,6 +47,9 @@ export async function releaseManifests(place: Place): Promise<void> {
     const from = join(place.checkout, 'deploy', name);
     const filter = (path: string) => KINDS.includes(extname(path));
     cpSync(from, join(sources, 'deploy', name), { recursive: true, dereference: true, filter });
+  }
+  for (const name of CHARTS) {
+    await untar(await releaseChart(place, name), join(sources, 'deploy', 'helm'));
   }
   await packCompressed(sources, join(folder, `deploy-${place.version}.tgz`), place.time);
 }
@@ -71,20 +72,21 @@ async function rendered(name: string, parts: Parts, place: Place): Promise<strin
   return await tool('kubectl', ['kustomize', overlay], scratch);
 }
 
-/** Packages a Helm chart, and packs it again, because helm writes the current time into the archive. */
-export async function releaseChart(
-  { checkout, content, scratch, time, version }: Place,
-  name = 'kubernetes-vault',
-) {
-  const [made, unpacked] = [join(scratch, 'helm', name), join(scratch, `chart-${name}`)];
-  const chart = join(checkout, 'deploy', 'helm', name);
-  await tool('helm', ['package', chart, '--destination', made], scratch);
-  const [archive = ''] = globSync('*.tgz', { cwd: made });
-  await untar(join(made, archive), unpacked);
+/**
+ * Packages a Helm chart, and packs it again, because helm writes the current time into the archive.
+ * @returns the archive
+ */
+async function releaseChart(place: Place, name: string): Promise<string> {
+  const { checkout, content, scratch, time, version, prefix } = place;
+  const archive = `${name}-${version}.tgz`;
+  const [copy, unpacked] = [join(scratch, 'helm', name), join(scratch, `chart-${name}`)];
+  copyChart(join(checkout, 'deploy', 'helm', name), copy, prefix.replace(/\/$/, ''));
+  await tool('helm', ['package', copy, '--destination', scratch], scratch);
+  await untar(join(scratch, archive), unpacked);
   const folder = join(content, 'chart');
   mkdirSync(folder, { recursive: true });
-  const file = join(folder, `${name}-${version}.tgz`);
-  await packCompressed(unpacked, file, time);
+  await packCompressed(unpacked, join(folder, archive), time);
+  return join(folder, archive);
 }
 
 /**

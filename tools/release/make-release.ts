@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import { readLock } from '../images/lock.ts';
 import { removeFolder } from '../images/remove-folder.ts';
 import { step } from '../servers/step.ts';
-import { CHARTS, releaseChart, releaseManifests } from './chart-and-manifests.ts';
+import { releaseChartsAndManifests } from './chart-and-manifests.ts';
 import { CHECKSUMS, checksums } from './checksums.ts';
+import { releaseCommandLine } from './command-line.ts';
 import { imageList, type ReleasedImage, releaseImages } from './images.ts';
 import type { Place } from './place.ts';
 import type { ReleaseSettings } from './settings.ts';
@@ -31,11 +32,9 @@ export async function makeRelease(settings: ReleaseSettings, checkout: string): 
 }
 
 async function fill({ platforms, env }: ReleaseSettings, place: Place): Promise<void> {
-  const what = 'Packaging the chart and rendering the manifests: a few seconds';
-  await step(what, 'chart and manifests', async () => {
-    for (const chart of CHARTS) await releaseChart(place, chart);
-    await releaseManifests(place);
-  });
+  const what = 'Packaging the charts and rendering the manifests: a few seconds';
+  await step(what, 'charts and manifests', () => releaseChartsAndManifests(place));
+  await releaseCommandLine(place);
   const images: ReleasedImage[] = [];
   for (const platform of platforms) images.push(...(await releaseImages(platform, env, place)));
   writeFileSync(join(place.content, 'images.txt'), imageList(images));

@@ -5,7 +5,8 @@ import { test } from 'node:test';
 import { untar } from '../../../tools/images/engine/archive.ts';
 import { readLock } from '../../../tools/images/lock.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
-import { releaseChart, releaseManifests } from '../../../tools/release/chart-and-manifests.ts';
+import { releaseChartsAndManifests } from '../../../tools/release/chart-and-manifests.ts';
+import { CHARTS } from '../../../tools/release/charts.ts';
 import { checksums, differences } from '../../../tools/release/checksums.ts';
 import { copySources } from '../../../tools/release/copied-checkout.ts';
 import { helmSucceeds } from '../../support/chart/helm.ts';
@@ -15,6 +16,7 @@ import { execute } from '../../support/execute.ts';
 import { objectsIn } from '../../support/real/kube-objects.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { DEPLOY, kubectl, OVERLAYS } from '../manifests/kubectl.ts';
+import { registriesIn, registriesOf } from './registries.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../../..');
 const { version } = readLock(CHECKOUT);
@@ -23,14 +25,14 @@ const PREFIX = 'registry.example/team/';
 const folder = new ScratchFolder('release');
 
 const release = await made('first', CHECKOUT);
+const prefixed = await made('prefixed', CHECKOUT, PREFIX);
 
-/** Creates the files of a release except the images, under this name, and returns the folder. */
+/** Creates the files of a release except the images and the command line, under this name, and returns the folder. */
 async function made(name: string, checkout: string, prefix = ''): Promise<string> {
   const [content, scratch] = [folder.file(`${name}/content`), folder.file(`${name}/scratch`)];
   for (const path of [content, scratch]) mkdirSync(path, { recursive: true });
   const place = { checkout, content, scratch, version, prefix, time: 1_700_000_000 };
-  await releaseChart(place);
-  await releaseManifests(place);
+  await releaseChartsAndManifests(place);
   return content;
 }
 
@@ -50,12 +52,15 @@ test('chart and manifests are the same, byte for byte, from another folder, and 
   mkdirSync(copy, { recursive: true });
   await copySources(CHECKOUT, copy);
   const sums = await checksums(release);
-  assert.equal(sums.split('\n').length, 7, sums);
+  assert.equal(sums.split('\n').length, 8, sums);
   assert.deepEqual(differences(sums, await checksums(await made('second', copy))), []);
   const values = join(copy, 'deploy/helm/kubernetes-vault/values.yaml');
   writeFileSync(values, readFileSync(values, 'utf8').replace('replicas: 3', 'replicas: 5'));
   const changed = await checksums(await made('third', copy));
-  assert.deepEqual(differences(sums, changed), [`chart/kubernetes-vault-${version}.tgz`]);
+  assert.deepEqual(differences(sums, changed), [
+    `chart/kubernetes-vault-${version}.tgz`,
+    `manifests/deploy-${version}.tgz`,
+  ]);
 });
 
 test('helm installs the same from the package as from the folder, with images from another registry', async () => {
@@ -85,10 +90,25 @@ test('the rendered manifests are those of kubectl, and name the images of images
     monitoring.map(({ kind }) => kind),
     ['ConfigMap', 'PrometheusRule', 'ServiceMonitor'],
   );
-  const elsewhere = await made('prefixed', CHECKOUT, PREFIX);
-  const text = readFileSync(join(elsewhere, 'manifests/quick-start.yaml'), 'utf8');
+  const text = readFileSync(join(prefixed, 'manifests/quick-start.yaml'), 'utf8');
   const ours = [...text.matchAll(/image: (\S*kubernetes-vault\S*)/g)].map(([, image]) => image);
   assert.deepEqual(new Set(ours), new Set(IMAGES.map(({ name }) => `${PREFIX}${name}:${version}`)));
+  assert.deepEqual(registriesIn(text), [PREFIX]);
+});
+
+test("both charts name the images' registry, packed and unpacked, and values still choose the image", async () => {
+  const unpacked = folder.file('unpacked-prefixed');
+  await untar(join(prefixed, `manifests/deploy-${version}.tgz`), unpacked);
+  for (const name of CHARTS) {
+    const chart = join(prefixed, `chart/${name}-${version}.tgz`);
+    assert.deepEqual(await registriesOf(name, chart), [PREFIX]);
+    assert.deepEqual(await registriesOf(name, join(unpacked, 'deploy/helm', name)), [PREFIX]);
+    const mirror = '--set=global.imageRegistry=mirror.example';
+    assert.deepEqual(await registriesOf(name, chart, mirror), ['mirror.example/']);
+  }
+  const main = join(unpacked, 'deploy/helm/kubernetes-vault');
+  const wholeName = `--set=image.repository=${PREFIX}kubernetes-vault`;
+  assert.deepEqual(await registriesOf('kubernetes-vault', main, wholeName), [PREFIX]);
 });
 
 test('the release contains the sources of the manifests for your own overlays, and no file that could be a key', async () => {
@@ -117,7 +137,7 @@ test('the release contains the sources of the manifests for your own overlays, a
   );
   const files = globSync('**/*.*', { cwd: unpacked });
   assert.deepEqual(
-    files.filter((file) => !/\.(?:yaml|yml|json|hcl|md)$/.test(file)),
+    files.filter((file) => !/\.(?:yaml|yml|json|hcl|md|tpl)$|\/NOTES\.txt$/.test(file)),
     [],
   );
 });
