@@ -1,4 +1,4 @@
-# Publishes the version of a tag such as v1.0.0: images and chart to ghcr.io, SBOMs to a GitHub release.
+# Publishes the version of a tag such as v1.0.0: images and charts to ghcr.io, and all files to a GitHub release.
 # SECURITY.md says how to verify them. If GitHub makes a new package private, change that in its settings.
 name: Release
 on:
@@ -6,6 +6,12 @@ on:
     tags: ['v*']
 
 permissions: {}
+
+# A second run for the same tag would delete the first one's draft.
+concurrency: release-${{ github.ref }}
+
+env:
+  REGISTRY_HOST: ghcr.io
 
 defaults:
   run:
@@ -48,17 +54,19 @@ jobs:
             echo "::error::The tag is $GITHUB_REF_NAME, but package.json has $version."
             exit 1
           fi
-      - name: Build images, chart and SBOMs
+      - name: Build the files
         env:
           SOURCE: ${{ github.server_url }}/${{ github.repository }}
-        run: make release IMAGE_PREFIX="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
+        run: make release-assets IMAGE_PREFIX="$REGISTRY_HOST/${GITHUB_REPOSITORY_OWNER,,}"
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
           name: release
-          path: dist/release
+          path: dist/assets
+          overwrite: true
           if-no-files-found: error
           retention-days: 7
 
+  # If this job fails, run it again. e2e/long/release runs its commands against a registry of its own.
   publish:
     needs: [tests, build]
     runs-on: ubuntu-24.04
@@ -68,48 +76,24 @@ jobs:
       packages: write # to push to ghcr.io
       id-token: write # to sign as this workflow
       attestations: write # to store the signature
+    env:
+      GH_REPO: ${{ github.repository }}
+      GH_TOKEN: ${{ github.token }}
     steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
       - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
-          path: release
-      - name: Push images and chart
-        working-directory: release
-        env:
-          TOKEN: ${{ github.token }}
-        run: |
-          sha256sum --check --strict --quiet SHA256SUMS
-          cp SHA256SUMS ../signed.txt
-          registry="ghcr.io/${GITHUB_REPOSITORY_OWNER,,}"
-          buildah login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$TOKEN" # skopeo's login, too
-          helm registry login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<< "$TOKEN"
-          sign() {
-            digest="$(skopeo inspect --raw "docker://$1" | sha256sum | cut -d ' ' -f 1)"
-            echo "$digest  ${1%:*}" >> ../signed.txt
-          }
-          cut -d ' ' -f 1 images.txt | sort -u | while read -r image; do
-            buildah manifest create "$image"
-            grep -F "$image " images.txt | while read -r _ platform _ archive; do
-              buildah manifest add --os linux --arch "${platform#linux/}" "$image" "docker-archive:$archive:$image"
-            done
-            buildah manifest push --all --format oci "$image" "docker://$image"
-            sign "$image"
-          done
-          for chart in kubernetes-vault vault-secrets; do
-            helm push "chart/$chart"-*.tgz "oci://$registry/charts"
-            sign "$registry/charts/$chart:${GITHUB_REF_NAME#v}"
-          done
-      - name: Sign them, and the SBOMs
+          path: dist/assets
+      - name: Upload the files and images, without publishing the version
+        run: tools/release/publish prepare
+      # In a private repository, GitHub signs only for customers of Enterprise Cloud.
+      - name: Sign them
+        if: ${{ !github.event.repository.private || vars.SIGN_RELEASES == 'true' }}
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
-          subject-checksums: signed.txt
-      - name: Create the GitHub release
-        env:
-          GH_REPO: ${{ github.repository }}
-          GH_TOKEN: ${{ github.token }}
-          CHANGELOG: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}/CHANGELOG.md
-        run: |
-          prerelease=false
-          if [[ "$GITHUB_REF_NAME" = *-* ]]; then prerelease=true; fi
-          gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$prerelease" \
-            --notes "[Changelog]($CHANGELOG)" release/sbom/*.json
+          subject-checksums: dist/signed.txt
+      - name: Publish the version
+        run: tools/release/publish finish

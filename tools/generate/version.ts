@@ -20,8 +20,8 @@ export const withChartVersion = versionAfter('^(?:version|appVersion): ');
 
 export const withLockVersion = versionAfter(String.raw`"name": "kubernetes-vault",\s+"version": "`);
 
-/** The chart's version in the manifests for Flux and Argo CD. */
-export const withPinnedChart = versionAfter('(?:tag|targetRevision): ');
+/** The chart's version in the manifests for Flux and Argo CD, and in the command that downloads it. */
+export const withPinnedChart = versionAfter('(?:tag|targetRevision): |gh release download v');
 
 /** Says what to do if the version has been released already. */
 export function reusedVersionProblem(version: string, lastRelease: string): string | undefined {

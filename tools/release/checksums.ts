@@ -14,7 +14,8 @@ export async function checksums(folder: string): Promise<string> {
   return lines.join('');
 }
 
-function filesIn(folder: string): string[] {
+/** The paths of the files below `folder`, except the list of checksums. */
+export function filesIn(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.name !== CHECKSUMS)
     .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))

@@ -18,6 +18,15 @@ test('a release is published only after the nightly tests have passed', () => {
   assert.equal(jobs.publish.if, undefined);
 });
 
+test('a private repository, where GitHub may refuse to sign, does so only on request', () => {
+  const { jobs } = parse(readFileSync(join(ROOT, '.github/workflows/release.yml'), 'utf8'));
+  const steps: { uses?: string; if?: string }[] = jobs.publish.steps;
+  const [step, ...others] = steps.filter((one) => one.if !== undefined);
+  assert.match(step?.uses ?? '', /^actions\/attest@/);
+  assert.match(step?.if ?? '', /!github\.event\.repository\.private \|\| vars\.SIGN_RELEASES/);
+  assert.deepEqual(others, []);
+});
+
 test('timed steps stop at the first failure, fail with it, and list their times', async () => {
   const folder = new ScratchFolder('timed-make');
   folder.write('Makefile', 'good last:\n\t@true\nbad:\n\t@false\n');

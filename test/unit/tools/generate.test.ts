@@ -44,7 +44,7 @@ test('the chart and the lock file get the version, and their dependencies keep t
 
 test('the pinned chart’s version is replaced, and a sentence that begins with a version is not', () => {
   const page = (version: string) =>
-    `{ tag: ${version} }\ntargetRevision: ${version}\n1.0.0-alpha.4 had none.\n`;
+    `{ tag: ${version} }\ntargetRevision: ${version}\ngh release download v${version}\n1.0.0-alpha.4 had none.\n`;
   assert.equal(withPinnedChart(page('1.0.0-alpha.9'), '1.0.0'), page('1.0.0'));
 });
 
