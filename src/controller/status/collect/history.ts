@@ -15,11 +15,15 @@ import { podNameOf } from './causes.ts';
 
 const MOST_WARNINGS = 1_000;
 
+interface Warning extends Omit<Failures, 'count'> {
+  readonly uid: string;
+}
+
 /** The latest deliveries and warnings of this controller, the latest first. */
 export class History {
   readonly #clock: Clock;
   readonly #deliveries: DeliveredPod[] = [];
-  readonly #warnings: Omit<Failures, 'count'>[] = [];
+  readonly #warnings: Warning[] = [];
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -44,7 +48,10 @@ export class History {
       'pod' in report &&
       report.kind !== 'manifest-warning'
     ) {
-      const warning = { ...podNameOf(report.pod), time: timeText(now), message };
+      const { uid } = report.pod;
+      // Each new term reports the refused pods again, although nothing has failed a second time.
+      if (report.kind === 'ineligible') this.#forgetWarning(uid, message);
+      const warning = { ...podNameOf(report.pod), uid, time: timeText(now), message };
       prepend(this.#warnings, MOST_WARNINGS, warning);
     }
   }
@@ -56,10 +63,16 @@ export class History {
   failures(filter: PodFilter): Failures[] {
     const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
     const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
-    const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);
+    const shown = recent.map(({ uid: _uid, ...warning }) => warning);
+    const groups = Map.groupBy(shown, ({ namespace, role }) => `${namespace} ${role}`);
     return [...groups.values()]
       .slice(0, MOST_FAILURE_ROWS)
       .flatMap(({ 0: latest, length: count }) => (latest ? { ...latest, count } : []));
+  }
+
+  #forgetWarning(uid: string, message: string): void {
+    const index = this.#warnings.findIndex((one) => one.uid === uid && one.message === message);
+    if (index >= 0) this.#warnings.splice(index, 1);
   }
 }
 
