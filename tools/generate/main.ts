@@ -28,12 +28,15 @@ if (process.argv.includes('--check')) {
   }
   updateSnapshots('the rules of the election, Raft and gossip', 'test/unit/**/rules.test.ts');
   // Helm takes minutes to build, which a change of anything else should not have to wait for.
-  if (pathOfObtained(servers.helm, process.env)) {
-    const goldenTests = ['--test-name-pattern=golden file', 'test/real/chart/rendering.test.ts'];
+  if ([servers.helm, servers.kubectl].every((one) => pathOfObtained(one, process.env))) {
+    const goldenTests = [
+      '--test-name-pattern=golden file',
+      'test/real/chart/{rendering,golden}.test.ts',
+    ];
     updateSnapshots("the chart's golden files", ...goldenTests);
   } else {
     console.log(
-      "skipped the chart's golden files: they need Helm (run 'make servers', or set HELM)",
+      "skipped the chart's golden files: they need Helm and kubectl (run 'make servers', or set HELM and KUBECTL)",
     );
   }
 }

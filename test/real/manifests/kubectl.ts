@@ -1,4 +1,4 @@
-import { realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
@@ -36,8 +36,11 @@ export async function kustomized(overlay: Overlay): Promise<KubeObject[]> {
   return objectsIn(stdout);
 }
 
-/** The base with a component from deploy/, like a user's overlay, and optionally with a configuration. */
-export async function composed(component: string, config?: string): Promise<KubeObject[]> {
+/** The base with components from deploy/, like a user's overlay, and optionally with a configuration. */
+export async function composed(
+  components: string | readonly string[],
+  config?: string,
+): Promise<KubeObject[]> {
   const folder = new ScratchFolder('composed');
   const from = (name: string) => relative(realpathSync(folder.path), join(DEPLOY, name));
   const generator = {
@@ -46,9 +49,12 @@ export async function composed(component: string, config?: string): Promise<Kube
     behavior: 'replace',
     files: ['kubernetes-vault.yml'],
   };
+  const names = [components].flat();
+  const settings = names.map((name) => join(DEPLOY, name, 'settings.yaml')).filter(existsSync);
+  folder.write('settings.yaml', settings.map((file) => readFileSync(file, 'utf8')).join('---\n'));
   const overlay = {
-    resources: [from('base')],
-    components: [from(component)],
+    resources: [from('base'), ...(settings.length > 0 ? ['settings.yaml'] : [])],
+    components: names.map(from),
     configMapGenerator: config === undefined ? [] : [generator],
   };
   folder.write('kubernetes-vault.yml', config ?? '');

@@ -1,0 +1,42 @@
+one namespace, with Argo Rollouts:
+  ServiceAccount kubernetes-vault/kubernetes-vault in all namespaces:
+    - core/nodes (list)
+  ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
+    - coordination.k8s.io/leases (create)
+    - coordination.k8s.io/leases named kubernetes-vault,kubernetes-vault-cluster (get,list,watch,patch)
+    - core/events (create,patch)
+    - discovery.k8s.io/endpointslices (list,watch)
+  ServiceAccount kubernetes-vault/kubernetes-vault in shop:
+    - apps/deployments (list)
+    - apps/deployments,replicasets,statefulsets,daemonsets (get)
+    - apps/deployments,statefulsets,daemonsets (get,patch)
+    - argoproj.io/rollouts (get,patch)
+    - authorization.k8s.io/localsubjectaccessreviews (create)
+    - batch/jobs (get)
+    - core/configmaps named kubernetes-vault-versions (list,create,patch)
+    - core/events (create,patch)
+    - core/events (list,watch)
+    - core/pods (delete)
+    - core/pods (list,watch)
+    - policy/poddisruptionbudgets (list)
+a cluster without admission policies:
+  ServiceAccount kubernetes-vault/kubernetes-vault in all namespaces:
+    - apps/deployments (list)
+    - apps/deployments,statefulsets,daemonsets (get,patch)
+    - authorization.k8s.io/localsubjectaccessreviews (create)
+    - core/configmaps named kubernetes-vault-versions (list,create,patch)
+    - core/events (create,patch)
+    - core/events (list,watch)
+    - core/nodes (list)
+    - core/pods (list,watch)
+  ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
+    - coordination.k8s.io/leases (create)
+    - coordination.k8s.io/leases named kubernetes-vault,kubernetes-vault-cluster (get,list,watch,patch)
+    - core/events (create,patch)
+    - discovery.k8s.io/endpointslices (list,watch)
+vault-secrets:
+  ServiceAccount kubernetes-vault/kubernetes-vault-writer in kubernetes-vault:
+    - core/configmaps named kubernetes-vault-writer (get)
+    - core/secrets named db (get,create,patch)
+  ServiceAccount kubernetes-vault/kubernetes-vault-writer in shop:
+    - core/secrets named mail (get,create,patch)
