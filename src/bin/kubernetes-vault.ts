@@ -1,6 +1,6 @@
 #!/usr/bin/env -S node --max-semi-space-size=1 --v8-pool-size=1
 import { setFlagsFromString } from 'node:v8';
-import { systemClock } from '../shared/base/clock.ts';
+import { systemClock, systemRandom } from '../shared/base/clock.ts';
 import { messageOf } from '../shared/base/errors.ts';
 import { createLog, type Logger } from '../shared/base/logger.ts';
 import { type Environment, readTextSync } from '../shared/base/user-text.ts';
@@ -67,7 +67,8 @@ async function run(
   const logger = createLog(command.logLevel, systemClock, standardOutput());
   logStart(logger, command.configName, loaded);
   try {
-    const controller = await startController(loaded.settings, { variables, logger });
+    const deps = { variables, logger, clock: systemClock, random: systemRandom };
+    const controller = await startController(loaded.settings, deps);
     limitHeapGrowth();
     try {
       const signal = await Promise.race([untilSignal('SIGTERM', 'SIGINT'), controller.failed]);

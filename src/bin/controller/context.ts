@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { systemClock, systemRandom, type Timing } from '../../shared/base/clock.ts';
+import type { Timing } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { version } from '../../shared/base/version.ts';
@@ -17,13 +17,14 @@ export interface ControllerContext extends Timing {
   readonly kube: KubeClient;
 }
 
+/** What the process gives to its controller. */
+export type ControllerDeps = Pick<ControllerContext, 'variables' | 'logger' | keyof Timing>;
+
 /** @throws Error if the environment names no API server */
 export function createControllerContext(
   settings: ControllerSettings,
-  variables: Environment,
-  logger: Logger,
+  { variables, logger, clock, random }: ControllerDeps,
 ): ControllerContext {
-  const clock = systemClock;
   const credentials = findCredentials(variables, clock);
   const kube = createKubeClient(credentials, clock);
   return {
@@ -33,7 +34,7 @@ export function createControllerContext(
     metrics: processMetrics(),
     kube,
     clock,
-    random: systemRandom,
+    random,
   };
 }
 

@@ -6,7 +6,7 @@ import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
-import { type ControllerContext, createControllerContext } from './context.ts';
+import { type ControllerDeps, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
 import { monitorFreshness } from './freshness.ts';
@@ -37,9 +37,9 @@ const EVENTS_MS = 2_000;
  */
 export async function startController(
   settings: ControllerSettings,
-  { variables, logger }: Pick<ControllerContext, 'variables' | 'logger'>,
+  deps: ControllerDeps,
 ): Promise<Controller> {
-  const context = createControllerContext(settings, variables, logger);
+  const context = createControllerContext(settings, deps);
   context.metrics.credentials.unrestricted.set(settings.authorization === undefined ? 1 : 0);
   using starting = new DisposableStack();
   starting.defer(() => context.kube.close());
@@ -74,7 +74,7 @@ export async function startController(
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
   const healthEndpoint = { port: settings.health.port, portKey: 'health.port' };
-  starting.use(await startHealthServer(healthEndpoint, checks, logger));
+  starting.use(await startHealthServer(healthEndpoint, checks, context.logger));
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness };
   starting.use(await serveStatus({ ...context, ...parts, checks, history }));
   starting.use(await serveReversePort(context, reverse));

@@ -7,6 +7,8 @@ export interface ConfigChange {
   readonly kubernetes?: object;
   readonly authorization?: object | undefined;
   readonly namespaceRoles?: object;
+  readonly rollouts?: object;
+  readonly healing?: object;
   readonly tokens?: object;
   readonly status?: object;
   readonly prometheus?: object;
@@ -46,6 +48,8 @@ export function configText(input: ConfigInput, change: ConfigChange = {}): strin
       'authorization' in change ? change.authorization : { rules: [{ approles, namespaces }] },
     prometheus: { address: '127.0.0.1', port: ports.metrics, ...change.prometheus },
     namespaceRoles: change.namespaceRoles,
+    rollouts: change.rollouts,
+    healing: change.healing,
     tokens: change.tokens,
     health: { port: ports.health },
     status: change.status,

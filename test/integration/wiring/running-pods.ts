@@ -1,0 +1,282 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import { connect } from 'node:net';
+import { test } from 'node:test';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
+import { FROM_LEADER_HEADER } from '../../../src/shared/wire/expiry.ts';
+import { LIST_SECRETS_HEADER } from '../../../src/shared/wire/secret-changes.ts';
+import { PROBE_WARNING_PREFIX } from '../../../src/shared/wire/secret-problem.ts';
+import { encodeToken } from '../../../src/shared/wire/termination.ts';
+import { NO_VERSION, type VersionReport } from '../../../src/shared/wire/versions.ts';
+import { sendJson } from '../../embedded/exchange.ts';
+import { serveHttp } from '../../embedded/http-server.ts';
+import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { idle } from '../../support/installation/image.ts';
+import { EXCHANGED } from '../../support/installation/receiver.ts';
+import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
+import { aWriter, inWriter } from '../../support/kube/writers.ts';
+import { freePort } from '../../support/real/process/free-port.ts';
+import { IDENTITY } from '../../support/servers/tls-peer.ts';
+import {
+  create,
+  home,
+  kubeProxy,
+  list,
+  plane,
+  pushedPod,
+  untilEvent,
+  vault,
+  vaultProxy,
+} from './cluster.ts';
+import { advanceSeconds, advanceUntil, localLeader } from './local-controller.ts';
+
+const tls = { cert: IDENTITY.certificate, key: IDENTITY.key };
+const POD = aPod({ namespace: 'shop', name: 'web-1' });
+const ROLLING = POD.withAnnotation(ANNOTATION.onChange, 'rollout').running();
+const MISSED = POD.withAnnotation(ANNOTATION.secrets, 'db = kv/db');
+
+/** Creates the Deployment `web` with this one pod, whose app also uses the real Secret `db`. */
+async function deploy(builder: PodBuilder): Promise<void> {
+  const pod: KubeObject = builder.labelled({ 'pod-template-hash': '7d4b9c6f5' }).build();
+  const apiVersion = 'apps/v1';
+  pod.metadata.ownerReferences = [
+    { apiVersion, kind: 'ReplicaSet', name: 'web-7d4b9c6f5', controller: true },
+  ];
+  pod.spec.containers[0].envFrom = [{ secretRef: { name: 'db' } }];
+  if (pod.status.phase === 'Running') pod.status.conditions = [{ type: 'Ready', status: 'True' }];
+  await create({
+    apiVersion,
+    kind: 'Deployment',
+    metadata: { namespace: 'shop', name: 'web' },
+    spec: { replicas: 1, template: { metadata: { annotations: pod.metadata.annotations } } },
+    status: { replicas: 1, updatedReplicas: 1 },
+  });
+  await create(pod);
+}
+
+/** A pod with rollouts whose init container has reported this, and a token of a minute that Vault doesn't know. */
+function reporting(report: Partial<VersionReport>): PodBuilder {
+  const empty = {
+    vaultNamespace: undefined,
+    replaceAfterSeconds: undefined,
+    unfollowed: [],
+    versions: [],
+  };
+  const message = encodeToken({ accessor: 'unknown', ttlSeconds: 60 }, { ...empty, ...report });
+  return ROLLING.annotated('web').withInitRunning().withInitEnded(0, message);
+}
+
+// Proves: startHealing PolicyProbe healing.enabled
+test('a missed pod is replaced, but only while Vault works', async () => {
+  await using leader = await localLeader(home, { healing: { enabled: true } });
+  const repair = vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } });
+  await advanceUntil(
+    'it has lost Vault',
+    async () => (await leader.status()).controllers[0]?.unfit,
+  );
+  await deploy(MISSED);
+  await untilEvent('web-1', 'VaultSecretFailed', /once they can use Vault/);
+  const isDeleted = async () => 'deletionTimestamp' in (await list('/api/v1/pods'))[0].metadata;
+  assert.equal(await isDeleted(), false);
+
+  repair();
+  await untilEvent('web', 'VaultPodReplaced');
+  assert.equal(await isDeleted(), true);
+  assert.equal(await leader.metric('missed_pods_replaced_total'), 1);
+});
+
+test('by default, there is no healing, no rollout and no care for tokens', async () => {
+  const requests = () => [
+    kubeProxy.callsTo(/deployments\/web|configmaps/).length,
+    vaultProxy.callsTo(/-accessor$/).length,
+  ];
+  const before = requests();
+  await using leader = await localLeader(home);
+  await deploy(MISSED);
+  const served = reporting({}).build();
+  await create({ ...served, metadata: { ...served.metadata, name: 'served' } });
+  await advanceSeconds(40);
+  assert.deepEqual(requests(), before);
+  assert.equal((await leader.status()).rollouts, undefined);
+});
+
+// Proves: keepTokensAlive tokens.keepAlive vault.appRoleMount
+for (const mount of ['apps', 'teams']) {
+  test(`a token from the mount ${mount} is revoked when its pod is deleted, but not when it loses its label`, async () => {
+    await using leader = await localLeader(home, {
+      tokens: { keepAlive: true },
+      vault: { appRoleMount: 'apps' },
+      namespaceRoles: { mount: 'teams', reversePort: 0 },
+      kubernetes: { podSelector: 'app' },
+      authorization: undefined,
+    });
+    const loggedIn = async () => {
+      const { pod, push } = await pushedPod({
+        role: 'shop',
+        but: (it) => (mount === 'teams' ? it.withNamespaceRole() : it),
+      });
+      assert.equal(push.appRoleMount, mount);
+      const { data } = await vault.requestAs<KubeObject>(
+        push.token.reveal(),
+        'POST',
+        'sys/wrapping/unwrap',
+      );
+      const { auth } = await vault.request<KubeObject>('POST', `auth/${mount}/login`, {
+        role_id: 'id',
+        secret_id: data.secret_id,
+      });
+      await pod.report((it) =>
+        it.withInitEnded(0, encodeToken({ accessor: auth.accessor, ttlSeconds: 3_600 })),
+      );
+      return { pod: pod.builder, token: auth.client_token };
+    };
+    const [unlabelled, deleted] = [await loggedIn(), await loggedIn()];
+    await home.users.change(unlabelled.pod, { labels: { app: null } });
+    await home.users.remove(deleted.pod);
+    await advanceSeconds(2);
+    assert.equal(await leader.metric('pod_token_actions_total', { action: 'revoked' }), 1);
+    await assert.rejects(home.lookedUp(deleted.token), { status: 403 });
+    await home.lookedUp(unlabelled.token);
+  });
+}
+
+// Proves: startRollouts rollouts.enabled rollouts.interval
+// Proves: rollouts.paths rollouts.paths[0].namespaces rollouts.paths[0].prefixes namespaceRoles.folder
+// Proves: namespaceRoles.grants namespaceRoles.grants[0].namespaces namespaceRoles.grants[0].read
+test("a namespace's own secrets are polled at the interval, and a new version starts a rollout", async () => {
+  const both = ['shop', 'billing'];
+  const paths = both.map((name) => ({ namespaces: [name], prefixes: [`kv/listed/${name}`] }));
+  const grants = both.map((name) => ({ namespaces: [name], read: [`kv/granted/${name}/db`] }));
+  await using leader = await localLeader(home, {
+    kubernetes: { watchNamespace: 'shop' },
+    rollouts: { enabled: true, interval: '6s', paths },
+    namespaceRoles: { mount: 'teams', folder: 'kv/own', grants, reversePort: 0 },
+  });
+  const secretsOf = (namespace: string) =>
+    ['granted', 'listed', 'own'].map((folder) => `${folder}/${namespace}/db`);
+  const versions = both
+    .flatMap(secretsOf)
+    .map((name) => ({ mount: 'kv/', name, isOptional: true, ...NO_VERSION }));
+  await deploy(reporting({ versions }));
+  const polled = () =>
+    vaultProxy.callsTo(/^kv\/metadata/).map(({ url }) => url.replace('/v1/kv/metadata/', ''));
+  await advanceSeconds(5);
+  const before = polled().length;
+  await advanceSeconds(10);
+  assert.deepEqual(
+    polled().slice(before).sort(),
+    secretsOf('shop').flatMap((name) => [name, name]),
+  );
+  for (const kind of ['configmaps', 'deployments', 'events']) {
+    assert.match(
+      kubeProxy.callsTo(new RegExp(`/${kind}\\?`)).at(-1)?.url ?? '',
+      /namespaces\/shop/,
+    );
+  }
+
+  await vault.request('POST', 'kv/data/own/shop/db', { data: { password: 'new' } });
+  await untilEvent('web', 'VaultRolloutStarted');
+  const [{ spec }] = await list('/apis/apps/v1/deployments');
+  assert.match(spec.template.metadata.annotations[ANNOTATION.versions], /own\/shop\/db/);
+  assert.equal(await leader.metric('rollouts_started_total', { cause: 'version' }), 1);
+  assert.equal(await leader.metric('rollout_workloads', { state: 'rolling' }), 1);
+  assert.partialDeepStrictEqual((await leader.status()).rollouts?.groups, [
+    { reason: 'rolling', count: 1 },
+  ]);
+
+  const [first] = await list('/api/v1/pods');
+  const metadata = {
+    ...first.metadata,
+    ...spec.template.metadata,
+    name: 'web-2',
+    labels: { 'pod-template-hash': '5c8f7b6d9' },
+    ownerReferences: [{ ...first.metadata.ownerReferences[0], name: 'web-5c8f7b6d9' }],
+  };
+  await create({ ...first, apiVersion: 'v1', kind: 'Pod', metadata });
+  await advanceUntil(
+    'the revisions are compared',
+    async () => (await leader.status()).revisions?.count === 1,
+  );
+});
+
+// Proves: rollouts.minLifetime
+test('a lost token is reported, and starts a rollout of a pod with a lease', async () => {
+  const rollouts = { enabled: true, minLifetime: '20m' };
+  await using leader = await localLeader(home, { rollouts, tokens: { keepAlive: true } });
+  await deploy(reporting({ leases: { paths: ['database/creds/web'], seconds: 1_800 } }));
+  await untilEvent('web', 'VaultRolloutStarted');
+  assert.equal(await leader.metric('rollouts_started_total', { cause: 'lease' }), 1);
+  await untilEvent('web-1', 'VaultSecretStale', /was revoked/);
+  assert.equal((await leader.status()).expiring.count, 1);
+});
+
+// Proves: monitorFreshness
+test("a writer's warning makes the leader ask it at once, and a changed Secret starts a rollout", async () => {
+  await using leader = await localLeader(home, { rollouts: { enabled: true } });
+  let [polls, changedAt] = [0, 0];
+  await using sidecar = await serveHttp(
+    ({ headers }, responder) => {
+      if (headers[FROM_LEADER_HEADER]) polls += 1;
+      sendJson(responder, 200, {
+        secrets: headers[LIST_SECRETS_HEADER] && [['shop/db', changedAt, 0]],
+      });
+    },
+    { tls },
+  );
+  await deploy(ROLLING);
+  await create(aWriter());
+  const pod = aPod({ namespace: 'shop', name: 'writer' }).annotated('web').nativeSidecar();
+  const started = pod
+    .withInitPort(sidecar.port)
+    .withIp('127.0.0.1')
+    .withInitRunning()
+    .sidecarStarted();
+  const { metadata } = await create(inWriter(started.running().build()));
+  await advanceSeconds(3);
+  assert.equal(polls, 1);
+
+  changedAt = Date.now();
+  await plane.request('POST', '/api/v1/namespaces/shop/events', {
+    metadata: { name: 'warning' },
+    involvedObject: { uid: metadata.uid },
+    reason: 'ProbeWarning',
+    message: PROBE_WARNING_PREFIX,
+  });
+  await advanceSeconds(3);
+  assert.equal(polls, 2);
+  await untilEvent('web', 'VaultRolloutStarted');
+  assert.equal(await leader.metric('rollouts_started_total', { cause: 'secret' }), 1);
+  await advanceUntil(
+    'the writer is listed',
+    async () => (await leader.status()).writers?.count === 1,
+  );
+});
+
+// Proves: ReverseConnections serveReversePort namespaceRoles.reversePort
+test('a sidecar that admits no connections gets its push and its poll through its own', async () => {
+  const reversePort = await freePort();
+  await using leader = await localLeader(home, { namespaceRoles: { mount: 'teams', reversePort } });
+  const methods: unknown[] = [];
+  const server = createServer(tls, ({ method }, response) => {
+    methods.push(method);
+    response.end(JSON.stringify(method === 'POST' ? EXCHANGED : { tokenMs: -1 }));
+  });
+  const but = (it: PodBuilder) =>
+    it.withNamespaceRole().connectingTo(`127.0.0.1:${reversePort}`).nativeSidecar();
+  const pod = await home.pod({ name: 'closed', image: idle, but });
+  const connectToLeader = async () => {
+    const socket = connect({ host: '127.0.0.1', port: reversePort, localAddress: pod.ip });
+    await once(socket, 'connect');
+    server.emit('connection', socket);
+  };
+  await connectToLeader();
+  await advanceUntil('it gets a push', () => methods.length);
+  await connectToLeader();
+  await pod.report((it) => it.sidecarStarted().running());
+  await untilEvent('closed', 'VaultSecretStale');
+  assert.deepEqual(methods, ['POST', 'GET']);
+  const labels = { reason: 'token-renewal-failing', impact: 'broken' };
+  assert.equal(await leader.metric('pods_with_stale_secrets', labels), 1);
+  assert.equal((await leader.status()).expiring.count, 1);
+});
