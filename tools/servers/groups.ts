@@ -58,7 +58,7 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'older-kubectl',
     'older-helm',
   ],
-  /** For `make e2e` and `make bench`: the Vault Agent Injector, and a shell for its image. */
+  /** For the long tests and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
   /** For the long tests of GitOps. */
   flux: ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'],

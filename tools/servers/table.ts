@@ -276,7 +276,7 @@ export const servers = {
   containerd: ofContainerd('containerd'),
   'containerd-shim-runc-v2': { ...ofContainerd('containerd-shim-runc-v2'), env: 'CONTAINERD_SHIM' },
   ctr: ofContainerd('ctr'),
-  coredns: ofModule('coredns', 'github.com/coredns/coredns'),
+  coredns: ofModule('coredns', 'github.com/coredns/coredns', '.'),
   helm: ofModule('helm', 'helm.sh/helm/v4', 'helm.sh/helm/v4/cmd/helm'),
   actionlint: ofGo('actionlint', actionlint, [HALF_A_MINUTE, 200], {
     folder: 'actionlint',
