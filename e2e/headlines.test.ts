@@ -1,4 +1,5 @@
 /** Proves every headline on one installation. Each scenario has a namespace, and so a folder in Vault, of its own. */
+import assert from 'node:assert/strict';
 import { after, afterEach, before, describe } from 'node:test';
 import { firstApp } from './headlines/first-app.ts';
 import { fromVault } from './headlines/from-vault.ts';
@@ -16,6 +17,8 @@ import { rollback, upgrade } from './headlines/upgrade.ts';
 import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
 import { isOwnCluster } from './support/own-cluster.ts';
 
+const only = process.env['SCENARIO'];
+const namespaces: string[] = [];
 const installation = new Installation();
 /** Its app and its writer come from the last release. */
 const early = new Team(installation, 'early');
@@ -23,7 +26,7 @@ afterEach(reportIfFailed);
 
 /** A scenario's tests run in turn, and each goes on where the last has ended. */
 function scenario(title: string, namespace: string, tests: (team: Team) => void): void {
-  const only = process.env['SCENARIO'];
+  namespaces.push(namespace);
   describe(title, { concurrency: 1, skip: Boolean(only) && only !== namespace }, () => {
     const team = new Team(installation, namespace);
     before(diagnosed(() => team.create()));
@@ -33,6 +36,12 @@ function scenario(title: string, namespace: string, tests: (team: Team) => void)
 }
 
 describe('one installation', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
+  before(() =>
+    assert.ok(
+      !only || namespaces.includes(only),
+      `SCENARIO: choose one of ${namespaces.join(' ')}`,
+    ),
+  );
   before(diagnosed(() => installation.installLastRelease()));
   after(async () => {
     await early.remove();

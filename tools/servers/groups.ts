@@ -1,5 +1,7 @@
 import type { ServerName } from './table.ts';
 
+const FLUX = ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'] as const;
+
 /** Groups of servers that are obtained together, the fastest first. */
 export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   /** For `make test-real-main`. */
@@ -60,8 +62,9 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   ],
   /** For the long tests and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
-  /** For the long tests of GitOps. */
-  flux: ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'],
+  flux: FLUX,
+  /** For the long tests under Flux and Argo CD, which renders charts with Helm 3. */
+  gitops: ['older-helm', 'redis-server', ...FLUX, 'argo-cd'],
   /** For `make images`. */
   images: ['buildah'],
 };
