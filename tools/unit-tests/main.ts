@@ -12,21 +12,27 @@ import { groupsOf } from './groups.ts';
 /** A file takes about a second of CPU time, and hundreds of them load a shared module. */
 const MOST_FILES_IF_BRIEF = 30;
 
+const IS_BRIEF = process.env['BRIEF'] === '1';
+
 const all = globSync('test/unit/**/*.test.ts').sort();
 const changed = process.argv.slice(2);
-const tests = changed.length === 0 ? all : await testsForChange();
+const tests = changed.length === 0 ? all.filter(isDue) : await testsForChange();
 console.log(`== unit tests: ${tests.length} of ${all.length} files`);
 if (tests.length > 0) process.exitCode = run(tests);
+
+function isDue(file: string): boolean {
+  return !(IS_BRIEF && file.endsWith('.slow.test.ts'));
+}
 
 async function testsForChange(): Promise<string[]> {
   const modules = await modulesOf(process.cwd(), all);
   const affected = affectedTests(all, modules, changed);
-  if (process.env['BRIEF'] !== '1') return affected;
+  if (!IS_BRIEF) return affected;
   const nearest = affectedTests(all, modules, changed, MOST_FILES_IF_BRIEF);
   const leftOut = affected.length - nearest.length;
   if (leftOut > 0)
     console.log(
-      `== left to make test, or ALL=1: ${leftOut} files that are further from the change`,
+      `== left to make ci, or ALL=1: ${leftOut} files that are further from the change`,
     );
   return nearest;
 }

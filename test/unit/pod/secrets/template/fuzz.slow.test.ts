@@ -9,7 +9,7 @@ import { CASES, inData } from '../../../../support/secrets/template-cases.ts';
 import { seededRandom } from '../../../../support/seeded-random.ts';
 
 /**
- * `FUZZ=100000 SEED=7 tools/node --test test/unit/pod/secrets/template/fuzz.test.ts` runs more templates, or
+ * `FUZZ=100000 SEED=7 tools/node --test test/unit/pod/secrets/template/fuzz.slow.test.ts` runs more templates, or
  * others.
  */
 const TEMPLATES = Number(process.env['FUZZ'] ?? 2_000);
