@@ -61,7 +61,7 @@ export function realSecrets(team: Team): void {
   test("the chart works through inject, and takes another chart's Secret over", async () => {
     const entry =
       'secrets.settings=null,secrets.copy.from={secret/apps/shop/settings,secret/apps/shop/db},secrets.copy.takeOver=if-equal';
-    await reader.typed(`helm template second ${VALUES} --set '${entry}' | kubernetes-vault inject | kubectl apply -f -
+    await reader.typed(`helm template second ${VALUES} --set '${entry},imagePullSecrets[0].name=registry' | kubernetes-vault inject | kubectl apply -f -
       kubectl rollout status -n shop deployment/second-writer --timeout=2m`);
     assert.equal(await team.valueIn('copy', 'password'), 'a/b');
   });
