@@ -64,7 +64,7 @@ jobs:
           path: dist/assets
           overwrite: true
           if-no-files-found: error
-          retention-days: 7
+          retention-days: 30 # as long as a job can be run again
 
   # If this job fails, run it again. e2e/long/release runs its commands against a registry of its own.
   publish:

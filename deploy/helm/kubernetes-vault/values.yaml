@@ -4,7 +4,7 @@
 # Values that a parent chart shares with its subcharts.
 global:
   # Registry of all images. With `registry.example/team`, the image `kubernetes-vault` is pulled from
-  # `registry.example/team/kubernetes-vault`.
+  # `registry.example/team/kubernetes-vault`. A pushed chart defaults to the registry that it was pushed to.
   imageRegistry: ''
   # Secrets for pulling all images: [registry] or [{name: registry}]. They are added to imagePullSecrets and to
   # injection.imagePullSecrets, so each app's namespace needs them too.

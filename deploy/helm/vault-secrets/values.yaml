@@ -17,7 +17,7 @@ guard: true
 nameOverride: ''
 # Values that a parent chart shares.
 global:
-  # The registry that you gave to `setup`.
+  # The registry that you gave to `setup`. A pushed chart defaults to the registry that it was pushed to.
   imageRegistry: ''
   # Pull secrets, in addition to imagePullSecrets: [registry] or [{name: registry}].
   imagePullSecrets: []

@@ -50,12 +50,18 @@ describe('the release workflow', () => {
     assert.ok(!existsSync(PUBLISHED));
   });
 
-  test('publishes everything when it is run again, even after its last command has failed', async () => {
+  test('publishes everything when it is run again, even after its last command has failed, and overwrites nothing', async () => {
     const sign = (subjects: string): void => {
       signed = subjects;
     };
     await assert.rejects(runPublishJob(registry, { sign, failingGh: 'edit' }), /HTTP 502/);
+    const rebuild =
+      "sed -i 's| linux/[^ ]*| linux/s390x|' images.txt; sha256sum images.txt > SHA256SUMS";
+    await assert.rejects(runPublishJob(registry, { rebuild }), /from another build/);
+    const chart = () => registry.get(`team/charts/kubernetes-vault/manifests/${VERSION}`);
+    const first = await chart();
     await runPublishJob(registry);
+    assert.deepEqual(await chart(), first);
     const images = IMAGES.map(({ name }) => name);
     assert.deepEqual(
       await repositoriesWithVersion(),
@@ -112,8 +118,8 @@ describe('a user without a clone', {
     reader.installs('gh', `'${GH}'`);
     reader.exports({
       FAKE_GITHUB,
-      PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
-      npm_config_prefix: reader.path(),
+      PATH: `${reader.path('.local/bin')}:${dirname(process.execPath)}:${process.env['PATH']}`,
+      HOME: reader.path(),
       npm_config_offline: 'true',
       REGISTRY: `${registry.host}/team`,
       LOGIN_USER: registry.user,

@@ -21,6 +21,8 @@ interface Step {
 interface Attempt {
   /** The subcommand of `gh release` that fails. */
   readonly failingGh?: string;
+  /** A command that changes the build's files first. */
+  readonly rebuild?: string;
   /** Stands for the action that signs. Without it, that step is skipped, as in a private repository. */
   readonly sign?: (subjects: string) => void;
 }
@@ -78,7 +80,9 @@ export async function runPublishJob(registry: Registry, attempt: Attempt = {}): 
         const { stdout, stderr } = await execute('bash', ['-ec', run], { cwd: runner.path, env });
         assert.ok(!`${stdout}${stderr}`.includes(registry.password));
       } else if (uses?.startsWith('actions/download-artifact@')) {
-        cpSync(join(ROOT, artifact), runner.file(inputs['path'] ?? ''), { recursive: true });
+        const cwd = runner.file(inputs['path'] ?? '');
+        cpSync(join(ROOT, artifact), cwd, { recursive: true });
+        if (attempt.rebuild) await execute('sh', ['-ec', attempt.rebuild], { cwd });
       } else if (uses?.startsWith('actions/attest@')) {
         attempt.sign?.(readFileSync(runner.file(inputs['subject-checksums'] ?? ''), 'utf8'));
       }

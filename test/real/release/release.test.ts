@@ -107,8 +107,9 @@ test("both charts name the images' registry, packed and unpacked, and values sti
     assert.deepEqual(await registriesOf(name, chart, mirror), ['mirror.example/']);
   }
   const main = join(unpacked, 'deploy/helm/kubernetes-vault');
-  const wholeName = `--set=image.repository=${PREFIX}kubernetes-vault`;
-  assert.deepEqual(await registriesOf('kubernetes-vault', main, wholeName), [PREFIX]);
+  const wholeName =
+    '--set=image.repository=mirror.example/kubernetes-vault,initImage.repository=mirror.example/kubernetes-vault-init';
+  assert.deepEqual(await registriesOf('kubernetes-vault', main, wholeName), ['mirror.example/']);
 });
 
 test('the release contains the sources of the manifests for your own overlays, and no file that could be a key', async () => {

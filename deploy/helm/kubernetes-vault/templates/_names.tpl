@@ -61,9 +61,11 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- $root := index . 0 -}}
 {{- $image := index . 1 -}}
 {{- $registry := default $root.Values.global.imageRegistry $image.registry | splitList "://" | last | trimSuffix "/" -}}
-{{- /* A pushed chart has a default registry, which the user's repository may already name. */ -}}
-{{- $isComplete := or (empty $registry) (hasPrefix (printf "%s/" $registry) $image.repository) -}}
-{{- $name := ternary $image.repository (printf "%s/%s" $registry $image.repository) $isComplete -}}
+{{- /* A pushed chart knows its registry. A repository with a slash may name another. */ -}}
+{{- if not (or $registry (contains "/" $image.repository)) -}}
+{{- $registry = index $root.Chart.Annotations "imageRegistry" -}}
+{{- end -}}
+{{- $name := ternary $image.repository (printf "%s/%s" $registry $image.repository) (empty $registry) -}}
 {{- if $image.digest -}}
 {{- /* The digest decides what is pulled. A tag beside it tells the admission policy the version. */ -}}
 {{- $name }}{{ with $image.tag }}:{{ . }}{{ end }}@{{ $image.digest -}}

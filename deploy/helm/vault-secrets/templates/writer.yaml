@@ -1,6 +1,6 @@
 {{- $name := include "vault-secrets.name" . -}}
 {{- $entries := include "vault-secrets.entries" . -}}
-{{- $registry := (.Values.global).imageRegistry | default "" | splitList "://" | last | trimSuffix "/" -}}
+{{- $registry := (.Values.global).imageRegistry | default (index .Chart.Annotations "imageRegistry") | splitList "://" | last | trimSuffix "/" -}}
 {{- $values := omit .Values "global" "secrets" -}}
 {{- include "vault-secrets.dropNulls" $values -}}
 {{- $_ := include "vault-secrets.pullSecrets" . | fromJsonArray | set $values "imagePullSecrets" -}}
