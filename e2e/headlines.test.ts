@@ -49,14 +49,20 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
   });
 
   describe('the upgrade from the last release', () => upgrade(early));
-  // This needs the long intervals, which the next step shortens.
+  // This needs the long intervals, which are shortened below.
   scenario('refresh on request', 'leak', refreshNow);
-  describe('a rollback, and a second upgrade', () => rollback(early));
+  describe('a rollback', () => rollback(early));
 
   // These mostly wait. The longest come first.
   describe('side by side', { concurrency: 4 }, () => {
     const missed = new Team(installation, 'missed');
-    before(diagnosed(() => missPods(missed)));
+    before(
+      diagnosed(async () => {
+        await installation.uninstallChart();
+        await missPods(missed);
+        await installation.installPushedChart();
+      }),
+    );
     scenario('rollouts for leases and real Secrets', 'shop', rotation);
     describe('healing', { concurrency: 1 }, () => healing(missed));
     scenario('variables, files and a rollout', 'first', firstApp);

@@ -4,28 +4,17 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { messageFor } from '../../test/support/messages.ts';
 import { readyControllers } from '../support/controllers.ts';
-import { eventually } from '../support/eventually.ts';
 import { imageOf } from '../support/images.ts';
-import { kubectl, kubectlWith } from '../support/kubectl.ts';
 import { annotatedPod, app, healed, STUCK } from '../support/missed-pods.ts';
 import { type PodSeen, readyPods } from '../support/pods.ts';
-import { UPGRADE } from '../support/shop.ts';
 import type { Team } from './team.ts';
 
-/** Creates workloads while the policy is out of effect, so nothing else may create pods meanwhile. */
+/** Creates workloads before the chart is installed. */
 export async function missPods(team: Team): Promise<void> {
   const { reader, namespace } = team;
   const annotated = annotatedPod(namespace);
-  const isInEffect = async () => {
-    const pod = JSON.stringify({ ...annotated, metadata: { ...annotated.metadata, namespace } });
-    return /initContainers/.test(
-      await kubectlWith(pod, 'create', '--dry-run=server', '--filename=-', '--output=json'),
-    );
-  };
   await team.create();
   await team.put('api', { key: 'real' });
-  await kubectl('delete', 'mutatingadmissionpolicybinding/kubernetes-vault');
-  await eventually('the policy is out of effect', async () => !(await isInEffect()));
   await reader.typed(`helm install secrets deploy/helm/vault-secrets -n shop \\
     --set image=${imageOf('kubernetes-vault-init')},secrets.api.from=${team.folder}/api`);
   await team.apply(
@@ -36,8 +25,6 @@ export async function missPods(team: Team): Promise<void> {
   );
   for (const pod of await readyPods(namespace, 'app in (web, agent)', 3))
     assert.equal(pod.status.initContainerStatuses, undefined);
-  await team.installation.admin.typed(UPGRADE);
-  await eventually('the policy is in effect', isInEffect);
 }
 
 export function healing(team: Team): void {

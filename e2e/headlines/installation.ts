@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { parse, stringify } from 'yaml';
+import { parse, parseAllDocuments, stringify } from 'yaml';
 import { blocksIn } from '../../test/support/docs/markdown.ts';
 import {
   FORMER_COMMIT,
@@ -18,8 +18,11 @@ import { pathOfInstalled } from '../../tools/servers/cache.ts';
 import { importImages } from '../cluster/import-images.ts';
 import { type Enforcer, enforceNetworkPolicies } from '../cluster/network-policies.ts';
 import { CONTROLLERS } from '../support/controllers.ts';
-import { applyObjects } from '../support/kubectl.ts';
-import { passage, Reader } from '../support/reader.ts';
+import { eventually } from '../support/eventually.ts';
+import { applyObjects, kubectl } from '../support/kubectl.ts';
+import { type Passage, passage, Reader } from '../support/reader.ts';
+import { leasePath } from '../support/rotation/rig.ts';
+import { LEASED } from '../support/rotation/under-load.ts';
 import { existingVault, guide, tagImages, uninstall } from '../support/shop.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -57,7 +60,7 @@ export class Installation implements AsyncDisposable {
     await admin.typed(PULL_SECRET);
     await applyObjects(DENY_ALL);
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
-    await this.setValues({
+    await this.#setValues({
       rollouts: { interval: '1h' },
       injection: { login: { mount: 'kubernetes' } },
     });
@@ -79,8 +82,32 @@ export class Installation implements AsyncDisposable {
     await admin.typed('rm bin/kubernetes-vault');
   }
 
+  /** Installs this version anew, from the pushed chart, with the grants and the short intervals that the scenarios need. */
+  async installPushedChart(): Promise<void> {
+    const { admin } = this;
+    const grants = [
+      { namespaces: ['shop'], read: [leasePath(LEASED.name)] },
+      { namespaces: ['real'], write: ['pki/issue/real.web'] },
+    ];
+    admin.writes('access.yaml', stringify({ registry: this.registry, grants }));
+    await admin.typed('vault secrets enable pki; vault secrets enable database');
+    await this.#setValues({
+      rollouts: { interval: '5s', minLifetime: '1m' },
+      injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
+    });
+    await admin.types(guide('how-to/upgrading', 'Update Vault'));
+    const [install = ''] = /^helm upgrade.*(?=^helm test)/ms.exec(FIVE_COMMANDS) ?? [];
+    await admin.typed(install.replace('deploy/helm/kubernetes-vault', pushedChart()));
+    await untilPolicyIsInEffect(true);
+  }
+
+  async uninstallChart(): Promise<void> {
+    await this.admin.typed(`helm uninstall kubernetes-vault -n ${CONTROLLERS} --wait`);
+    await untilPolicyIsInEffect(false);
+  }
+
   /** Replaces these top-level keys of values.own.yaml, for the next `helm upgrade`. */
-  async setValues(values: object): Promise<void> {
+  async #setValues(values: object): Promise<void> {
     const before = parse(await this.admin.typed('cat values.own.yaml'));
     this.admin.writes('values.own.yaml', stringify({ ...before, ...values }));
   }
@@ -126,4 +153,29 @@ export class Installation implements AsyncDisposable {
       `helm registry login ${host} -u "$LOGIN_USER" --password-stdin <<< "$LOGIN_PASSWORD"`,
     );
   }
+}
+
+/** The chart that the manifests for Flux and Argo CD name, as arguments for Helm. */
+function pushedChart(): string {
+  const specOf = (where: Passage, kind: string) =>
+    blocksIn(passage(where), 'yaml')
+      .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
+      .find((object) => object.kind === kind).spec;
+  const { url, ref } = specOf(guide('how-to/gitops', 'Configure Flux'), 'OCIRepository');
+  const [argo] = specOf(guide('how-to/argo-cd', 'Configure Argo CD'), 'Application').sources;
+  assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
+  return `${url.replace('registry.example/team', '$REGISTRY')} --version ${ref.tag}`;
+}
+
+async function untilPolicyIsInEffect(expected: boolean): Promise<void> {
+  const pod = [
+    'probe',
+    '--image=probe',
+    '--annotations=pod.boostport.com/vault-env=A = secret/a#a',
+  ];
+  const admitted = () => kubectl('run', ...pod, '--dry-run=server', '--output=json');
+  await eventually(
+    `the policy is ${expected ? 'in' : 'out of'} effect`,
+    async () => (await admitted()).includes('initContainers') === expected,
+  );
 }

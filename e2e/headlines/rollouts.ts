@@ -63,6 +63,7 @@ export function leaderLoss(team: Team): void {
     const restarts = '--output=jsonpath={.items[*].spec.initContainers[*].restartPolicy}';
     assert.equal(await team.kubectl('get', 'pods', restarts), '');
     const report = await team.reader.typed(DOCTOR);
+    assert.match(report, /\D0 failed/);
     assert.match(report, /✓ rollouts.guard .*\/web.*accepts vault-versions/);
     assert.match(report, /✓ healing\.guard/);
   });

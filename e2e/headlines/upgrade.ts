@@ -2,25 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
-import { parseAllDocuments, stringify } from 'yaml';
 import { version } from '../../src/shared/base/version.ts';
-import { blocksIn, commandsIn } from '../../test/support/docs/markdown.ts';
+import { commandsIn } from '../../test/support/docs/markdown.ts';
 import { FORMER_VERSION } from '../../test/support/former/former-dist.ts';
 import { CONTROLLERS, leader, readyControllers } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
 import { kubectl } from '../support/kubectl.ts';
 import { podsOf, readyPods } from '../support/pods.ts';
-import { type Passage, passage } from '../support/reader.ts';
-import { leasePath } from '../support/rotation/rig.ts';
-import { LEASED } from '../support/rotation/under-load.ts';
+import { passage } from '../support/reader.ts';
 import { environmentOf, guide } from '../support/shop.ts';
 import { TeamApp } from '../support/team-app.ts';
 import { FIVE_COMMANDS } from './installation.ts';
 import type { Team } from './team.ts';
 
 const WRITER = 'app.kubernetes.io/name=vault-secrets';
-const step = (heading: string) => guide('how-to/upgrading', heading);
 
 export function upgrade(team: Team): void {
   const { installation, reader, namespace } = team;
@@ -79,47 +75,12 @@ export function upgrade(team: Team): void {
   });
 }
 
-/** The second upgrade brings the grants and the short intervals that the later scenarios need. */
 export function rollback(team: Team): void {
-  const { installation } = team;
-  const { admin } = installation;
-
   test('after helm rollback, the last release serves a new pod', async () => {
-    await admin.types(step('Roll back'));
+    await team.installation.admin.types(guide('how-to/upgrading', 'Roll back'));
     assert.equal(await runningVersion(), FORMER_VERSION);
     await newPodIsServed(team);
   });
-
-  test('the page’s upgrade works with an access file, and with the pushed chart that Flux and Argo CD name', async () => {
-    const grants = [
-      { namespaces: ['shop'], read: [leasePath(LEASED.name)] },
-      { namespaces: ['real'], write: ['pki/issue/real.web'] },
-    ];
-    admin.writes('access.yaml', stringify({ registry: installation.registry, grants }));
-    await admin.typed('vault secrets enable pki; vault secrets enable database');
-    await installation.setValues({
-      rollouts: { interval: '5s', minLifetime: '1m' },
-      injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
-    });
-    await admin.types(step('Update Vault'));
-    const commands = commandsIn(passage(step('Upgrade the controllers')));
-    assert.match(
-      await admin.typed(commands.replace('deploy/helm/kubernetes-vault', pushedChart())),
-      /\D0 failed/,
-    );
-    assert.equal(await runningVersion(), version());
-  });
-}
-
-function pushedChart(): string {
-  const specOf = (where: Passage, kind: string) =>
-    blocksIn(passage(where), 'yaml')
-      .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
-      .find((object) => object.kind === kind).spec;
-  const { url, ref } = specOf(guide('how-to/gitops', 'Configure Flux'), 'OCIRepository');
-  const [argo] = specOf(guide('how-to/argo-cd', 'Configure Argo CD'), 'Application').sources;
-  assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
-  return `${url.replace('registry.example/team', '$REGISTRY')} --version ${ref.tag}`;
 }
 
 async function runningVersion(): Promise<string> {

@@ -115,8 +115,12 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     assert.ok(ports.some(({ name }: KubeObject) => name === endpoints[0].port));
   });
 
+  test('the commands for an upgrade work with one values file', async () => {
+    for (const heading of ['Test the installation', 'Upgrade the controllers'])
+      assert.match(await reader.types(guide('how-to/upgrading', heading)), /\D0 failed/);
+  });
+
   test('the page on rollouts for named AppRoles brings a changed secret to the app', async () => {
-    await reader.types(guide('how-to/upgrading', 'Test the installation'));
     await reader.types(guide('how-to/approle-rollouts', 'Turn on rollouts'));
     const annotations = { 'pod.boostport.com/vault-on-change': 'rollout' };
     const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
