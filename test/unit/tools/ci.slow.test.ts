@@ -62,7 +62,7 @@ test('each test file belongs to make ci or to a part of the long tests', async (
   );
   // The unit tests' runner finds its files by itself.
   const all = globSync('{test,e2e}/**/*.test.ts', { cwd: ROOT, exclude: ['test/unit/**'] });
-  assert.deepEqual(planned.toSorted(), all.toSorted());
+  assert.deepEqual(new Set(planned), new Set(all));
 });
 
 test('a mistyped part is refused with the names of the parts', async () => {

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Document, parse } from 'yaml';
-import { isObject } from '../../../src/shared/base/json.ts';
-import { helm } from '../../support/chart/helm.ts';
+import { isObject } from '../../../../src/shared/base/json.ts';
+import { helm } from '../../../support/chart/helm.ts';
 import {
   assertOnlyDeliberate,
   type Checkout,
@@ -16,10 +16,15 @@ import {
   type Difference,
   SEED,
   TODAY,
-} from '../../support/former/comparison.ts';
-import { describe, type Variation, variationsOf, varied } from '../../support/former/variations.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
-import { seededRandom } from '../../support/seeded-random.ts';
+} from '../../../support/former/comparison.ts';
+import {
+  describe,
+  type Variation,
+  variationsOf,
+  varied,
+} from '../../../support/former/variations.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
+import { seededRandom } from '../../../support/seeded-random.ts';
 
 /** Files of values, and values on top of them, that switch on most parts of each chart. */
 const SAMPLES = {

@@ -1,5 +1,5 @@
 /** The tests that files.test.ts runs in the guest: what apps see of a real sidecar's files, in volumes like the kubelet's. */
-import '../../unit/pod/secrets/write/file-set.test.ts';
+import '../../../../unit/pod/secrets/write/file-set.test.ts';
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { createServer } from 'node:http';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../support/until.ts';
+import { until } from '../../../../support/until.ts';
 
 const SIDECAR_USER = 65_532;
 /** The volume of vault-secrets, and one that replaces a Secret. Kata and older manifests mount these roots. */

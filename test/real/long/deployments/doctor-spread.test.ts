@@ -1,14 +1,14 @@
 /** What the doctor says about controllers that share a node. The tests build on each other. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { examineSpread } from '../../../src/cli/doctor/cluster/spread.ts';
-import { systemClock } from '../../../src/shared/base/clock.ts';
-import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
-import { createKubeClient } from '../../../src/shared/kube/api/kube-client.ts';
-import { inShort } from '../../support/doctor/findings.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { until } from '../../support/until.ts';
+import { examineSpread } from '../../../../src/cli/doctor/cluster/spread.ts';
+import { systemClock } from '../../../../src/shared/base/clock.ts';
+import { findCredentials } from '../../../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
+import { inShort } from '../../../support/doctor/findings.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { until } from '../../../support/until.ts';
 
 const SLICES = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';

@@ -1,14 +1,14 @@
-/** The one fault of a node that `make ci` tries. `make e2e-ipv6` runs it too. broken-nodes.test.ts has the others. */
+/** The one fault of a node that `make e2e-ipv6` tries too. broken-nodes.test.ts has the others. */
 
 import assert from 'node:assert/strict';
 import { isIPv6 } from 'node:net';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { IS_IPV6 } from './cluster/layout.ts';
-import { leader } from './support/controllers.ts';
-import { diagnosed, reportIfFailed } from './support/diagnostics.ts';
-import { stepsAside } from './support/leader-loss.ts';
-import { isOwnCluster } from './support/own-cluster.ts';
-import { ThreeWorkers } from './support/three-workers.ts';
+import { IS_IPV6 } from '../../cluster/layout.ts';
+import { leader } from '../../support/controllers.ts';
+import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { stepsAside } from '../../support/leader-loss.ts';
+import { isOwnCluster } from '../../support/own-cluster.ts';
+import { ThreeWorkers } from '../../support/three-workers.ts';
 
 const cluster = new ThreeWorkers();
 afterEach(reportIfFailed);

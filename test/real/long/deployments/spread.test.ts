@@ -3,13 +3,17 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, test } from 'node:test';
-import { type KubeObject, renderedObjects, theOnly } from '../../support/chart/rendered-chart.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { objectsIn } from '../../support/real/kube-objects.ts';
-import { ServerProcess } from '../../support/real/process/server-process.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
-import { until } from '../../support/until.ts';
+import {
+  type KubeObject,
+  renderedObjects,
+  theOnly,
+} from '../../../support/chart/rendered-chart.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { objectsIn } from '../../../support/real/kube-objects.ts';
+import { ServerProcess } from '../../../support/real/process/server-process.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
+import { until } from '../../../support/until.ts';
 
 const ZONE = 'topology.kubernetes.io/zone';
 const PODS = '/api/v1/namespaces/default/pods';

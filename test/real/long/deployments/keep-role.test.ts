@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
-import { helmOn } from '../../support/chart/chart-cluster.ts';
-import { execute } from '../../support/execute.ts';
-import { injected } from '../../support/inject/inject.ts';
-import { APP, workload } from '../../support/inject/pods.ts';
+import { AGENT_LABEL } from '../../../../src/cli/inject/policy.ts';
+import { helmOn } from '../../../support/chart/chart-cluster.ts';
+import { execute } from '../../../support/execute.ts';
+import { injected } from '../../../support/inject/inject.ts';
+import { APP, workload } from '../../../support/inject/pods.ts';
 import {
   awkwardPods,
   CANNOT_KEEP_THEIR_ROLE,
@@ -13,13 +13,13 @@ import {
   KEEP_THEIR_ROLE,
   OWN_TLS,
   rolePod,
-} from '../../support/inject/role-pods.ts';
-import { builtProgram } from '../../support/installation/programs.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { until } from '../../support/until.ts';
-import { kubectl } from '../manifests/kubectl.ts';
-import { admissionOn } from './admission.ts';
+} from '../../../support/inject/role-pods.ts';
+import { builtProgram } from '../../../support/installation/programs.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { until } from '../../../support/until.ts';
+import { admissionOn } from '../../injection/admission.ts';
+import { kubectl } from '../../manifests/kubectl.ts';
 
 const plane = await shared(startControlPlane());
 const { admin, admitted, warningsOf, inEffect } = admissionOn(plane);

@@ -3,8 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePort } from '../support/real/process/free-port.ts';
-import { ScratchFolder } from '../support/real/scratch-folder.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 /** Enters a network in which 127.0.0.1 is the only address, as on macOS. */
 const ONE_ADDRESS = [

@@ -13,10 +13,10 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { version } from '../../../src/shared/base/version.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { version } from '../../../../src/shared/base/version.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
-const ROOT = join(import.meta.dirname, '..', '..', '..');
+const ROOT = join(import.meta.dirname, '../../../..');
 const PATH = `${dirname(process.execPath)}:/usr/bin:/bin`;
 
 /** A built checkout that can be deleted, and a home folder to install into. */

@@ -3,10 +3,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, globSync, realpathSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildSync } from 'esbuild';
-import { codeOf } from '../../../src/shared/base/errors.ts';
-import { builtProgram } from '../../support/installation/programs.ts';
-import { findBinary } from '../../support/real/process/binaries.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { codeOf } from '../../../../../src/shared/base/errors.ts';
+import { builtProgram } from '../../../../support/installation/programs.ts';
+import { findBinary } from '../../../../support/real/process/binaries.ts';
+import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
 
 /** The guest's first process. The sysctls are those that Debian sets at boot. */
 const INIT = `#!/bin/busybox sh

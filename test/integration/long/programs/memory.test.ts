@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { memoryOf } from '../../../bench/rig/memory-maps.ts';
-import { asInImage } from '../../support/init/init-image.ts';
+import { memoryOf } from '../../../../bench/rig/memory-maps.ts';
+import { asInImage } from '../../../support/init/init-image.ts';
 import {
   probeReadiness,
   typicalSidecar,
   typicalVault,
-} from '../../support/init/typical-sidecar.ts';
-import { shared } from '../../support/installation/shared.ts';
+} from '../../../support/init/typical-sidecar.ts';
+import { shared } from '../../../support/installation/shared.ts';
 
 /** With V8's default settings, this many probes make the sidecar's memory grow by half. */
 const PROBES = 300;

@@ -2,17 +2,22 @@ import assert from 'node:assert/strict';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
-import { assertFinds, examined, type Visit } from '../../support/installation/doctor.ts';
-import { idle } from '../../support/installation/image.ts';
-import { type PodWish, sharedInstallation } from '../../support/installation/installation.ts';
-import { messageFor } from '../../support/messages.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { startPki } from '../../support/real/pki.ts';
-import { freePort } from '../../support/real/process/free-port.ts';
-import { addToPolicy, makeRole, periodicToken } from '../../support/real/provision-vault.ts';
-import { createTestCa } from '../../support/real/test-ca.ts';
-import { abandonedLease, assertLeftAlone, onlyRights, withoutOwn } from './examined-home.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
+import { assertFinds, examined, type Visit } from '../../../support/installation/doctor.ts';
+import { idle } from '../../../support/installation/image.ts';
+import { type PodWish, sharedInstallation } from '../../../support/installation/installation.ts';
+import { messageFor } from '../../../support/messages.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { startPki } from '../../../support/real/pki.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { addToPolicy, makeRole, periodicToken } from '../../../support/real/provision-vault.ts';
+import { createTestCa } from '../../../support/real/test-ca.ts';
+import {
+  abandonedLease,
+  assertLeftAlone,
+  onlyRights,
+  withoutOwn,
+} from '../../doctor/examined-home.ts';
 
 const home = await sharedInstallation({
   plane: startControlPlane(),

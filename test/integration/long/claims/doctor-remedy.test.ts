@@ -6,14 +6,14 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { COMMAND_MARK } from '../../../src/cli/setup/marks.ts';
-import { changesIn, doctorComplaints } from '../../support/doctor/after-setup.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startOpenBao } from '../../support/real/openbao.ts';
-import { Administrator, kvOn, planFor } from '../../support/setup.ts';
-import { tokenIssuer } from '../../support/vault/service-accounts.ts';
+import { COMMAND_MARK } from '../../../../src/cli/setup/marks.ts';
+import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../../src/bin/kubernetes-vault.ts');
+const PROGRAM = join(import.meta.dirname, '../../../../src/bin/kubernetes-vault.ts');
 const COMMAND = `kubernetes-vault setup -f 'our access.yaml' --registry registry.example/team --pod-vault-addr http://vault.invalid:8200 --copy-keys`;
 
 const vault = await shared(startOpenBao());

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { KUBELET_ENV_FILE } from '../../../src/pod/secrets/plan/annotations.ts';
-import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { prepareInitContainer } from '../../support/inject/inject.ts';
-import { leaks } from '../../support/installation/secrets.ts';
-import { RequestFailed } from '../../support/real/admin-client.ts';
-import { until } from '../../support/until.ts';
-import { installOverlay } from './overlay-home.ts';
-import { grantedRights, unusedPaths, usedRights } from './rights.ts';
+import { KUBELET_ENV_FILE } from '../../../../src/pod/secrets/plan/annotations.ts';
+import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { prepareInitContainer } from '../../../support/inject/inject.ts';
+import { leaks } from '../../../support/installation/secrets.ts';
+import { RequestFailed } from '../../../support/real/admin-client.ts';
+import { until } from '../../../support/until.ts';
+import { installOverlay } from '../../manifests/overlay-home.ts';
+import { grantedRights, unusedPaths, usedRights } from '../../manifests/rights.ts';
 
 const overlay = await installOverlay('quick-start');
 const { home, plane, vault, objects } = overlay;

@@ -1,12 +1,12 @@
 /** What only a real API server shows about a mesh: the namespace's annotations, and the order of admission. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { helmOn } from '../../support/chart/chart-cluster.ts';
-import { agentPod, ENV, ourPod } from '../../support/inject/pods.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { until } from '../../support/until.ts';
-import { admissionOn, mutatingWebhook } from './admission.ts';
+import { helmOn } from '../../../support/chart/chart-cluster.ts';
+import { agentPod, ENV, ourPod } from '../../../support/inject/pods.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { until } from '../../../support/until.ts';
+import { admissionOn, mutatingWebhook } from '../../injection/admission.ts';
 
 const SKIP_IN = 'config.linkerd.io/skip-inbound-ports';
 const SKIP_OUT = 'config.linkerd.io/skip-outbound-ports';

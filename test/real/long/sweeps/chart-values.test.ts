@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { before, describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { listWriters } from '../../../src/controller/freshness/writers/deployments.ts';
-import { systemClock } from '../../../src/shared/base/clock.ts';
-import type { WatchedNamespaces } from '../../../src/shared/base/pattern.ts';
-import { findCredentials } from '../../../src/shared/kube/api/credentials.ts';
-import { createKubeClient } from '../../../src/shared/kube/api/kube-client.ts';
-import { podScope } from '../../../src/shared/kube/follow-pods.ts';
+import { listWriters } from '../../../../src/controller/freshness/writers/deployments.ts';
+import { systemClock } from '../../../../src/shared/base/clock.ts';
+import type { WatchedNamespaces } from '../../../../src/shared/base/pattern.ts';
+import { findCredentials } from '../../../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
+import { podScope } from '../../../../src/shared/kube/follow-pods.ts';
 import {
   helmOn,
   isAllowed,
   objectsOfReleases,
   prepareForChart,
   removeGuards,
-} from '../../support/chart/chart-cluster.ts';
-import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
+} from '../../../support/chart/chart-cluster.ts';
+import { CHART, helmSucceeds } from '../../../support/chart/helm.ts';
 import {
   configOf,
   type KubeObject,
@@ -22,11 +22,11 @@ import {
   renderedObjects,
   theOnly,
   VALUES_FILES,
-} from '../../support/chart/rendered-chart.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { RequestFailed } from '../../support/real/admin-client.ts';
-import { startControlPlane } from '../../support/real/control-plane.ts';
-import { until } from '../../support/until.ts';
+} from '../../../support/chart/rendered-chart.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { RequestFailed } from '../../../support/real/admin-client.ts';
+import { startControlPlane } from '../../../support/real/control-plane.ts';
+import { until } from '../../../support/until.ts';
 
 const { namespace } = RELEASE;
 const DRY_RUN = 'dryRun=All&fieldValidation=Strict';

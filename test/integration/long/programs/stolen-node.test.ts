@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { AdminClient, isRefused } from '../../support/real/admin-client.ts';
-import { startOpenBao } from '../../support/real/openbao.ts';
-import { Administrator, kvOn, planFor } from '../../support/setup.ts';
-import { until } from '../../support/until.ts';
-import { tokenIssuer } from '../../support/vault/service-accounts.ts';
+import { commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { AdminClient, isRefused } from '../../../support/real/admin-client.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { until } from '../../../support/until.ts';
+import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 interface Answer {
   readonly data: Record<string, string>;
@@ -18,7 +18,7 @@ interface Answer {
 }
 
 const PAGES = ['how-to/stolen-node.md', 'reference/revocation.md']
-  .map((page) => readFileSync(join(import.meta.dirname, '../../../docs', page), 'utf8'))
+  .map((page) => readFileSync(join(import.meta.dirname, '../../../../docs', page), 'utf8'))
   .join('\n');
 const PODS = ['prod/shop', 'prod/shop.ledger', 'prod/shop-eu', 'prod/myshop', 'staging/shop'];
 

@@ -2,24 +2,33 @@ import assert from 'node:assert/strict';
 import { chmodSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import lock from '../../../package-lock.json' with { type: 'json' };
-import { encodePush } from '../../../src/shared/wire/push.ts';
-import { IMAGES } from '../../../tools/images/programs.ts';
-import { joinArchives } from '../../../tools/release/images.ts';
-import { pack } from '../../../tools/release/pack.ts';
+import lock from '../../../../package-lock.json' with { type: 'json' };
+import { encodePush } from '../../../../src/shared/wire/push.ts';
+import { IMAGES } from '../../../../tools/images/programs.ts';
+import { joinArchives } from '../../../../tools/release/images.ts';
+import { pack } from '../../../../tools/release/pack.ts';
 import {
   type BuiltImage,
   buildImages,
   type UnpackedImage,
-} from '../../support/images/built-images.ts';
-import { ANY_USER, type Container, contained, makeVolume } from '../../support/images/contained.ts';
-import { idsIn } from '../../support/images/ids-in.ts';
-import { post } from '../../support/init/post.ts';
-import { goodPush, type ScriptedVault, scriptedVault } from '../../support/init/scripted-vault.ts';
-import type { Program } from '../../support/program.ts';
-import { freePort } from '../../support/real/process/free-port.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
-import { until, within } from '../../support/until.ts';
+} from '../../../support/images/built-images.ts';
+import {
+  ANY_USER,
+  type Container,
+  contained,
+  makeVolume,
+} from '../../../support/images/contained.ts';
+import { idsIn } from '../../../support/images/ids-in.ts';
+import { post } from '../../../support/init/post.ts';
+import {
+  goodPush,
+  type ScriptedVault,
+  scriptedVault,
+} from '../../../support/init/scripted-vault.ts';
+import type { Program } from '../../../support/program.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
+import { until, within } from '../../../support/until.ts';
 
 const CREDENTIALS = '/var/run/secrets/boostport.com';
 const folder = new ScratchFolder('images');

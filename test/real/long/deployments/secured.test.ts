@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
-import { initProcess } from '../../support/installation/image.ts';
-import { leaks } from '../../support/installation/secrets.ts';
-import { AdminClient, RequestFailed } from '../../support/real/admin-client.ts';
-import type { ControlPlane } from '../../support/real/control-plane.ts';
-import { sampleOf } from '../../support/telemetry/read-metrics.ts';
-import { CLIENT_REFUSED, scrape } from '../../support/telemetry/scrape.ts';
-import { until } from '../../support/until.ts';
-import type { Instead } from './overlay-home.ts';
-import { installOverlay } from './overlay-home.ts';
-import { grantedRights, unusedPaths, usedRights } from './rights.ts';
+import { initProcess } from '../../../support/installation/image.ts';
+import { leaks } from '../../../support/installation/secrets.ts';
+import { AdminClient, RequestFailed } from '../../../support/real/admin-client.ts';
+import type { ControlPlane } from '../../../support/real/control-plane.ts';
+import { sampleOf } from '../../../support/telemetry/read-metrics.ts';
+import { CLIENT_REFUSED, scrape } from '../../../support/telemetry/scrape.ts';
+import { until } from '../../../support/until.ts';
+import type { Instead } from '../../manifests/overlay-home.ts';
+import { installOverlay } from '../../manifests/overlay-home.ts';
+import { grantedRights, unusedPaths, usedRights } from '../../manifests/rights.ts';
 
 const OVERLAY = 'secured-external-ca';
 

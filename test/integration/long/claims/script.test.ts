@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { startOpenBao } from '../../support/real/openbao.ts';
-import { Administrator, kvOn, planFor, publishingIssuer } from '../../support/setup.ts';
-import { type TokenIssuer, tokenIssuer } from '../../support/vault/service-accounts.ts';
+import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { Administrator, kvOn, planFor, publishingIssuer } from '../../../support/setup.ts';
+import { type TokenIssuer, tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao());
 const cluster = tokenIssuer();

@@ -6,12 +6,12 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { execute } from '../../support/execute.ts';
-import { formerCheckout, formerDist } from '../../support/former/former-dist.ts';
-import { policyWith } from '../../support/inject/inject.ts';
-import { agentPod, ourPod, RESTART, SERVED, workload } from '../../support/inject/pods.ts';
-import { builtProgram } from '../../support/installation/programs.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { execute } from '../../../support/execute.ts';
+import { formerCheckout, formerDist } from '../../../support/former/former-dist.ts';
+import { policyWith } from '../../../support/inject/inject.ts';
+import { agentPod, ourPod, RESTART, SERVED, workload } from '../../../support/inject/pods.ts';
+import { builtProgram } from '../../../support/installation/programs.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 /** The first release with `inject`. */
 const FIRST = { version: '1.0.0-alpha.4', commit: 'd65d7782880e717b0486c45b004cacb9f8ffd6af' };
