@@ -31,9 +31,7 @@ async function testsForChange(): Promise<string[]> {
   const nearest = affectedTests(all, modules, changed, MOST_FILES_IF_BRIEF);
   const leftOut = affected.length - nearest.length;
   if (leftOut > 0)
-    console.log(
-      `== left to make ci, or ALL=1: ${leftOut} files that are further from the change`,
-    );
+    console.log(`== left to make ci, or ALL=1: ${leftOut} files that are further from the change`);
   return nearest;
 }
 
