@@ -55,8 +55,8 @@ describe('the release workflow', () => {
       signed = subjects;
     };
     await assert.rejects(runPublishJob(registry, { sign, failingGh: 'edit' }), /HTTP 502/);
-    const rebuild =
-      "sed -i 's| linux/[^ ]*| linux/s390x|' images.txt; sha256sum images.txt > SHA256SUMS";
+    // A changed label gives each image another digest.
+    const rebuild = `sed -i 's/image.licenses":"A/image.licenses":"a/g' ./*.tar; sha256sum ./*.tar > SHA256SUMS`;
     await assert.rejects(runPublishJob(registry, { rebuild }), /from another build/);
     const chart = () => registry.get(`team/charts/kubernetes-vault/manifests/${VERSION}`);
     const first = await chart();
