@@ -149,6 +149,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
       reader.types(guide('how-to/uninstall', 'Remove the chart')),
       deleteNamespaces('shop', 'monitoring'),
     ]);
+    await reader.types(guide('reference/rollouts', 'Remove the guard'));
     await removeMonitoring();
     await nothingLeft(cluster);
   });
