@@ -9,8 +9,9 @@ import { DOCTOR, killLeader, leaderLease } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
 import { imageOf } from '../support/images.ts';
-import { isReady, type PodSeen, podsOf, readyPods } from '../support/pods.ts';
+import { isReady, type PodSeen, podsOf } from '../support/pods.ts';
 import { environmentOf, guide } from '../support/shop.ts';
+import { rolledOut } from '../support/users.ts';
 import type { Team } from './team.ts';
 
 const SERVE = `if (process.env.API_KEY === 'typo') process.exit(1);
@@ -84,8 +85,9 @@ async function deploy(team: Team): Promise<void> {
   await team.put('api', { key: 'first' });
   const annotations = { env: `API_KEY = ${team.folder}/api#key`, 'on-change': 'rollout' };
   const web = workload('Deployment', podAskingFor(annotations, { containers: [APP] }));
-  await team.apply({ ...web, spec: { ...web.spec, replicas: 3 } });
-  await readyPods(team.namespace, 'app=web', 3);
+  // If a pod's very first probe succeeds, the kubelet can report it as ready, and then as not ready for a moment.
+  await team.apply({ ...web, spec: { ...web.spec, replicas: 3, minReadySeconds: 2 } });
+  await rolledOut(team.namespace, 'deployment/web');
 }
 
 async function serving({ namespace }: Team): Promise<PodSeen[]> {
@@ -98,13 +100,14 @@ async function whileThreeServe(
   what: string,
   isDone: () => Promise<boolean>,
 ): Promise<void> {
-  let fewest = 3;
+  const shortages: string[] = [];
   const look = async () => {
-    fewest = Math.min(fewest, (await serving(team)).length);
+    const names = (await serving(team)).map(({ metadata }) => metadata.name);
+    if (names.length < 3) shortages.push(`${new Date().toISOString()}: only ${names.join()}`);
     return await isDone();
   };
   await eventually(what, look, 180_000);
-  assert.equal(fewest, 3);
+  assert.deepEqual(shortages, []);
 }
 
 /** @param generation that of the Deployment, which each patch raises by one */
