@@ -1,6 +1,6 @@
 import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { blocksIn, commandsIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { blocksIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
 import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 
@@ -84,10 +84,8 @@ export class Reader {
    */
   types(where: Passage, without?: RegExp): Promise<string> {
     this.saves(where);
-    const text = passage(where).replace(/^```sh\n.*?^```$/gms, (block) =>
-      without?.test(block) ? '' : block,
-    );
-    return this.typed(commandsIn(text));
+    const blocks = blocksIn(passage(where), 'sh').filter((block) => !without?.test(block));
+    return this.typed(blocks.join(''));
   }
 
   /** Like `types`, for commands outside of code blocks. */

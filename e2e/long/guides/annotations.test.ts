@@ -8,7 +8,7 @@ import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { importImages } from '../../cluster/import-images.ts';
 import { API_SERVER, inState } from '../../cluster/layout.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
+import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { INJECTED, installInjector, removeInjector } from '../../support/injector.ts';
@@ -122,8 +122,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       await eventually(`${name} has its Event`, async () =>
         text.test(await kubectl('events', SHOP, `--for=pod/${name}`)),
       );
-      const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
-      assert.match(await reader.typed(`! ${doctor} pod shop/${name}`), text);
+      assert.match(await reader.typed(`! ${DOCTOR} pod shop/${name}`), text);
       await kubectl('delete', SHOP, 'pod', name, '--wait=false');
     }
   });

@@ -8,7 +8,7 @@ import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { createTestCa } from '../../../test/support/real/test-ca.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
+import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
@@ -125,8 +125,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await eventually('an Event names the cause', async () =>
       cause.test(await kubectl('events', SHOP, '--for=pod/web')),
     );
-    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
-    assert.match(await reader.typed(`${doctor} pod shop/web || true`), cause);
+    assert.match(await reader.typed(`${DOCTOR} pod shop/web || true`), cause);
     await eventually('the status names it', async () =>
       cause.test(await reader.typed('kubernetes-vault status || true')),
     );

@@ -6,7 +6,7 @@ import { podAskingFor } from '../../../test/support/inject/pods.ts';
 import { startOpenBaoPersistent } from '../../../test/support/real/openbao.ts';
 import { type Balancer, balancer } from '../../../test/support/servers/balancer.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
+import { DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
@@ -96,9 +96,7 @@ describe('one of three nodes is sealed', {
   });
 
   test('the doctor warns of the sealed node, and nothing fails', async () => {
-    const report = await reader.typed(
-      `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`,
-    );
+    const report = await reader.typed(DOCTOR);
     assert.match(
       report,
       /! vault\.sealed +one node at this address works, but not another: it is sealed/,

@@ -6,7 +6,7 @@ import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { signalProgram } from '../../cluster/control.ts';
 import { inState } from '../../cluster/layout.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
+import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
@@ -92,8 +92,7 @@ describe('variables on a kubelet of 1.34, under a newer API server', () => {
     await reader.typed(UPGRADE);
     await restartControllers();
     await warningOf(running, 'VaultSecretFailed', USE_FILES);
-    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
-    await assert.rejects(reader.typed(`${doctor} pod shop/${running.metadata.name}`), {
+    await assert.rejects(reader.typed(`${DOCTOR} pod shop/${running.metadata.name}`), {
       stdout: /pod\.kubelet .*this node has 1\.34/s,
     });
   });

@@ -11,7 +11,7 @@ import {
 } from '../../../test/support/inject/file-owners.ts';
 import { agentPod, ENV, ourPod, workload } from '../../../test/support/inject/pods.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { CONTROLLERS } from '../../support/controllers.ts';
+import { DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
@@ -279,14 +279,13 @@ describe('the pods that people really have', {
 
   test('a copy from `kubectl debug` runs with --keep-annotations, which the doctor advises', async () => {
     await applyObjects(...bothKinds('base', { containers: [IDLE_APP] }));
-    const doctor = `kubectl -n ${CONTROLLERS} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
     for (const {
       metadata: { name },
     } of await readyPods('shop', 'case=base', 2)) {
       const debug = ['debug', SHOP, name, '--container=web', `--image=${IDLE_APP.image}`];
       await kubectl(...debug, `--copy-to=${name}-bare`);
       assert.match(
-        await reader.typed(`${doctor} pod shop/${name}-bare || true`),
+        await reader.typed(`${DOCTOR} pod shop/${name}-bare || true`),
         /--keep-annotations/,
       );
       await kubectl(...debug, `--copy-to=${name}-copy`, '--keep-annotations');
