@@ -82,7 +82,7 @@ export class Installation implements AsyncDisposable {
     await admin.typed('rm bin/kubernetes-vault');
   }
 
-  /** Installs this version anew, from the pushed chart, with the grants and the short intervals that the scenarios need. */
+  /** Reinstalls this version from the pushed chart, with the grants and the short intervals that the scenarios need. */
   async installPushedChart(): Promise<void> {
     const { admin } = this;
     const grants = [

@@ -1,6 +1,6 @@
 /**
  * Writes to dist/assets the files that a release on GitHub offers: those of dist/release, and the manual. GitHub has no
- * folders there, so the two lists of files are written anew.
+ * folders there, so the two lists of files are rewritten.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
