@@ -8,7 +8,7 @@ import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
+import { CREATE_SHOP, type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
 import { until } from '../../../test/support/until.ts';
 import { kill, loseSandbox } from '../../cluster/harm.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
@@ -57,8 +57,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
   before(
     diagnosed(async () => {
       [vault, postgres] = await Promise.all([existingVault(reader), startPostgres(ADDRESSES.node)]);
-      await postgres.run(`CREATE ROLE shop; CREATE ROLE web LOGIN IN ROLE shop;
-        CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO shop;`);
+      await postgres.run(`${CREATE_SHOP} SET ROLE admin; CREATE USER web IN ROLE shop;`);
       reader.exports({
         PGHOST: ADDRESSES.node,
         PGPORT: String(postgres.port),

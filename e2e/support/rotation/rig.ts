@@ -152,14 +152,14 @@ export class RotationRig implements AsyncDisposable {
   }
 
   async #connectVault(leased: readonly string[]): Promise<void> {
-    const { port, admin } = this.#postgres;
+    const { port, superuser } = this.#postgres;
     await this.#postgres.run(`CREATE ROLE shop; CREATE TABLE orders AS SELECT 1 AS id;
       ALTER TABLE orders OWNER TO shop;`);
     await this.#vault.request('POST', 'database/config/shop', {
       plugin_name: 'postgresql-database-plugin',
       allowed_roles: 'shop.*',
       connection_url: `postgresql://{{username}}:{{password}}@${ADDRESSES.node}:${port}/postgres`,
-      ...admin,
+      ...superuser,
     });
     for (const name of leased) {
       await this.#vault.request('POST', `database/roles/shop.${name}`, {

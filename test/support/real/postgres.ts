@@ -10,6 +10,10 @@ import { ScratchFolder } from './scratch-folder.ts';
 /** PostgreSQL refuses to run as root, so it sees another user, who owns the same files. */
 const AS_USER = ['--user', '--map-user=1000', '--map-group=1000'];
 
+/** The role and the table of the guides' app. Since PostgreSQL 16, it matters who has created a role. */
+export const CREATE_SHOP = `SET ROLE admin; CREATE ROLE shop; RESET ROLE;
+  CREATE TABLE orders AS SELECT 1 AS id; ALTER TABLE orders OWNER TO shop;`;
+
 export interface Login {
   readonly username: string;
   readonly password: string;
@@ -18,8 +22,10 @@ export interface Login {
 /** A real PostgreSQL; disposing ends it and removes its files. */
 export interface Postgres extends AsyncDisposable {
   readonly port: number;
+  readonly superuser: Login;
+  /** Has only CREATEROLE, because a managed service gives its customers no superuser. */
   readonly admin: Login;
-  /** Runs statements as the admin. */
+  /** Runs statements as the superuser. */
   run(sql: string): Promise<void>;
   /** Runs this query repeatedly over two connections that live for `seconds`. Throws if one of them fails. */
   query(login: Login, sql: string, seconds: number): Promise<void>;
@@ -28,10 +34,11 @@ export interface Postgres extends AsyncDisposable {
 export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
   const folder = new ScratchFolder('postgres');
   const admin = { username: 'admin', password: randomBytes(16).toString('hex') };
-  writeFileSync(folder.file('password'), admin.password);
+  const superuser = { username: 'postgres', password: randomBytes(16).toString('hex') };
+  writeFileSync(folder.file('password'), superuser.password);
   const data = folder.file('data');
   const how = [`--pwfile=${folder.file('password')}`, '--auth=scram-sha-256', '--no-sync'];
-  const initdb = [findBinary('initdb'), '-D', data, '-U', admin.username, '--locale=C', ...how];
+  const initdb = [findBinary('initdb'), '-D', data, '-U', superuser.username, '--locale=C', ...how];
   await execute('unshare', [...AS_USER, ...initdb]);
   writeFileSync(`${data}/pg_hba.conf`, 'host all all all scram-sha-256\n');
   const port = await freePort(address);
@@ -42,7 +49,7 @@ export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
     const env = { PATH: process.env['PATH'], PGPASSWORD: password };
     await execute(findBinary('pgbench'), ['-n', '-f', file, ...how, ...at], { env });
   };
-  const run = (sql: string) => benchmark(admin, sql, ['-t', '1']);
+  const run = (sql: string) => benchmark(superuser, sql, ['-t', '1']);
   const settings = [`listen_addresses=${address}`, 'fsync=off', `unix_socket_directories=`];
   const server = new ServerProcess({
     name: 'postgres',
@@ -57,8 +64,10 @@ export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
     log: folder.file('log'),
   });
   await server.ready(() => run('SELECT 1;'));
+  await run(`CREATE USER admin CREATEROLE PASSWORD '${admin.password}';`);
   return {
     port,
+    superuser,
     admin,
     run,
     query: (login, sql, seconds) =>

@@ -24,14 +24,14 @@ const ROLES = {
 };
 
 /** Makes Vault create users of the database that live for 12 s, whatever is renewed. */
-async function makeUsers(vault: OpenBao, { port, admin, run }: Postgres): Promise<void> {
+async function makeUsers(vault: OpenBao, { port, superuser, run }: Postgres): Promise<void> {
   await run('CREATE ROLE owner; CREATE TABLE orders (id int); ALTER TABLE orders OWNER TO owner;');
   await vault.request('POST', 'sys/mounts/database', { type: 'database' });
   await vault.request('POST', 'database/config/shop', {
     plugin_name: 'postgresql-database-plugin',
     allowed_roles: ['*'],
     connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${port}/postgres?sslmode=disable`,
-    ...admin,
+    ...superuser,
   });
   const ttl = { default_ttl: `${TTL_SECONDS}s`, max_ttl: `${TTL_SECONDS}s` };
   for (const [role, statements] of Object.entries(ROLES)) {
