@@ -8,6 +8,7 @@ import type { Secret } from '../../shared/base/secret.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
+import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import type { VersionReport } from '../../shared/wire/versions.ts';
@@ -73,6 +74,8 @@ export interface VaultAccess {
   readonly role: string;
   /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
   readonly serviceAccountLogin?: ServiceAccountLogin | undefined;
+  /** Tells the controller that has pushed the credential why the pod doesn't have its secrets yet. */
+  readonly reportWait?: ((diagnosis: Diagnosis) => void) | undefined;
 }
 
 export interface WrittenSecrets {

@@ -7,6 +7,7 @@ import { failedConnection } from '../../../shared/base/connection-problem.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isTimeout, timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import {
+  isEngineError,
   saysOverRateQuota,
   saysSealed,
   type VaultError,
@@ -96,7 +97,8 @@ export function explainReadError(
   return new InitError('vault-unavailable', explainOutage(error, path));
 }
 
-function explainOutage({ kind, detail, cause }: VaultError, path: string): Diagnosis {
+function explainOutage(error: VaultError, path: string): Diagnosis {
+  const { kind, detail, cause } = error;
   if (saysSealed(detail)) return { text: 'Vault is sealed: unseal it' };
   const { problem, detail: step } = failedConnection(cause);
   if (isTimeout(problem)) {
@@ -106,5 +108,5 @@ function explainOutage({ kind, detail, cause }: VaultError, path: string): Diagn
   if (saysOverRateQuota(detail)) return diagnose({ kind: 'rate-limit', path });
   if (kind === 'throttled')
     return { text: `Vault did not deliver ${sanitize(path)}: too many requests (HTTP 429)` };
-  return diagnose({ kind: detail.startsWith('HTTP 500 ') ? 'engine-error' : 'no-answer', path });
+  return diagnose({ kind: isEngineError(error) ? 'engine-error' : 'no-answer', path });
 }

@@ -2,7 +2,9 @@ import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import {
+  isEngineError,
   isVaultError,
+  MAX_ENGINE_ERROR_LENGTH,
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
@@ -28,6 +30,8 @@ const RETRY_BACKOFF = { baseMs: 100, capMs: 2_000 };
  * A denied or missing secret is retried for this long, because a Vault standby may not know the token or secret yet.
  */
 const STANDBY_LAG_MS = 2_000;
+/** An engine that fails for this long is reported, although the request is still retried. */
+const ENGINE_GRACE_MS = 2_000;
 /** While a secret has yet to be written, its engine is looked up again only this often. */
 const MOUNT_RECHECK_MS = 60_000;
 
@@ -71,6 +75,7 @@ export class SecretReader {
     const { request } = requested;
     const { token, uses } = this.access.login;
     let giveUpAt = Number.POSITIVE_INFINITY;
+    let reportAt = clock.now() + ENGINE_GRACE_MS;
     for (let failures = 1; ; failures += 1) {
       try {
         const answer = await this.read(requested, deadlineAt && deadlineAt - clock.now());
@@ -86,21 +91,29 @@ export class SecretReader {
           const retryForMs = error.kind === 'rejected' || uses > 0 ? 0 : STANDBY_LAG_MS;
           giveUpAt = Math.min(giveUpAt, clock.now() + retryForMs);
         }
-        const reason = sanitize(error.message, [token]);
+        const reason = sanitize(error.message, [token], MAX_ENGINE_ERROR_LENGTH);
         const mustStop = isCancelled() || clock.now() >= (deadlineAt ?? 0);
         const delay = backoffDelay(RETRY_BACKOFF, failures, random());
         if (mustStop || clock.now() + delay >= giveUpAt) {
-          // Vault's words add nothing to a secret that is denied or missing.
-          const isNews =
-            !isDeniedOrMissing(error) && this.#loggedErrors.get(request.path) !== reason;
-          this.#loggedErrors.set(request.path, reason);
-          log[isNews ? 'error' : 'debug']({ reason }, 'could not read a secret');
+          this.#logError(request, error, reason);
           throw this.explain(error, request);
+        }
+        if (isEngineError(error) && clock.now() >= reportAt) {
+          reportAt = Number.POSITIVE_INFINITY;
+          this.#logError(request, error, reason);
+          this.access.reportWait?.(this.explain(error, request).diagnosis);
         }
         log.debug({ reason }, 'could not read a secret: retrying');
         await pause(clock, delay);
       }
     }
+  }
+
+  #logError({ path }: SecretRequest, error: VaultError, reason: string): void {
+    // Vault's words add nothing to a secret that is denied or missing.
+    const isNews = !isDeniedOrMissing(error) && this.#loggedErrors.get(path) !== reason;
+    this.#loggedErrors.set(path, reason);
+    this.#deps.log[isNews ? 'error' : 'debug']({ reason }, 'could not read a secret');
   }
 
   /** Converts a Vault error into an error that tells the operator what to do. */

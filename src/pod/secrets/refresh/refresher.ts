@@ -3,8 +3,9 @@ import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import {
+  isEngineError,
   isVaultError,
-  RetryableVaultError,
+  MAX_ENGINE_ERROR_LENGTH,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
 import type { ProblemReason } from '../../../shared/wire/secret-problem.ts';
@@ -210,7 +211,11 @@ export class SecretRefresher {
         const explained = isVaultError(error)
           ? reader.explain(error, this.requested.request)
           : error;
-        const reason = sanitize(messageOf(error), [reader.access.login.token]);
+        const reason = sanitize(
+          messageOf(error),
+          [reader.access.login.token],
+          MAX_ENGINE_ERROR_LENGTH,
+        );
         const advice = explained === error ? {} : { advice: messageOf(explained) };
         if (reason !== lastLoggedReason) {
           log.warn(
@@ -219,9 +224,7 @@ export class SecretRefresher {
           );
         }
         lastLoggedReason = reason;
-        // Vault answers 500 if an engine can't create a credential, for example because a database's statement fails.
-        const hasEngineFailed =
-          error instanceof RetryableVaultError && error.status === 500 && this.#createsSecret();
+        const hasEngineFailed = isEngineError(error) && this.#createsSecret();
         this.#recordFailure(hasEngineFailed ? 'rejected' : problemReasonOf(explained), time);
       }
       await this.#pauseBeforeRead(backoffDelay(RETRY_BACKOFF, failures, random()));

@@ -1,3 +1,4 @@
+import { shortened } from '../../base/bounded.ts';
 import { RequestError } from '../../base/errors.ts';
 import { elements, fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
@@ -53,6 +54,11 @@ export function isVaultError(error: unknown): error is VaultError {
   return error instanceof RetryableVaultError || error instanceof FinalVaultError;
 }
 
+/** Whether Vault has passed a request for a secret to its engine, and the engine or the system behind it has failed. */
+export function isEngineError(error: unknown): boolean {
+  return error instanceof RetryableVaultError && error.status === 500;
+}
+
 /** Vault and OpenBao answer with these words until they are unsealed. */
 export function saysSealed(detail: string): boolean {
   return detail.includes('Vault is sealed');
@@ -103,7 +109,10 @@ export function errorOfAnswer(
   const { status, origin, body } = answer;
   if (status >= 200 && status < 300) return undefined;
   const errors = errorsIn(body);
-  const text = sanitize((errors ?? body).trim(), secrets);
+  const words = (errors ?? body).trim();
+  const mayQuoteEngine =
+    (status === 500 && !/^(?:auth|sys)\//.test(path)) || path === 'sys/leases/renew';
+  const text = mayQuoteEngine ? engineText(words, secrets) : sanitize(words, secrets);
   const detail = `HTTP ${status} from ${origin}${text === '' ? '' : `: ${text}`}`;
   const temporary = TEMPORARY.find((one) => status === one.status && errors?.includes(one.error));
   if (temporary !== undefined || NODE_STATES.includes(status)) {
@@ -130,6 +139,22 @@ export function errorOfAnswer(
   if (status === 403) return new FinalVaultError('denied', name, detail);
   if (status === 404) return new FinalVaultError('missing', name, detail);
   return new FinalVaultError('rejected', name, detail);
+}
+
+/** A database's driver names the cause last, after the user, the host and its addresses. */
+export const MAX_ENGINE_ERROR_LENGTH = 600;
+
+/**
+ * An engine passes on its driver's errors, which can hold passwords that we don't know: in a connection string, or in
+ * the piece of a URL or statement that a parser quotes.
+ */
+function engineText(words: string, secrets: readonly Secret[]): string {
+  // More is searched than shown, so that no connection string is cut before it is recognized.
+  const text = sanitize(words, secrets, 2 * MAX_ENGINE_ERROR_LENGTH)
+    .replace(/(\b(?:parse|parsing|syntax)\b[^"'`]*)["'`].*/i, '$1[secret]')
+    .replace(/[^\s:/]*:(?!\/\/)\S+@/g, '[secret]@')
+    .replace(/((?:password|pwd) ?= ?)(?:'.*'|".*"|\S+)/gi, '$1[secret]');
+  return shortened(text, MAX_ENGINE_ERROR_LENGTH);
 }
 
 /** Retry-After has seconds, or a time by the server's clock (RFC 9110, section 10.2.3). */

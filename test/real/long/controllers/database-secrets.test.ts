@@ -8,6 +8,7 @@ import { shared } from '../../../support/installation/shared.ts';
 import { isRefused } from '../../../support/real/admin-client.ts';
 import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';
 import { type Login, type Postgres, startPostgres } from '../../../support/real/postgres.ts';
+import { freePort } from '../../../support/real/process/free-port.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { until } from '../../../support/until.ts';
 
@@ -181,3 +182,38 @@ test('a variable is announced with the max TTL of its lease, and the lease keeps
   });
   assert.ok(data.ttl <= 3_600, `${data.ttl}`);
 });
+
+for (const [name, login, port, words] of [
+  ['down', 'admin:hunter2', undefined, /connection refused/],
+  ['wrong', 'admin:hunter2', database.port, /password authentication failed/],
+  ['malformed', 'admin:hunter2/x', database.port, /cannot parse/],
+] as const) {
+  test(`a new pod reports the engine's error at once, and starts after the repair (${name})`, async () => {
+    const connect = (to: string) =>
+      vault.request('POST', `database/config/${name}`, {
+        plugin_name: 'postgresql-database-plugin',
+        allowed_roles: ['*'],
+        verify_connection: false,
+        connection_url: `postgresql://${to}/postgres?sslmode=disable`,
+      });
+    await connect(`${login}@127.0.0.1:${port ?? (await freePort('127.0.0.1'))}`);
+    await vault.request('POST', `database/roles/${name}`, {
+      db_name: name,
+      creation_statements: [CREATE],
+    });
+    const path = `database/creds/${name}`;
+    const environment = {
+      VAULT_ROLE_ID: approle.roleId('shop'),
+      VAULT_SECRETS: `db.json = ${path}`,
+    };
+    await using container = await InitContainer.listening({ environment });
+    const reply = await container.push(await approle.push('shop'));
+    assert.deepEqual(reply.kind === 'answered' && reply.diagnosis?.mistakes, [
+      { kind: 'engine-error', path },
+    ]);
+    await connect(`admin:${database.admin.password}@127.0.0.1:${database.port}`);
+    assert.equal(await container.ended(), 0);
+    assert.match(container.printed, words);
+    assert.doesNotMatch(container.printed, /hunter2/);
+  });
+}
