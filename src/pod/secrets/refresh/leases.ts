@@ -81,9 +81,14 @@ export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
 /**
  * Whether a lease has been revoked. The result is false if the token is not allowed to find out.
  * Vault API: `sys/leases/lookup`, which the default policy allows.
+ * @param onDenial is called in that case, because the token itself may have been revoked
  * @throws RetryableVaultError
  */
-export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer): Promise<boolean> {
+export async function isLeaseRevoked(
+  access: VaultAccess,
+  answer: SecretAnswer,
+  onDenial?: () => Promise<void>,
+): Promise<boolean> {
   const { vault, login } = access;
   if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
   const body = { lease_id: answer.json['lease_id'] };
@@ -100,7 +105,9 @@ export async function isLeaseRevoked(access: VaultAccess, answer: SecretAnswer):
     if (error.kind !== 'denied') return isLeaseGoneError(error);
   }
   // The token is not allowed to look up leases, but a renewal also reveals whether the lease still exists.
-  return (await renewLease(access, answer)).kind === 'gone';
+  const { kind } = await renewLease(access, answer);
+  if (kind === 'denied') await onDenial?.();
+  return kind === 'gone';
 }
 
 /**

@@ -94,14 +94,14 @@ export class SecretRefresher {
 
   /**
    * Waits until the secret is due for a refresh. Meanwhile, it checks that the lease has not been revoked, at the
-   * interval set by the variable SECRETS_REFRESH.
+   * interval set by the variable SECRETS_REFRESH, and when `vault-refresh-at` changes.
    */
   async #waitUntilDue(
     current: SecretAnswer | undefined,
     changedAt: number,
     checkNow: boolean,
   ): Promise<void> {
-    const { clock, reader, inherited } = this.#deps;
+    const { clock, reader, inherited, tokenState } = this.#deps;
     const { request } = this.requested;
     // A restored secret is read again at once if the read creates no new credential, or if its lease belongs to an
     // earlier token.
@@ -109,11 +109,18 @@ export class SecretRefresher {
       return;
     const dueAt =
       clock.now() + dueInMs(this.#deps, request, current, refreshDelayMs(this.#deps), changedAt);
+    if (current === undefined || !isRevocable(current))
+      return await this.#pauseBeforeRead(dueAt - clock.now());
     let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#deps));
-    while (current !== undefined && isRevocable(current) && checkAt < dueAt) {
-      await pause(clock, checkAt - clock.now(), this.#signal);
+    for (;;) {
+      await this.#pauseUntilRequest(Math.min(checkAt, dueAt) - clock.now());
       const time = clock.now();
-      const isRevoked = await isLeaseRevoked(reader.access, current).catch(vaultFailure);
+      if (time >= dueAt) return;
+      // The token has regular checks of its own, so only a requested check needs to include it.
+      const checkToken = time < checkAt ? () => tokenState.onDenial(async () => false) : undefined;
+      const isRevoked = await isLeaseRevoked(reader.access, current, checkToken).catch(
+        vaultFailure,
+      );
       if (isRevoked === true) return this.#handleMissingLease(current);
       // An outage is reported even before a renewal is due, because the sidecar would not notice a revocation.
       if (isRevoked !== false && isOutage(isRevoked))
@@ -122,7 +129,6 @@ export class SecretRefresher {
       checkAt =
         clock.now() + Math.min(refreshDelayMs(this.#deps), this.#failure ? RECHECK_MS : Infinity);
     }
-    await this.#pauseBeforeRead(dueAt - clock.now());
   }
 
   /** The annotation `vault-refresh-at` ends this pause, unless the read would issue a lease or a certificate. */

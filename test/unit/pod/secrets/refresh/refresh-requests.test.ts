@@ -18,16 +18,26 @@ async function anIdlePod(spec: ModelPodSpec = {}) {
   });
 }
 
-test('a new value updates the files within 3 s, and asks nothing about a lease', async () => {
+test('a new value updates the files within 3 s, and only looks a lease up', async () => {
   using it = await anIdlePod({ secrets: `a = ${KV}#a\n${USER_FILE}` });
   it.change('two');
   it.pod.setRefreshAt('12:00');
   await it.passes(3);
   assert.deepEqual([it.pod.file('a'), it.pod.file('user')], ['two', 'user-1']);
   await it.passes(300);
-  assert.deepEqual(it.vault.requests, [KV]);
+  assert.deepEqual(it.vault.requests.toSorted(), [KV, 'sys/leases/lookup']);
   assert.match(it.log(), /vault-refresh-at has changed: refreshing the secrets now/);
 });
+
+for (const what of ['leases', 'tokens'] as const) {
+  test(`a request replaces a user at once after the pod's ${what} were revoked`, async () => {
+    using it = await anIdlePod({ secrets: USER_FILE, logsIn: true });
+    it.vault.revokeAll(what);
+    it.pod.setRefreshAt('12:00');
+    await it.passes(3);
+    assert.equal(it.pod.file('user'), 'user-2');
+  });
+}
 
 test('neither a value from the template nor its removal is a request', async () => {
   using it = await anIdlePod({ refreshAt: 'old' });
