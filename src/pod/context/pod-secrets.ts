@@ -56,6 +56,8 @@ export interface PodSecrets {
     container: string,
     request: IncomingMessage,
   ) => Promise<string | undefined>;
+  /** Records that the kubelet is probing the sidecar now. */
+  recordKubelet?(): void;
   /**
    * Returns an error if the kubelet is too old to give the app its variables.
    * @param version from the controller's push, or the User-Agent of a probe

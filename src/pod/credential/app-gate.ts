@@ -17,6 +17,8 @@ type Link = keyof typeof TARGETS;
 
 /** One of the two links. Without STATE_PATH, it does nothing. */
 export class AppGate {
+  /** When this process broke the link, or Infinity if the link may be whole. */
+  closedSince = Infinity;
   readonly #deps: StateFileDeps & { readonly clock: Clock };
   readonly #link: Link;
   /** Undefined until this process has set the link. */
@@ -55,6 +57,7 @@ export class AppGate {
     this.#inFolder(warning, (folder) => {
       this.#point(folder, this.#link, isOpen ? TARGETS[this.#link] : BROKEN);
       this.#isOpen = isOpen;
+      this.closedSince = isOpen ? Infinity : this.#deps.clock.now();
     });
   }
 

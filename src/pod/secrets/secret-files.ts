@@ -43,11 +43,16 @@ import { holdAppsBack, writeFiles } from './write/write-files.ts';
 export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Problem[] {
   const plan = planSecrets(deps.environment, deps.settings);
   if (plan.problems.length > 0) return plan.problems;
-  const restarts = new Restarts(deps, plan.restartableContainers, deps.settings.credentialsPath);
+  const store = secretsStore(deps);
+  const restarts = new Restarts(
+    deps,
+    plan.restartableContainers,
+    deps.settings.credentialsPath,
+    store.heldBackSince,
+  );
   const envFile = plan.files.find(({ source }) => source.kind === 'variables');
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const kept = loadKeptVersions(deps);
-  const store = secretsStore(deps);
   const requests = new RefreshRequests(deps);
   const writeDeps = { ...deps, plan, kept, restarts, requests, store, run: { hasWritten: false } };
   holdAppsBack(writeDeps);
@@ -56,6 +61,7 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
     endLeasesOf: store.endLeasesOf,
     discard: () => discardFiles(writeDeps),
     answerProbe: (container, request) => restarts.answerProbe(container, request),
+    recordKubelet: () => restarts.recordKubelet(),
     kubeletProblem: (version) => {
       const text = envFile && oldKubeletProblem(version, origin);
       return text === undefined

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http';
-import { pause } from '../../shared/base/clock.ts';
+import { every, pause } from '../../shared/base/clock.ts';
 import { EXPIRY_PATH, type Expiry, FROM_LEADER_HEADER } from '../../shared/wire/expiry.ts';
 import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
@@ -69,6 +69,7 @@ export function serveProbes(
     // A probe with this header has a long timeout. It never fails, because each failure would be a Warning Event.
     if (headers['prefer'] === 'wait') socket.once('close', () => release());
     else clock.callAt(clock.now() + PROBE_WAIT_MS, release);
+    using _whileHeld = every(clock, 1_000, () => secrets?.recordKubelet?.());
     await promise;
     heldProbes.delete(release);
   };
@@ -186,6 +187,7 @@ function watchKubelet({ clock, log, secrets, settings }: ProbedPod) {
     /** Records a probe, and returns an error if its sender is too old to start the app. */
     recordProbe(userAgent: string | undefined): InitError | undefined {
       cancelWarning?.();
+      if (userAgent !== undefined) secrets?.recordKubelet?.();
       const problem = secrets?.kubeletProblem?.(userAgent);
       if (problem !== undefined) oldKubeletSeen.resolve(problem);
       // The controller also asks for `/readyz`. It sends no User-Agent, and says nothing about the kubelet.

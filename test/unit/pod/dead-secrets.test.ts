@@ -135,9 +135,9 @@ test('a sidecar that resumes its token and waits for a secret tells the controll
   assert.deepEqual([it.pod.file('user'), await it.pod.sidecar.push()], ['user-2', 'done']);
 });
 
-async function aPodWithStaticRole() {
+async function aPodWithStaticRole(ttl = 86_400) {
   const path = 'database/static-creds/shop';
-  const data = { username: 'shop', password: 'first', ttl: 86_400, rotation_period: 86_400 };
+  const data = { username: 'shop', password: 'first', ttl, rotation_period: 86_400 };
   const role = { answersInMs: 0 };
   const spec = { env: `U = ${path}#username\nP = ${path}#password` };
   const it = await aPod(spec, {}, ({ client }) => {
@@ -174,6 +174,67 @@ test("a static role's password that was rotated while the containers were down i
   it.role.answersInMs = 1_500;
   await it.passes(20);
   assert.equal(it.pod.variables?.['P'], 'second');
+});
+
+const SEALED = new RetryableVaultError('unavailable', 'read', 'Vault is sealed', { status: 503 });
+const unreachable = (code: string) =>
+  new RetryableVaultError('unreachable', 'read', code, {
+    cause: Object.assign(new Error(), { code }),
+  });
+
+for (const [state, error, works] of [
+  ['is sealed', SEALED, true],
+  ['refuses connections', unreachable('ECONNREFUSED'), true],
+  ['may be running behind a firewall', unreachable('ETIMEDOUT'), false],
+] as const) {
+  test(`a static role's password ${works ? 'outlasts' : 'ends at'} its rotation time while Vault ${state}`, async () => {
+    using it = await aPodWithStaticRole(50);
+    const { send } = it.vault.client;
+    it.vault.client.send = () => Promise.reject(error);
+    await it.passes(200);
+    assert.deepEqual([it.pod.isReady, it.pod.isHeldBack], [works, !works]);
+    assert.match((await it.problems()).join(), /vault-unavailable/);
+    it.pod.restartAll(0);
+    await it.passes(40);
+    assert.equal(it.pod.appStarts, works ? 2 : 1);
+    it.data.password = 'second';
+    it.vault.client.send = send;
+    await it.passes(40);
+    assert.equal(it.pod.latestVariables()['P'], 'second');
+  });
+}
+
+test('an overdue password counts as dead once Vault is unsealed and refuses the new one', async () => {
+  using it = await aPodWithStaticRole(50);
+  for (const error of [SEALED, new FinalVaultError('rejected', 'read', 'HTTP 400'), SEALED]) {
+    it.vault.client.send = () => Promise.reject(error);
+    await it.passes(100);
+  }
+  assert.deepEqual([it.pod.isReady, it.pod.isHeldBack], [false, true]);
+});
+
+for (const hasCrashed of [true, false]) {
+  test(`with restart, an app that ${hasCrashed ? 'was held back' : 'kept running'} starts once with its new user`, async () => {
+    using it = await aPod({ env: DATABASE, restarts: true });
+    it.vault.missingRoles.add(CREDS);
+    it.vault.revokeAll('leases');
+    await it.passes(70);
+    if (hasCrashed) it.pod.restartApp();
+    await it.passes(40);
+    it.vault.missingRoles.clear();
+    await it.passes(200);
+    assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-2']);
+  });
+}
+
+test('with restart, an app that was held back while its sidecar waited starts once', async () => {
+  using it = await aPod({ env: DATABASE, restarts: true, environment: WAITS });
+  it.vault.missingRoles.add(CREDS);
+  it.pod.restartAll(30_000);
+  await it.passes(60);
+  it.vault.missingRoles.clear();
+  await it.passes(200);
+  assert.deepEqual([it.pod.appStarts, it.pod.variables?.['DB_USER']], [2, 'user-2']);
 });
 
 test("a token that Vault no longer knows at the sidecar's stop is not resumed while Vault is down", async () => {

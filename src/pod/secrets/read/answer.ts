@@ -16,6 +16,8 @@ export interface SecretAnswer extends Exchange {
   readonly lifetime: Lifetime;
   /** When the secret expires, on the monotonic clock. Each renewal moves this time. */
   endsAt: number;
+  /** Set while Vault is sealed or down, and so can't rotate this password of a static role. */
+  isRotationSuspended?: boolean;
 }
 
 /** A reviver for `JSON.parse` that keeps the original digits of numbers that JavaScript would round or reformat. */

@@ -1,4 +1,6 @@
+import { failedConnection } from '../../../shared/base/connection-problem.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { isEngineError, RetryableVaultError } from '../../../shared/vault/client/vault-error.ts';
 import type { RetryDeps } from '../../base/retry.ts';
 import { hasRotationSchedule, type SecretAnswer } from '../read/answer.ts';
 import { isGenerated } from '../read/lifetime.ts';
@@ -13,12 +15,13 @@ const ROTATION_TICK_MS = 5_000;
 
 /**
  * Returns when a secret stops working. A lease ends with its token at the latest. Vault may rotate a static role's
- * password (`rotated`) a little late.
+ * password (`rotated`) a little late, and not at all while it is down.
  */
 export function expiresAt(
-  { lifetime: { kind }, endsAt }: SecretAnswer,
+  { lifetime: { kind }, endsAt, isRotationSuspended }: SecretAnswer,
   tokenEndsAt = Infinity,
 ): number {
+  if (isRotationSuspended) return Infinity;
   if (kind === 'leased') return Math.min(endsAt, tokenEndsAt);
   return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
 }
@@ -27,6 +30,22 @@ export function expiresAt(
 export function endNow(answer: SecretAnswer, now: number): void {
   const graceMs = answer.lifetime.kind === 'rotated' ? ROTATION_GRACE_MS : 0;
   answer.endsAt = Math.min(answer.endsAt, now - graceMs);
+  delete answer.isRotationSuspended;
+}
+
+/**
+ * Records what a failed read says about a static role's password. A timeout says nothing, because Vault may be running
+ * behind a firewall. A password that already counts as dead stays dead.
+ */
+export function recordFailedRead(answer: SecretAnswer, error: unknown, now: number): void {
+  if (!(error instanceof RetryableVaultError) || isEngineError(error)) {
+    delete answer.isRotationSuspended;
+    return;
+  }
+  // A Service refuses connections while all its pods are unready, as those of a sealed Vault are.
+  const isDown =
+    error.kind === 'unavailable' || failedConnection(error.cause).problem === 'refused';
+  if (isDown && expiresAt(answer) > now) answer.isRotationSuspended = true;
 }
 
 /** Whether each request creates a new secret. Such a request is repeated only when its secret is about to expire. */

@@ -17,7 +17,7 @@ import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
-import { createsSecret, dueInMs, endNow } from './due-time.ts';
+import { createsSecret, dueInMs, endNow, recordFailedRead } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
 
@@ -39,7 +39,7 @@ export interface RefresherDeps extends PodSecretsDeps {
    * because the next one may be usable.
    */
   readonly isInUse: (answer: SecretAnswer) => boolean;
-  /** Called after each refresh, and when a lease has ended early. `hasChanged` is false if at most the expiry time has changed. */
+  /** Called after each refresh, and when a secret's end has moved. `hasChanged` is false if at most the expiry time has changed. */
   readonly onAnswer: (hasChanged: boolean) => void;
 }
 
@@ -144,9 +144,16 @@ export class SecretRefresher {
    */
   async #refresh(current: SecretAnswer | undefined): Promise<SecretAnswer | undefined> {
     if (current !== undefined && (await this.#renewForFullTtl(current))) return current;
-    const { clock, reader, isInUse } = this.#deps;
+    const { clock, reader, isInUse, onAnswer } = this.#deps;
     if (current !== undefined && !isInUse(current)) await endLease(reader.access, current);
-    const next = await reader.read(this.requested);
+    const next = await reader.read(this.requested).catch((error: unknown) => {
+      if (current?.lifetime.kind === 'rotated' && !this.#signal.aborted) {
+        recordFailedRead(current, error, clock.now());
+        onAnswer(false);
+      }
+      throw error;
+    });
+    delete current?.isRotationSuspended;
     // The old password stays in the files if the new one is unusable.
     if (current && next && wasRotated(current, next)) endNow(current, clock.now());
     if (

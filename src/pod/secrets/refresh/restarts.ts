@@ -29,6 +29,8 @@ const MIN_GRACE_AFTER_SPREAD_MS = 30_000;
  * A warning starts this long before the restart is late, because the kubelet sees it only at its next readiness probe.
  */
 const WARNING_AHEAD_MS = 10_000;
+/** The kubelet probes the sidecar's readiness every 10 s. After a longer gap than this, it may have been down. */
+const MAX_KUBELET_GAP_MS = 12_000;
 
 interface PendingRestart {
   /** When the liveness probes should start to fail. */
@@ -41,6 +43,8 @@ interface PendingRestart {
 
 interface AppContainer extends RestartableContainer {
   readonly probeApp: AppProbe;
+  /** When its last liveness probe arrived. */
+  probedAt: number;
   /** Set while the container runs with old secrets and its probes have not started to fail. */
   pendingRestart?: PendingRestart | undefined;
   /** The container's liveness probes fail until this time. */
@@ -57,6 +61,9 @@ export class Restarts {
   readonly #deps: RetryDeps;
   readonly #containers: readonly AppContainer[];
   readonly #folder: string;
+  readonly #heldBackSince: () => number;
+  /** The latest span of time in which the kubelet was probing the sidecar without a gap. */
+  readonly #kubelet = { from: Number.NEGATIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
   /** The containers whose probes are being failed now, each with the warnings about its restart. */
   readonly #restarting = new Map<AppContainer, LocalProblem[]>();
 
@@ -65,6 +72,7 @@ export class Restarts {
     deps: RetryDeps & ProbeDeps,
     containers: readonly RestartableContainer[],
     folder: string,
+    heldBackSince: () => number,
   ) {
     this.#deps = deps;
     this.#containers = containers.map((container) => {
@@ -73,9 +81,11 @@ export class Restarts {
         probeApp: createAppProbe(deps, container),
         failsUntil: Number.NEGATIVE_INFINITY,
         failuresLeft: 0,
+        probedAt: Number.NEGATIVE_INFINITY,
       };
     });
     this.#folder = folder;
+    this.#heldBackSince = heldBackSince;
   }
 
   /**
@@ -104,6 +114,11 @@ export class Restarts {
     const now = clock.now();
     const jitter = random();
     for (const container of containers) {
+      if (this.#isHeldBack(container)) {
+        container.pendingRestart = undefined;
+        this.#removeMarker(container.name);
+        continue;
+      }
       // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
       const latest = Math.max(now, oldExpiresAt - failureDurationMs(container) - container.graceMs);
       const backoffEndsAt = container.failsUntil + MIN_RESTART_INTERVAL_MS;
@@ -125,6 +140,23 @@ export class Restarts {
     }
   }
 
+  recordKubelet(): void {
+    const now = this.#deps.clock.now();
+    if (now - this.#kubelet.until > MAX_KUBELET_GAP_MS) this.#kubelet.from = now;
+    this.#kubelet.until = now;
+  }
+
+  /**
+   * Whether the container has stopped, and can only start with the new secrets. That shows in a working kubelet which
+   * leaves out two of its probes. In doubt the answer is no, because a needless restart is better than a dead secret.
+   */
+  #isHeldBack({ hasProbeTimes, probedAt, startMs, periodMs, timeoutMs }: AppContainer): boolean {
+    // A container gets no liveness probes while it starts, and slow startup probes can stretch that time.
+    const startedBy = this.#heldBackSince() + 2 * startMs;
+    const silentMs = this.#kubelet.until - Math.max(this.#kubelet.from, startedBy, probedAt);
+    return hasProbeTimes && silentMs > 2 * periodMs + timeoutMs;
+  }
+
   /** Returns warnings about restarts that take longer than usual. */
   problems(): LocalProblem[] {
     return this.#containers.flatMap((container) => [
@@ -138,6 +170,7 @@ export class Restarts {
     const now = this.#deps.clock.now();
     const container = this.#containers.find((candidate) => candidate.name === name);
     if (container === undefined) return 'RESTART_CONTAINERS has no such container';
+    container.probedAt = now;
     // The failures start with the first probe after the due time, because the kubelet sends no liveness probes while
     // the app is starting. A request from another client can only start a restart that is due anyway.
     if (container.pendingRestart !== undefined && now >= container.pendingRestart.dueAt)
@@ -163,9 +196,12 @@ export class Restarts {
     container.failsUntil = clock.now() + failureDurationMs(container);
     clock.callAt(container.failsUntil, () => {
       this.#restarting.delete(container);
-      if (!container.pendingRestart)
-        this.#updateMarker(() => rmSync(this.#markerPath(name), { force: true }));
+      if (!container.pendingRestart) this.#removeMarker(name);
     });
+  }
+
+  #removeMarker(container: string): void {
+    this.#updateMarker(() => rmSync(this.#markerPath(container), { force: true }));
   }
 
   #markerPath(container: string): string {

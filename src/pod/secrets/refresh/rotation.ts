@@ -325,6 +325,7 @@ export class Rotation implements SecretRotation {
     const onAnswer = (hasChanged: boolean) => {
       this.save();
       if (hasChanged) this.#runInBackground(this.#writeUntilDone());
+      else this.#logExpired();
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);
     const deps = {

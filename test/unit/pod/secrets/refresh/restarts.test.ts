@@ -18,6 +18,7 @@ function rig({
   containers = 'app 3',
   headers = '',
   startSeconds = 0,
+  heldBackSince = NEVER,
 } = {}) {
   const folder = new ScratchFolder('restarts');
   const clock = virtualClock();
@@ -42,7 +43,12 @@ function rig({
         .filter(({ reportFrom }) => reportFrom <= clock.now())
         .map(({ reason, name }) => `${name} ${reason}`),
     sidecar: () =>
-      new Restarts(deps, parseRestartableContainers(environment, assert.fail), folder.path),
+      new Restarts(
+        deps,
+        parseRestartableContainers(environment, assert.fail),
+        folder.path,
+        () => heldBackSince,
+      ),
     /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
     async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
       const seconds = [];
@@ -229,3 +235,21 @@ test('a restarted sidecar restarts the app only if that was due, or if the secre
     assert.equal((await restartsUntil(restarts, second)).length, count);
   }
 });
+
+for (const [why, options, readinessProbes, count] of [
+  ['is held back', { heldBackSince: 0 }, [0, 10, 20, 30, 40, 50], 0],
+  ['could start at any time', {}, [0, 10, 20, 30, 40, 50], 1],
+  ['may still be starting', { heldBackSince: 0, startSeconds: 45 }, [0, 10, 20, 30, 40, 50], 1],
+  ['has lost its kubelet', { heldBackSince: 0 }, [0, 10], 1],
+  ['has only just got its kubelet back', { heldBackSince: 0 }, [0, 10, 50], 1],
+] as const) {
+  test(`an app that gets no probes and ${why} is ${count ? '' : 'not '}restarted`, async () => {
+    const { sidecar, restartsUntil, clock } = rig(options);
+    const restarts = sidecar();
+    for (const second of readinessProbes)
+      clock.callAt(second * 1_000, () => restarts.recordKubelet());
+    clock.advance(55_000);
+    restarts.schedule(0, ['A']);
+    assert.equal((await restartsUntil(restarts, 200)).length, count);
+  });
+}
