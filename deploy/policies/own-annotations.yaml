@@ -157,6 +157,7 @@ spec:
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
           'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
+          'RUNS_TO_COMPLETION': variables.isSidecar && variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
           'RESTART_PROBES': variables.probeTimes,
           'RESTART_CONTAINERS': variables.probeTargets

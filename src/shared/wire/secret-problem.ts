@@ -63,7 +63,8 @@ type Details = Readonly<Record<'time' | 'keys' | 'editors', string>>;
 
 const SIDECAR_LOG = "the log of the pod's kubernetes-vault container";
 const FIND_CAUSE = `find the cause in ${SIDECAR_LOG}`;
-const APP_CANNOT_RESTART = 'so containers with variables from Vault cannot restart';
+const APP_CANNOT_RESTART = 'so containers with files or variables from Vault cannot restart';
+const FOR_A_JOB = 'in a Job, read the secret from a file instead';
 const ADD_RESTART_ANNOTATION = 'add the annotation pod.boostport.com/vault-on-change: restart';
 
 /** For each reason, a message that says what has happened, and a remedy that says what to do. */
@@ -83,7 +84,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,
-    `restart the pod, and ${ADD_RESTART_ANNOTATION}`,
+    `restart the pod, and ${ADD_RESTART_ANNOTATION}; ${FOR_A_JOB}`,
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
@@ -164,7 +165,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   ],
   'variable-outdated': ({ time }) => [
     `the secret has changed, and containers that started before ${time} still hold the old value`,
-    'restart the pod, or automate that with the annotation pod.boostport.com/vault-on-change: rollout (for KV) or restart (for other secrets)',
+    `restart the pod, or automate that with the annotation pod.boostport.com/vault-on-change: rollout (for KV) or restart (for other secrets); ${FOR_A_JOB}`,
   ],
   'variable-expires': ({ time }) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,

@@ -43,7 +43,9 @@ export class AppVariables {
    * Predicts when the values that the app started with will stop working, so that its team is warned well in advance.
    */
   async predictExpiry(access: VaultAccess, outputs: readonly Output[]): Promise<void> {
-    const { clock, log } = this.#deps;
+    const { clock, log, environment } = this.#deps;
+    // A Job usually ends long before its values do, and can't have `vault-on-change`.
+    if (environment['RUNS_TO_COMPLETION'] === 'true') return;
     const variables = outputs.filter(
       ({ isVariable, name }) => isVariable && !this.#hasChanged(name),
     );

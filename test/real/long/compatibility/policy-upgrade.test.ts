@@ -176,6 +176,7 @@ function withoutAdditions(pod: KubeObject): KubeObject {
     'COPY_NEEDS_VERSION',
     'LOG_LEVEL',
     'WAIT_FOR_SECRETS',
+    'RUNS_TO_COMPLETION',
   ];
   const isAdded = (one: KubeObject) =>
     names.includes(one.name) ||

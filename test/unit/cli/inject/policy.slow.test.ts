@@ -178,6 +178,18 @@ test('the sidecar learns how long the probes give the slowest app to start', asy
   }
 });
 
+test('the sidecar learns whether its pod runs to completion', async () => {
+  for (const restartPolicy of ['Always', 'OnFailure', 'Never']) {
+    const container = await initOf(
+      ourPod({ env: 'A = database/creds/a#username' }, { restartPolicy }),
+    );
+    assert.equal(
+      envOf(container).RUNS_TO_COMPLETION,
+      restartPolicy === 'Always' ? undefined : 'true',
+    );
+  }
+});
+
 test('a sidecar keeps its state in memory, of which each app mounts only the gate', async () => {
   const name = 'kubernetes-vault-state';
   for (const pod of [SERVED.variables, SERVED.renewedToken, SERVED.agent]) {

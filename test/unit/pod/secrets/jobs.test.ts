@@ -51,3 +51,15 @@ for (const [what, env, WRITE_TOKEN, use] of [
     assert.deepEqual([told?.accessor, told?.use], ['accessor-1', use]);
   });
 }
+
+test('a Job is warned about a database user in its variables only if it outlasts the user', async () => {
+  const environment = { RUNS_TO_COMPLETION: 'true' };
+  using it = await aPod({ env: DATABASE, isJob: true, environment }, { lease: 200, maxLease: 400 });
+  await it.passes(60);
+  assert.deepEqual(
+    [await it.problems(), it.pod.warnings, it.pod.sidecar.saidAt('warn')],
+    [[], [], []],
+  );
+  await it.passes(400);
+  assert.deepEqual(await it.problems(), ['variable-expired DB_USER,DB_PASSWORD']);
+});
