@@ -3,12 +3,18 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { examinePodLeases } from '../../src/cli/doctor/pod/leases.ts';
+import { readEngines } from '../../src/cli/doctor/vault/engines.ts';
+import { examineLeaseRights } from '../../src/cli/doctor/vault/metadata-rights.ts';
+import { setupPolicies } from '../../src/cli/setup/policies.ts';
 import { grantedVersions } from '../../src/controller/rollouts/granted-paths.ts';
 import { readMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
 import { restoreSecret } from '../../src/controller/rollouts/report/vault-commands.ts';
+import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
 import { commandsIn } from '../../src/shared/base/advice.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
-import type { VaultClient } from '../../src/shared/vault/client/vault-client.ts';
+import { Secret } from '../../src/shared/base/secret.ts';
+import { createVaultClient, type VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
   RetryableVaultError,
@@ -21,9 +27,12 @@ import {
   RECORD_KEY,
 } from '../../src/shared/wire/revision-record.ts';
 import { isSameVersion, parseVersions } from '../../src/shared/wire/versions.ts';
+import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { virtualPod } from '../support/init/virtual-pod.ts';
 import { shared } from '../support/installation/shared.ts';
+import { asPod } from '../support/kube/pod-json.ts';
+import { aPod } from '../support/kube/pods.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { grants } from '../support/rollouts/rollout-world.ts';
 import { realReader } from '../support/secrets/real-reader.ts';
@@ -115,6 +124,71 @@ test('the first certificate of at least an hour sets the time, and the rest is n
     { reason: 'short-lived', paths: ['pki/issue/web'] },
     { reason: 'unversioned', paths: ['old/shop/v1'] },
   ]);
+});
+
+test("a revoked lease shows with setup's policy, though the report has no lease ID, and the doctor misses that right in an older one", async (t) => {
+  await post('pki/roles/leased', { allow_any_name: true, key_type: 'ec', generate_lease: true });
+  const path = 'pki/issue/leased';
+  const line = `a = ${path}#certificate common_name=a.test ttl=2h`;
+  const first = await messageOf(line);
+  const [key] = (await it.vault.request<KubeObject>('LIST', `sys/leases/lookup/${path}`)).data.keys;
+  assert.ok(!first.includes(key.slice(0, 8)));
+  const messages = [first, await messageOf(line)];
+
+  const granting = (write: string[]) => [{ namespaces: ['shop'], read: [], write }];
+  const roles = { ...(grants().namespaceRoles ?? assert.fail()), grants: granting([path]) };
+  const settings = { ...grants(), namespaceRoles: roles };
+  const { auth } = await it.vault.request<KubeObject>('POST', 'auth/token/create', {
+    policies: ['leader'],
+  });
+  const leader = createVaultClient(
+    { address: it.vault.addr, token: () => new Secret(auth.client_token) },
+    systemClock,
+  );
+  t.after(() => leader.close());
+  /** The results for the right, and for each pod, after setup has run with these paths in a grant. */
+  const resultsWith = async (...paths: string[]) => {
+    const plan = {
+      cluster: { name: 'prod' },
+      kv: 'secret',
+      folder: 'apps',
+      namespace: 'kv',
+      grants: granting(paths),
+    };
+    const known = {
+      accountsAccessor: 'a',
+      podsAccessor: 'p',
+      dataPrefix: 'secret/data',
+      onMetadata: 'read',
+    };
+    await post('sys/policies/acl/leader', {
+      policy: setupPolicies(plan, known)['prod-controllers'],
+    });
+    const findings = await examineLeaseRights(
+      leader,
+      roles,
+      settings.rollouts,
+      await readEngines(leader),
+    );
+    for (const message of messages) {
+      const json = asPod(
+        aPod({ namespace: 'shop' })
+          .annotated('web')
+          .withInitRunning()
+          .withInitEnded(0, message)
+          .build(),
+      );
+      const pod = decodePodWithTokenClaim(json) ?? assert.fail();
+      findings.push(...(await examinePodLeases(leader, settings, { pod, json })));
+    }
+    return findings.map(({ result }) => result).join(' ');
+  };
+  assert.equal(await resultsWith(), 'warning skipped skipped');
+  assert.equal(await resultsWith('pki/issue/*'), 'ok ok ok');
+  await post('sys/leases/revoke', { lease_id: `${path}/${key}`, sync: true });
+  assert.equal(await resultsWith(path), 'ok failed ok');
+  await post(`sys/leases/revoke-prefix/${path}`, { sync: true });
+  assert.equal(await resultsWith(path), 'ok failed failed');
 });
 
 test('a version is gone when it is deleted or destroyed, but not while its deletion is only planned', async () => {

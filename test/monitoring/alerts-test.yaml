@@ -395,6 +395,22 @@ tests:
       - { eval_time: 14m, alertname: KubernetesVaultSecretsBroken }
       - { eval_time: 14m, alertname: KubernetesVaultSecretsAtRisk }
 
+  - name: a pod that cannot be replaced is about to lose its lease
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_pods_expiring_unreplaced{instance="a"}', values: '0x4 1 0x14 1x20' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: KubernetesVaultSecretsExpiring }
+      - eval_time: 9m
+        alertname: KubernetesVaultSecretsExpiring
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 'Running pods are about to lose a lease or certificate, and cannot be replaced: 1'
+              description: >-
+                Less than a sixth of the secret's life is left. `kubernetes-vault status` and the
+                VaultSecretStale Events of the pods say when it ends, what is in the way, and what to do.
+
   - name: two writers are missing, and the leader changes while the alert is pending
     interval: 15s
     input_series:

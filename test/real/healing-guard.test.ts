@@ -10,6 +10,7 @@ import type { ControllerSettings } from '../../src/shared/config/settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import { annotationsAskingFor } from '../../src/shared/wire/annotations.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
@@ -142,6 +143,25 @@ test('they can delete no other pod', async () => {
   });
   for (const [name, pod] of Object.entries({ ...others, served }))
     await assert.rejects(steal(pod), REFUSED, name);
+});
+
+test('they can delete a served pod only if it asks for rollouts, has a secret that expires, and comes back', async () => {
+  const served = async (annotations: object, secretTtlSeconds?: number, owner?: string) => {
+    const pod = await create(podAskingFor({ approle: 'web', env: ENV, ...annotations }), owner);
+    const message = encodeToken({ accessor: 'a', ttlSeconds: 60, secretTtlSeconds });
+    const init = { name: 'kubernetes-vault', state: { terminated: { exitCode: 0, message } } };
+    const status = { phase: 'Running', initContainerStatuses: [init] };
+    return await kube.request<KubeObject>('PUT', `${PODS}/${pod.metadata.name}/status`, {
+      ...pod,
+      status,
+    });
+  };
+  const rollouts = { 'on-change': 'rollout' };
+  await steal(await served(rollouts, 60));
+  await assert.rejects(steal(await served(rollouts)), REFUSED);
+  await assert.rejects(steal(await served({ renew: 'false' }, 60)), REFUSED);
+  for (const owner of ['none', 'batch/v1 Job', 'example.com/v1 Database'])
+    await assert.rejects(steal(await served(rollouts, 60, owner)), REFUSED, owner);
 });
 
 test('they can neither force a deletion, nor evict, nor delete a whole collection', async () => {

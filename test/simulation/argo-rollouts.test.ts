@@ -104,6 +104,15 @@ test('a pause is stuck if the certificate of the old pods is running out', async
   assert.match(world.events().at(-1) ?? '', messageFor('VaultRolloutStuck', 'unpromoted'));
 });
 
+test('old pods that outlast their promotion, as with scaleDownDelaySeconds, are no reason for a warning', async () => {
+  const { world, web, passes } = await running({ report: { replaceAfterSeconds: 3_600 } });
+  world.skippedMs = 3_600_000;
+  await passes(60);
+  web.status = { stableRS: web.hashOf(web.template), phase: 'Healthy' };
+  await passes(PAST_DEADLINE);
+  assert.deepEqual(world.conditions(), ['waiting promotion']);
+});
+
 test('a canary that crashes is stuck, and the Event advises an abort', async () => {
   const { world } = await canaryWith('bad');
   assert.match(world.events().at(-1) ?? '', /Stuck .* kubectl argo rollouts abort web -n shop$/);

@@ -307,6 +307,22 @@ test("a lost node doesn't keep the rest of a DaemonSet from healing", async () =
   }
 });
 
+test("a DaemonSet's pod stays while its node has a taint that it doesn't tolerate, and the others heal", async () => {
+  const app: App = { name: 'agent', kind: DAEMONS, replicas: 3 };
+  const world = await missedFor(DAY, app);
+  world.taints = {
+    'agent-0': [{ key: 'gpu', effect: 'NoSchedule' }],
+    'agent-1': [{ key: 'tolerated', effect: 'NoSchedule' }],
+    'agent-2': [{ key: 'gpu', effect: 'PreferNoSchedule' }],
+  };
+  await world.clock.advanceAsync(10 * MINUTE);
+  assert.deepEqual(deletedNames(world), ['agent-1', 'agent-2']);
+  assert.match(world.remedyOf(app), holdsBack('tainted-node'));
+  world.taints = {};
+  await world.clock.advanceAsync(6 * MINUTE);
+  assert.deepEqual(world.missedOf(app), []);
+});
+
 test('a StatefulSet keeps its ready pods while it would not recreate them', async () => {
   const app: App = { name: 'db', kind: STATEFUL, replicas: 3 };
   const world = await missedFor(DAY, app);

@@ -58,6 +58,8 @@ export class HealingWorld {
   readonly notices: PodNotice[] = [];
   readonly requests: KubeRequest[] = [];
   budgets: KubeObject[] = [];
+  /** By node. Each pod is on a node that has the pod's name, and tolerates the key `tolerated`. */
+  taints: Record<string, object[]> = {};
   hasPolicy = false;
   hasGuard = true;
   hasVault = true;
@@ -87,6 +89,7 @@ export class HealingWorld {
       logger: SILENT,
       write: (notice) => this.notices.push(notice),
       hasVault: () => this.hasVault,
+      deadlines: () => new Map(),
       onReplace: () => void this.counted++,
     });
     this.healer.take({ kind: 'sync-started' });
@@ -188,6 +191,8 @@ export class HealingWorld {
     await pause(this.clock, this.latencyMs, signal).finally(() => this.#inFlight--);
     if (method === 'POST') return { message: this.hasPolicy ? 'served' : undefined };
     if (path.endsWith('/poddisruptionbudgets')) return { items: structuredClone(this.budgets) };
+    const node = request.query?.['fieldSelector']?.replace('metadata.name=', '');
+    if (node) return { items: [{ spec: { taints: this.taints[node] } }] };
     const app = this.#apps.find(({ name }) => path.endsWith(`s/${name}`));
     if (app && method === undefined) return this.#workloadOf(app);
     if (method !== 'DELETE') return { resources: [{ name: 'mutatingadmissionpolicies' }] };
@@ -230,6 +235,8 @@ function jsonOf(pod: SimPod): KubeObject {
       managedFields,
     },
     spec: {
+      nodeName: name,
+      tolerations: [{ key: 'tolerated', operator: 'Exists' }],
       containers: [{ name: 'app' }],
       ...(isServed && { initContainers: [{ name: 'kubernetes-vault' }] }),
     },

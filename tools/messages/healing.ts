@@ -2,10 +2,12 @@ import { eventForReport } from '../../src/controller/delivery/reporters/event-re
 import type { Hold } from '../../src/controller/healing/next-step.ts';
 import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
 import {
+  describeReplacement,
   remedyFor,
   reportDeletion,
   reportNoReplacement,
 } from '../../src/controller/healing/report.ts';
+import { expiringPod, NOW } from './running-pods.ts';
 import { type Message, type Section, writtenBy } from './section.ts';
 
 const pod = {
@@ -27,15 +29,34 @@ const HOLDS: readonly Hold[] = [
   { kind: 'last-attempt' },
   { kind: 'budget', budget: 'web' },
   { kind: 'unguarded' },
+  { kind: 'tainted-node' },
   { kind: 'refused', error: '403 pods "web" is forbidden: User "kubernetes-vault" cannot delete' },
   { kind: 'refused', error: '400 admission webhook "freeze.example" denied the request' },
 ];
 
+/** The reasons that only a pod with an expiring secret can have. */
+const EXPIRY_HOLDS: readonly Hold[] = [
+  { kind: 'last-call', at: NOW },
+  { kind: 'too-short' },
+  { kind: 'other-release' },
+  { kind: 'bad-version' },
+  { kind: 'no-policy' },
+  { kind: 'too-often' },
+];
+
 function replica(exempt?: Miss['exempt']): Replica {
   const request = { annotations: [], isAnnotatedLate: false };
-  const missed = { request, exempt, resourceVersion: '', labels: [] };
   const times = { createdAt: 0, since: 0, endsAt: undefined };
-  return { ...pod, ...times, owner, isReady: true, hasSecrets: false, missed };
+  const state = { isRecreated: true, hasNode: true, isReady: true, hasSecrets: false };
+  return {
+    ...pod,
+    ...times,
+    ...state,
+    owner,
+    revision: '',
+    resourceVersion: '',
+    missed: { request, exempt },
+  };
 }
 
 function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
@@ -45,13 +66,13 @@ function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
     reason: 'no-init-container-annotation',
     detail: 'vault-env',
     cause: 'serves',
-    healing: remedyFor(missed, { hold, state: { canSurge: missed.owner.kind === 'Deployment' } }),
+    healing: remedyFor(missed, hold, missed.owner.kind === 'Deployment'),
   });
   return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice));
 }
 
 export const HEALING: Section = {
-  title: 'A missed pod heals',
+  title: 'A pod heals',
   messages: [
     ...writtenBy('replaced', (outputs) =>
       reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }),
@@ -70,5 +91,19 @@ export const HEALING: Section = {
     ...(['not-recreated', 'job-started'] as const).flatMap((exempt) =>
       warning(exempt, replica(exempt)),
     ),
+    ...[false, true].flatMap((isRevoked) =>
+      writtenBy(isRevoked ? 'revoked' : 'expiring', (outputs) =>
+        reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }, { isRevoked, endsAt: NOW }),
+      ),
+    ),
+    ...EXPIRY_HOLDS.flatMap((hold) => {
+      const stateful = { ...replica(), name: 'db-0', owner: { ...owner, kind: 'StatefulSet' } };
+      const isRevoked = hold.kind === 'too-often';
+      return expiringPod(`healing-${hold.kind}`, {
+        isRevoked,
+        ...describeReplacement(stateful, hold),
+      });
+    }),
+    ...expiringPod('revoked lease', { isRevoked: true, isExpected: true }),
   ],
 };

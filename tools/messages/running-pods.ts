@@ -4,6 +4,7 @@ import {
   type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
+  type Replacement,
 } from '../../src/controller/freshness/problems.ts';
 import type { PodWithoutSidecar } from '../../src/controller/freshness/running-pod.ts';
 import { RISKS, type TokenRisk } from '../../src/controller/tokens/accessors.ts';
@@ -16,7 +17,7 @@ import {
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 
 const POD = { uid: 'uid', namespace: 'shop', name: 'web-7d4b9c6f5-x2k8p', role: 'shop' };
-const NOW = Date.parse('2026-03-02T09:30:00Z');
+export const NOW = Date.parse('2026-03-02T09:30:00Z');
 const TOKEN = { ttlSeconds: 3_600 };
 
 const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
@@ -96,15 +97,31 @@ export function runningPods(names?: readonly string[]): Section[] {
   ];
 }
 
+/** The warning on a pod with rollouts whose lease is running out. */
+export function expiringPod(sample: string, known: Omit<Replacement, 'noticedAt'>): Message[] {
+  const replacement = { ...known, noticedAt: NOW };
+  const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring: ['DB_USER', 'DB_PASSWORD'] };
+  return eventsOf(sample, [withoutSidecar({ token, usesRollouts: true }, undefined, replacement)]);
+}
+
 function withSidecar(expiry: Expiry): PodProblem[] {
   const state = { target: undefined, isReady: true, restartCount: 0, appStartedAt: 0 };
   return problemsWithSidecar({ ...POD, kind: 'sidecar', ...state }, { ...expiry, at: NOW });
 }
 
-function withoutSidecar(changes: Partial<PodWithoutSidecar>, risk?: TokenRisk): PodProblem[] {
+function withoutSidecar(
+  changes: Partial<PodWithoutSidecar>,
+  risk?: TokenRisk,
+  replacement?: Replacement,
+): PodProblem[] {
   const state = { token: TOKEN, deliveredAt: NOW - 55 * 60_000, appRenewsToken: false, ...changes };
   const keepAlive = risk && { outlook: () => ({ risk, endsAt: NOW }) };
-  const problems = problemsWithoutSidecar({ ...POD, kind: 'no-sidecar', ...state }, keepAlive, NOW);
+  const problems = problemsWithoutSidecar(
+    { ...POD, kind: 'no-sidecar', ...state },
+    keepAlive,
+    NOW,
+    replacement,
+  );
   return problems === 'unknown' ? [] : problems;
 }
 

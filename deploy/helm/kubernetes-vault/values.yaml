@@ -146,7 +146,8 @@ rollouts:
   # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
 
-# Replaces pods that were created before the admission policy took effect: docs/reference/healing.md.
+# Replaces pods that were created before the admission policy took effect, and pods whose lease or certificate no
+# rollout rotates in time: docs/reference/healing.md.
 healing:
   # Let the controllers delete such pods, and no others. It has no effect without injection.enabled.
   enabled: false

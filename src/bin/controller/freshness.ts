@@ -5,10 +5,12 @@ import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import { followProbeWarnings } from '../../controller/freshness/probe-warnings.ts';
 import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
 import { listWriters } from '../../controller/freshness/writers/deployments.ts';
+import type { Healer } from '../../controller/healing/healer.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
+import { findReplacement } from './healing.ts';
 
 /** Reports stale secrets of running pods, while this controller is the leader. */
 export function monitorFreshness(
@@ -17,6 +19,7 @@ export function monitorFreshness(
   write: (notice: PodNotice) => void,
   reverse: ReverseConnections,
   rollouts: RolloutController | undefined,
+  healer: Healer | undefined,
 ): FreshnessMonitor {
   const { settings, kube, clock, logger, metrics } = context;
   const scope = podScope(settings.kubernetes.watch);
@@ -27,6 +30,7 @@ export function monitorFreshness(
     write,
     ask: (sidecar, signal, listsSecrets) =>
       askSidecar(sidecar, { clock, reverse, signal, isLeader: true, listsSecrets }),
+    replacementOf: rollouts && ((uid) => findReplacement(uid, rollouts, healer)),
     onSecrets: rollouts?.takeChanges.bind(rollouts),
     followWarnings: (onWarning, signal) =>
       followProbeWarnings({ ...context, scope }, onWarning, signal),

@@ -1,22 +1,44 @@
 import type { PolicyStates } from '../../controller/delivery/missing-container.ts';
+import type { Replacement } from '../../controller/freshness/problems.ts';
 import { Healer } from '../../controller/healing/healer.ts';
+import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { ControllerContext } from './context.ts';
 import type { ControllerVault } from './vault.ts';
 
-/** Replaces pods that the admission policy has missed, while this controller leads. Undefined without `healing.enabled`. */
+/** Replaces missed pods, and those whose secrets are running out, while this controller leads. Undefined without `healing.enabled`. */
 export function startHealing(
   context: ControllerContext,
   { contact }: ControllerVault,
   policy: PolicyStates,
   write: (notice: PodNotice) => void,
+  rollouts: RolloutController | undefined,
 ): Healer | undefined {
   if (!context.settings.healing.enabled) return undefined;
+  const { replacedPods, replacedExpiringPods } = context.metrics.delivery;
   return new Healer({
     ...context,
     policy,
     write,
     hasVault: () => contact.unfitness() === undefined,
-    onReplace: () => context.metrics.delivery.replacedPods.inc(),
+    deadlines: () => rollouts?.deadlines() ?? new Map(),
+    onReplace: (cause) => (cause === 'missed' ? replacedPods : replacedExpiringPods).inc(),
   });
+}
+
+/** A pod whose secret is running out is replaced by a rollout, or else by healing. */
+export function findReplacement(
+  uid: string,
+  rollouts: RolloutController,
+  healer: Healer | undefined,
+): Replacement | undefined {
+  const deadline = rollouts.deadlines().get(uid);
+  if (deadline === undefined) return undefined;
+  const { isRevoked, noticedAt, isRollingOut } = deadline;
+  return {
+    isRevoked,
+    noticedAt,
+    isExpected: isRollingOut,
+    ...(!isRollingOut && healer?.replacementOf(uid, deadline)),
+  };
 }

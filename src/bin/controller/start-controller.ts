@@ -51,14 +51,14 @@ export async function startController(
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
   const reverse = starting.use(new ReverseConnections(context.clock));
   const policy = new PolicyProbe({ ...context, client: context.kube });
-  const healer = starting.use(startHealing(context, vault, policy, reporting.write));
+  const tokens = starting.use(keepTokensAlive(context, vault));
+  const rollouts = starting.use(startRollouts(context, vault, tokens, reporting.write));
+  const healer = starting.use(startHealing(context, vault, policy, reporting.write, rollouts));
   const healingRemedy = (uid: string) => healer?.remedyFor(uid);
   const reports = { report: reporting.report, policy, healingRemedy };
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
-  const tokens = starting.use(keepTokensAlive(context, vault));
-  const rollouts = starting.use(startRollouts(context, vault, tokens, reporting.write));
   const freshness = starting.use(
-    monitorFreshness(context, tokens, reporting.write, reverse, rollouts),
+    monitorFreshness(context, tokens, reporting.write, reverse, rollouts, healer),
   );
   const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
   const workers = [healer, delivery, tokens, freshness, oldKubelets, rollouts];

@@ -11,6 +11,7 @@ import {
 } from '../../controller/status/collect/controllers.ts';
 import type { History } from '../../controller/status/collect/history.ts';
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
+import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
 import { listWorkloads } from '../../controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
@@ -91,6 +92,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       ...(workloads && {
         rollouts: grouped(listWorkloads(workloads)),
         revisions: listRevisions(workloads, filter),
+        rotations: listRotations(workloads, filter),
       }),
       deliveries: history.deliveries(filter),
       failures: history.failures(filter),

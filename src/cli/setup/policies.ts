@@ -6,6 +6,7 @@ import {
   NAMESPACE_PLACEHOLDER,
   namespaceFolder,
 } from '../../shared/wire/namespace-folder.ts';
+import { leaseListPath } from '../../shared/wire/versions.ts';
 import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
 import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
@@ -123,6 +124,18 @@ function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
   return [...new Set(rules)];
 }
 
+/** The rules with which the controllers see that a pod's lease was revoked. Vault demands `sudo` for these lists. */
+function leaseRules(plan: PolicyPlan): string[] {
+  const paths = (plan.grants ?? [])
+    .flatMap(({ read, write }) => [...read, ...write])
+    .filter((path) => splitKvPath(plan, path) === undefined);
+  if (paths.length === 0) return [];
+  return [
+    '# See that a lease was revoked, for rollouts. A list of leases holds no values.',
+    ...new Set(paths.map((path) => rule(leaseListPath(path), 'list', 'sudo'))),
+  ];
+}
+
 /**
  * The paths in a policy that cover the folders of a namespace, or of a pattern such as `team-*`. Vault allows a `*` only
  * at the end of a path. Elsewhere, the pattern has to become `+`, which matches any name.
@@ -168,7 +181,7 @@ path "auth/token/lookup-accessor" { capabilities = ["update"] }
 path "auth/token/renew-accessor" { capabilities = ["update"] }
 path "auth/token/revoke-accessor" { capabilities = ["update"] }
 # See that a secret has a new version, for rollouts. Metadata holds no values.
-${metadataRules(plan, known).join('\n')}
+${[...metadataRules(plan, known), ...leaseRules(plan)].join('\n')}
 # Let the doctor check what setup has created. The list of engines tells it which rules can match.
 path "sys/mounts" { capabilities = ["read"] }
 path "sys/mounts/auth/${accounts}" { capabilities = ["read"] }

@@ -21,7 +21,7 @@ export function renderStatus(
   status: Status,
   view: { isFiltered: boolean; colours: boolean },
 ): string {
-  const { expiring, failures, controllers, time } = status;
+  const { expiring, failures, controllers, rotations, time } = status;
   const paint = (style: Parameters<typeof styleText>[0], text: string) =>
     view.colours ? styleText(style, text, { validateStream: false }) : text;
   const render = (line: NonNullable<Line>) =>
@@ -37,6 +37,9 @@ export function renderStatus(
     'Writers of real Secrets': status.writers ? writerLines(status.writers, time) : [],
     Rollouts: groupLines(say.rolloutGroups(status), { advisesOnNotices: false }),
     Revisions: status.revisions ? revisionLines(status.revisions) : [],
+    Rotations: rotations
+      ? [...sayOfRevisions.rotationLines(rotations, time), sayOfRevisions.omitted(rotations)]
+      : [],
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
     Deliveries: [say.deliveryTimes(status.deliveries)],
     [say.failuresTitle(status)]: failures.flatMap((row) => [

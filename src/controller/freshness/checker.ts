@@ -14,6 +14,7 @@ import {
   type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
+  type Replacement,
   type SidecarAnswer,
   type TokenKeepAlive,
 } from './problems.ts';
@@ -22,6 +23,8 @@ import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers
 
 export interface CheckerDeps extends WriterCheckerDeps {
   readonly tokens: TokenKeepAlive;
+  /** Undefined if rollouts are off. */
+  readonly replacementOf?: ((uid: string) => Replacement | undefined) | undefined;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
   readonly ask: (
     sidecar: PushTarget,
@@ -232,13 +235,18 @@ export class Checker implements Disposable {
 
   /** Determines the pod's problems from what is already known, without contacting the pod. */
   #evaluate(pod: RunningPod): void {
-    const { tokens, clock } = this.#deps;
+    const { tokens, replacementOf, clock } = this.#deps;
     let problems: PodProblem[] = [];
     if (pod.kind === 'sidecar') {
       const answer = this.#lastAnswers.get(pod.uid);
       if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
     } else {
-      const result = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+      const result = problemsWithoutSidecar(
+        pod,
+        tokens,
+        clock.wallClock(),
+        replacementOf?.(pod.uid),
+      );
       if (result === 'unknown') {
         this.#unchecked.add(pod.uid);
       } else {

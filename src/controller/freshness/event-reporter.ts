@@ -20,7 +20,7 @@ export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
 export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
   return new StandingProblems({
     maxPerSecond: MAX_EVENTS_PER_SECOND,
-    keyOf: ({ reason, impact, names }) => `${reason} ${impact} ${names}`,
+    keyOf: ({ reason, impact, names, isStranded }) => `${reason} ${impact} ${names} ${isStranded}`,
     needsAction,
     report(pod, problem, isNew) {
       const { reason, impact, message, remedy } = problem;

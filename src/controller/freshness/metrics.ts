@@ -14,11 +14,12 @@ export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
 ): void {
-  const { withProblems, unchecked, missingWriters } = metrics.secrets;
+  const { withProblems, unchecked, stranded, missingWriters } = metrics.secrets;
   metrics.onScrape(() => {
     const findings = monitor.findings();
     withProblems.reset();
     unchecked.reset();
+    stranded.reset();
     missingWriters.reset();
     if (findings === undefined) return;
     unchecked.set(findings.unchecked);
@@ -27,6 +28,7 @@ export function registerFreshnessMetrics(
     const reported = findings.podsWithProblems
       .flatMap(({ problems }) => problems)
       .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
+    stranded.set(reported.filter((one) => one.isStranded && one.impact === 'at-risk').length);
     const groups = Map.groupBy(reported, ({ reason, impact }) => `${reason} ${impact}`);
     for (const group of groups.values()) {
       const [first] = group;

@@ -1,5 +1,6 @@
 /** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
+import type { Remedy } from '../../shared/base/advice.ts';
 import { formatTime } from '../../shared/base/duration.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -40,6 +41,8 @@ export interface PodProblem extends Explanation {
   readonly time: number;
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
+  /** The pod relies on being replaced before its secret ends, and that won't happen without someone's help. */
+  readonly isStranded?: boolean;
   /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
   readonly skipsEventsAndMetrics?: true;
 }
@@ -68,6 +71,16 @@ export interface SidecarAnswer extends Expiry {
 
 /** The controllers' renewal of pods' tokens. Undefined if the setting `tokens.keepAlive` is off. */
 export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
+
+/** What rollouts and healing know about a pod whose lease or certificate is due for rotation. */
+export interface Replacement {
+  readonly isRevoked: boolean;
+  /** In milliseconds since the Unix epoch. */
+  readonly noticedAt: number;
+  /** The pod will be replaced without anyone's help. */
+  readonly isExpected: boolean;
+  readonly remedy?: Remedy;
+}
 
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
 const MAX_NAMES_BYTES = 500;
@@ -115,6 +128,7 @@ export function problemsWithoutSidecar(
   pod: PodWithoutSidecar,
   keepAlive: TokenKeepAlive,
   now: number,
+  replacement?: Replacement,
 ): PodProblem[] | 'unknown' {
   const {
     problems: reported = [],
@@ -134,7 +148,12 @@ export function problemsWithoutSidecar(
     tokenNeededFor === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
   const secretTtlMs =
     Math.min(secretTtlSeconds, leasesEndWithToken ? ttlSeconds : Infinity) * 1_000;
-  const expiring = secretTtlMs === Infinity ? [] : expiringSecret(pod, secretTtlMs, now);
+  // A token that is gone has taken its leases with it, and has a report of its own below.
+  const isRevoked =
+    replacement?.isRevoked && renewal?.risk !== 'gone' && now < pod.deliveredAt + secretTtlMs;
+  const expiring = isRevoked
+    ? [revokedLease(pod, replacement)]
+    : expiringSecret(pod, secretTtlMs, now, replacement);
   const problems = [...expiring, ...reported.map(toPodProblem)];
 
   // Report the token separately only if it is in use and expires soon, and no expiring secret already reports that.
@@ -201,8 +220,30 @@ function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: numbe
   };
 }
 
+function revokedLease(
+  pod: PodWithoutSidecar,
+  { noticedAt, remedy, isExpected }: Replacement,
+): PodProblem {
+  const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
+  return {
+    reason: 'revoked',
+    impact: 'broken',
+    names,
+    time: noticedAt,
+    message: `${names && `${names}: `}a lease of the pod was revoked, or was lost in a restore of Vault`,
+    remedy: remedy ?? 'delete the pod, unless a rollout is already replacing it',
+    isStranded: !isExpected,
+  };
+}
+
 /** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
-function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number): PodProblem[] {
+function expiringSecret(
+  pod: PodWithoutSidecar,
+  lifetimeMs: number,
+  now: number,
+  replacement: Replacement | undefined,
+): PodProblem[] {
+  if (lifetimeMs === Infinity) return [];
   const expiresAt = pod.deliveredAt + lifetimeMs;
   const date = formatTime(expiresAt);
   const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
@@ -211,12 +252,13 @@ function expiringSecret(pod: PodWithoutSidecar, lifetimeMs: number, now: number)
     ? 'no rollout has replaced the pod yet'
     : 'the pod has no sidecar to renew it';
   const message = `${names && `${names}: `}a secret ${verb} at ${date}, and ${why}`;
-  const remedy = pod.usesRollouts ? NO_ROLLOUT_REMEDY : ADD_SIDECAR_REMEDY;
+  const remedy = pod.usesRollouts ? (replacement?.remedy ?? NO_ROLLOUT_REMEDY) : ADD_SIDECAR_REMEDY;
   // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
   // delays the warning until the last sixth, so that the rollout has time to finish.
   if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {
     const cause = { reason: 'secret-not-renewed', message, remedy } as const;
-    return [{ ...overdueRenewal(expiresAt, now, cause), names }];
+    const isStranded = pod.usesRollouts && !replacement?.isExpected;
+    return [{ ...overdueRenewal(expiresAt, now, cause), names, ...(isStranded && { isStranded }) }];
   }
   if (pod.usesRollouts) return [];
   return [{ reason: 'secret-expires', impact: 'notice', names, time: expiresAt, message, remedy }];

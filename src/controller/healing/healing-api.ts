@@ -1,10 +1,12 @@
 /**
  * The requests of healing. RBAC cannot limit a deletion to some pods, so a ValidatingAdmissionPolicy, called the guard,
- * lets the controllers delete only pods that lack our init container. An eviction would not show it the pod.
+ * lets the controllers delete only pods that lack our init container, or that ask for rollouts and hold a secret that
+ * expires. An eviction would not show it the pod.
  */
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
+import { readNode } from '../../shared/kube/kubelet-versions.ts';
 import { checkRequirements } from '../../shared/kube/label-selector.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type {
@@ -15,8 +17,8 @@ import type {
   ObjectMeta,
   PodDisruptionBudget,
 } from '../../shared/wire/kubernetes.ts';
-import type { MissedReplica, WorkloadState } from './next-step.ts';
-import { JOB } from './replica.ts';
+import type { WorkloadState } from './next-step.ts';
+import { JOB, type Replica } from './replica.ts';
 
 export type Kube = Pick<KubeClient, 'json'>;
 
@@ -46,10 +48,10 @@ export async function isGuarded(kube: Kube, pod: PodName, signal?: AbortSignal):
 /** @throws KubeError, of kind `conflict` if the pod has changed since the watch reported it; the signal's reason */
 export async function deletePod(
   kube: Kube,
-  { uid, name, owner, missed }: MissedReplica,
+  { uid, name, owner, resourceVersion }: Replica,
   signal: AbortSignal,
 ): Promise<void> {
-  const preconditions = { uid, resourceVersion: missed.resourceVersion };
+  const preconditions = { uid, resourceVersion };
   await requestDeletion(kube, { namespace: owner.namespace, name }, { preconditions }, signal);
 }
 
@@ -74,7 +76,7 @@ function requestDeletion(
 /** @throws KubeError; the signal's reason */
 export async function budgetsOf(
   kube: Kube,
-  { owner, missed }: MissedReplica,
+  { owner, labels: pairs = [] }: Replica,
   signal: AbortSignal,
 ): Promise<Budget[]> {
   const { items } = await kube.json<List<PodDisruptionBudget>>({
@@ -83,7 +85,7 @@ export async function budgetsOf(
     parse: parseTenantJson,
     signal,
   });
-  const labels = Object.fromEntries(missed.labels);
+  const labels = Object.fromEntries(pairs);
   // A budget without a selector covers no pod, and one with an empty selector covers all.
   const covers = ({ spec }: PodDisruptionBudget) =>
     spec?.selector && checkRequirements(spec.selector, labels).every(({ isMet }) => isMet);
@@ -93,6 +95,20 @@ export async function budgetsOf(
     allowsDisruption:
       status?.observedGeneration === metadata.generation && (status?.disruptionsAllowed ?? 0) > 0,
   }));
+}
+
+/** A DaemonSet leaves its pod on a node that has got a NoSchedule taint, but would not create it there again. */
+export async function isOnTaintedNode(kube: Kube, { daemon }: Replica): Promise<boolean> {
+  if (daemon === undefined) return false;
+  const taints = (await readNode(kube, daemon.node))?.spec?.taints ?? [];
+  const isTolerated = (taint: (typeof taints)[number]) =>
+    daemon.tolerations.some(
+      ({ key, effect, operator, value = '' }) =>
+        (!key || key === taint.key) &&
+        (!effect || effect === taint.effect) &&
+        (operator === 'Exists' || value === (taint.value ?? '')),
+    );
+  return taints.some((taint) => taint.effect === 'NoSchedule' && !isTolerated(taint));
 }
 
 /** Has the fields of all kinds. */
@@ -124,6 +140,8 @@ export async function readWorkload(
   const retries = spec.backoffLimitPerIndex ?? spec.backoffLimit ?? Infinity;
   return {
     object: { namespace, kind, name, uid: metadata?.uid ?? '' },
+    generation: metadata?.generation,
+    desiredPods: desired,
     lacksPods: (status.replicas ?? status.currentNumberScheduled ?? 0) < desired,
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
     isLastAttempt: (status.failed ?? 0) >= retries,

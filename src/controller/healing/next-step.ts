@@ -1,13 +1,16 @@
-/** Decides which pod of a workload may be deleted next, from what the cluster shows. So a new leader decides the same. */
+/** The pace of healing, and which missed pod may be deleted next. Both follow from what the cluster shows, so a new leader decides the same. */
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import type { Miss, Replica } from './replica.ts';
 
-export type MissedReplica = Replica & { readonly missed: Miss };
+type MissedReplica = Replica & { readonly missed: Miss };
 
 /** What the Deployment, StatefulSet or other workload says about itself. */
 export interface WorkloadState {
   /** For an Event on the workload. */
   readonly object: PodNotice['pod'];
+  readonly generation: number | undefined;
+  readonly desiredPods: number;
   /** It has fewer pods than it wants, as when a quota refuses new ones. */
   readonly lacksPods: boolean;
   readonly minReadyMs: number;
@@ -23,18 +26,31 @@ export interface Deletion {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly wasReady: boolean;
+  /** How many pods the workload had in service before the deletion, and how many it wanted. */
+  readonly steadyPods: number;
+  readonly desiredPods: number;
   goneAt?: number;
   /** The UID of the first pod that has appeared since. */
   replacedBy?: string;
 }
 
-/** Why no pod of a workload is deleted now. */
+export interface History {
+  readonly last?: Deletion | undefined;
+  readonly state?: WorkloadState;
+}
+
+/** Why a pod is not deleted now. */
 export type Hold =
   /** The last pod's replacement is on its way. */
   | { readonly kind: 'in-progress' }
+  /** The workload has changed, and the leader has yet to see what a replacement would get now. */
+  | { readonly kind: 'changed' }
   | { readonly kind: 'not-ready'; readonly pod: string }
   | { readonly kind: 'no-replacement' | 'missed-again' | 'last-replica' | 'last-attempt' }
-  | { readonly kind: 'no-vault' | 'unguarded' }
+  | { readonly kind: 'no-vault' | 'no-policy' | 'unguarded' | 'too-often' }
+  | { readonly kind: 'not-recreated' | 'job-started' | 'tainted-node' }
+  | { readonly kind: NonNullable<Deadline['obstacle']> }
+  | { readonly kind: 'last-call'; readonly at: number }
   | { readonly kind: 'budget'; readonly budget: string }
   | { readonly kind: 'refused'; readonly error: string };
 
@@ -43,13 +59,13 @@ export const ESTABLISHED_MS = 3_600_000;
 /** An app without a readiness probe is ready until it crashes, so being ready for a moment proves nothing. */
 const STEADY_MS = 10_000;
 /** A wait for a pod is reported after this long. */
-const PATIENCE_MS = 300_000;
+export const PATIENCE_MS = 300_000;
 /** A workload creates a pod within seconds after the old one is gone. */
 const RECREATED_WITHIN_MS = 30_000;
 /** A pod on a lost node never ends, and its StatefulSet or DaemonSet doesn't replace it. */
 const LOST_AFTER_MS = 60_000;
 
-const byName = new Intl.Collator('en', { numeric: true }).compare;
+export const byName = new Intl.Collator('en', { numeric: true }).compare;
 
 /**
  * Pods that are down go first, because they cost nothing. Then the order is that of a StatefulSet, which recreates no
@@ -67,24 +83,18 @@ export function isReplaceable(pod: Replica): pod is MissedReplica {
 
 /** @param now milliseconds since the Unix epoch */
 export function findHold(
-  next: MissedReplica,
+  next: Replica,
   pods: readonly Replica[],
-  { last, state }: { readonly last?: Deletion | undefined; readonly state?: WorkloadState },
+  { last, state }: History,
   now: number,
 ): Hold | undefined {
   const others = pods.filter((pod) => pod !== next);
-  const steadyMs = Math.max(STEADY_MS, state?.minReadyMs ?? 0);
-  const isSteady = ({ isReady, since, endsAt }: Replica) =>
-    isReady && now - since >= steadyMs && endsAt === undefined;
-
-  // If the same pod is still there, the request may have been lost, and repeating it does no harm.
-  if (last && !last.replacedBy && last.uid !== next.uid) {
-    if (last.wasReady || now - last.at < LOST_AFTER_MS)
-      return { kind: isOverdue(last, now) ? 'no-replacement' : 'in-progress' };
-  }
+  const isSteady = steadyTest(state, now);
+  const unreplaced = last && awaitLastDeletion(next, last, now);
+  if (unreplaced) return unreplaced;
   // An earlier leader may have deleted such a pod.
-  const isEnding = ({ missed, endsAt }: Replica) => missed && now - (endsAt ?? 0) < LOST_AFTER_MS;
-  if (!last && others.some(isEnding)) return { kind: 'in-progress' };
+  if (!last && others.some((pod) => pod.missed && isEnding(pod, now)))
+    return { kind: 'in-progress' };
 
   const isNextUp = isUp(next, now);
   const awaited = others.find((pod) => {
@@ -94,16 +104,38 @@ export function findHold(
     // A StatefulSet may not recreate a pod while another one is not ready.
     return (mayBeReplacement || next.owner.kind === 'StatefulSet') && !isSteady(pod);
   });
-  if (awaited) {
-    const isLate = !(awaited.isReady && !awaited.endsAt) && now - awaited.createdAt >= PATIENCE_MS;
-    return isLate ? { kind: 'not-ready', pod: awaited.name } : { kind: 'in-progress' };
-  }
+  if (awaited) return awaitPod(awaited, now);
 
   if (state?.isLastAttempt) return { kind: 'last-attempt' };
   if (!isNextUp) return undefined;
   if (state?.lacksPods) return { kind: 'no-replacement' };
   const isEstablished = pods.some(({ createdAt }) => now - createdAt >= ESTABLISHED_MS);
   return isEstablished && !others.some(isSteady) ? { kind: 'last-replica' } : undefined;
+}
+
+export function steadyTest(
+  state: WorkloadState | undefined,
+  now: number,
+): (pod: Replica) => boolean {
+  const steadyMs = Math.max(STEADY_MS, state?.minReadyMs ?? 0);
+  return ({ isReady, since, endsAt }) => isReady && now - since >= steadyMs && endsAt === undefined;
+}
+
+export function isEnding({ endsAt = 0 }: Replica, now: number): boolean {
+  return now - endsAt < LOST_AFTER_MS;
+}
+
+export function awaitLastDeletion(next: Replica, last: Deletion, now: number): Hold | undefined {
+  // If the same pod is still there, the request may have been lost, and repeating it does no harm.
+  if (last.replacedBy || last.uid === next.uid) return undefined;
+  if (last.wasReady || now - last.at < LOST_AFTER_MS)
+    return { kind: isOverdue(last, now) ? 'no-replacement' : 'in-progress' };
+  return undefined;
+}
+
+export function awaitPod({ name, isReady, endsAt, createdAt }: Replica, now: number): Hold {
+  const isLate = !(isReady && !endsAt) && now - createdAt >= PATIENCE_MS;
+  return isLate ? { kind: 'not-ready', pod: name } : { kind: 'in-progress' };
 }
 
 /** Whether the deleted pod should have a replacement by now. */

@@ -7,16 +7,22 @@ import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/ow
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type { ObjectMeta, Pod, PodStatus } from '../../shared/wire/kubernetes.ts';
+import type { ObjectMeta, Pod, PodStatus, Toleration } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
 import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
+import { asksForRollouts, revisionOf } from '../rollouts/rollout-pod.ts';
 
 /** A pod of a workload. Times are in milliseconds since the Unix epoch. */
 export interface Replica {
   readonly uid: string;
   readonly name: string;
   readonly owner: Owner;
+  /** Its owner creates a new pod in its place. */
+  readonly isRecreated: boolean;
+  readonly revision: string;
+  readonly resourceVersion: string;
   readonly createdAt: number;
+  readonly hasNode: boolean;
   readonly isReady: boolean;
   /** Since when the pod has been ready, or not ready. */
   readonly since: number;
@@ -25,15 +31,16 @@ export interface Replica {
   readonly hasSecrets: boolean;
   /** This is set if the pod lacks our init container. */
   readonly missed?: Miss;
+  /** Disruption budgets select pods by these. Like `daemon`, they are stored only for a pod that may ever be deleted. */
+  readonly labels?: readonly (readonly [string, string])[];
+  /** A DaemonSet's pod comes back only if it tolerates its node's taints. */
+  readonly daemon?: { readonly node: string; readonly tolerations: readonly Toleration[] };
 }
 
 export interface Miss {
   readonly request: UnservedRequest;
   /** Why the pod is never deleted. `not-helped` means that the admission policy would miss its replacement too. */
   readonly exempt: 'not-recreated' | 'job-started' | 'not-helped' | undefined;
-  readonly resourceVersion: string;
-  /** Disruption budgets select pods by these. */
-  readonly labels: readonly (readonly [string, string])[];
 }
 
 export const JOB = 'batch/v1 Job';
@@ -45,17 +52,27 @@ const WORKLOAD_NAME = /^[a-z0-9][a-z0-9.-]*$/;
 /** Returns undefined if the pod asks for no secrets, or has ended. */
 export function decodeReplica(
   facts: PodFacts,
-  { metadata = {}, status = {} }: Pod,
+  { metadata = {}, spec = {}, status = {} }: Pod,
 ): Replica | undefined {
   const { uid, name, unserved: request } = facts;
   if (hasEnded(facts) || (!request && facts.initContainer === undefined)) return undefined;
   const owner = bounded(ownerOf(facts, metadata), MAX_OWNER_NAME_LENGTH);
   const createdAt = time(metadata.creationTimestamp) ?? 0;
+  const { nodeName: node, tolerations } = spec;
+  const forDeletion = (request || asksForRollouts(metadata)) && {
+    labels: Object.entries(metadata.labels ?? {}),
+    ...(owner.kind === 'DaemonSet' && node && { daemon: { node, tolerations: tolerations ?? [] } }),
+  };
   const replica = {
     uid,
     name,
     owner,
+    isRecreated: RECREATING_KINDS.includes(owner.kind) && WORKLOAD_NAME.test(owner.name),
+    revision: revisionOf(metadata),
+    resourceVersion: metadata.resourceVersion ?? '',
     createdAt,
+    hasNode: Boolean(node),
+    ...forDeletion,
     ...readinessOf(status, createdAt),
     endsAt: time(metadata.deletionTimestamp),
     hasSecrets: successfulStart(facts) !== undefined,
@@ -64,21 +81,16 @@ export function decodeReplica(
   const isHelped =
     ineligibleWithoutContainer(facts, request).cause !== undefined &&
     !isAnnotatedAfterCreation(request, metadata);
-  const missed: Miss = {
-    request,
-    exempt: isHelped ? exemptionOf(owner, status) : 'not-helped',
-    resourceVersion: metadata.resourceVersion ?? '',
-    labels: Object.entries(metadata.labels ?? {}),
-  };
-  return { ...replica, missed };
+  const exempt = isHelped ? exemptionOf(replica, status) : 'not-helped';
+  return { ...replica, missed: { request, exempt } };
 }
 
-function exemptionOf({ kind, name }: Owner, status: PodStatus): Miss['exempt'] {
-  if (!RECREATING_KINDS.includes(kind) || !WORKLOAD_NAME.test(name)) return 'not-recreated';
+function exemptionOf({ owner, isRecreated }: Replica, status: PodStatus): Miss['exempt'] {
+  if (!isRecreated) return 'not-recreated';
   const hasStarted = allStatuses(status).some(
     ({ state, lastState }) => state?.running || state?.terminated || lastState?.terminated,
   );
-  return kind === JOB && hasStarted ? 'job-started' : undefined;
+  return owner.kind === JOB && hasStarted ? 'job-started' : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Says what healing has done, and why it holds back. test/messages.md shows every result. */
 import { advise, type Remedy, runnable } from '../../shared/base/advice.ts';
+import { formatTime } from '../../shared/base/duration.ts';
 import { asHeadline, inSentences, quoted } from '../../shared/base/explanation.ts';
 import {
   type EventReporterDeps,
@@ -7,15 +8,18 @@ import {
   type PodNotice,
 } from '../../shared/kube/events/events-api.ts';
 import { isRbacRefusal } from '../../shared/kube/guard.ts';
-import type { Hold, WorkloadState } from './next-step.ts';
+import type { Replacement } from '../freshness/problems.ts';
+import type { Deadline } from '../rollouts/decide/deadlines.ts';
+import type { Hold } from './next-step.ts';
 import type { Replica } from './replica.ts';
 
 export function reportDeletion(
   { logger, write }: EventReporterDeps,
   { uid, name, owner }: Replica,
   workload: PodNotice['pod'],
+  deadline?: Pick<Deadline, 'isRevoked' | 'endsAt'>,
 ): void {
-  const message = `deleted the pod ${name}, because it was created before the admission policy took effect, and so had no secrets`;
+  const message = `deleted the pod ${name}, because ${describeCause(deadline)}`;
   logger.info({ pod: `${owner.namespace}/${name}`, uid }, message);
   // Without the urgency, this Event would wait behind the warnings of all missed pods.
   write({
@@ -27,11 +31,20 @@ export function reportDeletion(
   });
 }
 
+function describeCause(deadline: Pick<Deadline, 'isRevoked' | 'endsAt'> | undefined): string {
+  if (deadline === undefined)
+    return 'it was created before the admission policy took effect, and so had no secrets';
+  const end = deadline.isRevoked
+    ? 'its lease has ended'
+    : `its lease or certificate was valid only until ${formatTime(deadline.endsAt)}`;
+  return `${end}, and no rollout was replacing it`;
+}
+
 export function reportNoReplacement(
   { logger, write }: EventReporterDeps,
   workload: PodNotice['pod'],
 ): void {
-  const message = 'a pod that was deleted because it had no secrets has not been replaced';
+  const message = 'a pod that was deleted because it needed new secrets has not been replaced';
   const remedy = advise`a quota may have no room for the init container; ${findRefusal(workload.namespace)}`;
   logger.warn(
     { workload: `${workload.namespace}/${workload.name}`, remedy: String(remedy) },
@@ -49,27 +62,54 @@ function findRefusal(namespace: string): Remedy {
  * nothing to add to the usual advice.
  */
 export function remedyFor(
-  { name, owner, missed }: Replica,
-  {
-    hold,
-    state,
-  }: { readonly hold?: Hold | undefined; readonly state?: Pick<WorkloadState, 'canSurge'> },
+  pod: Replica,
+  hold: Hold | undefined,
+  canSurge = false,
 ): Remedy | undefined {
+  const exempt = pod.missed?.exempt;
+  if (pod.missed === undefined || exempt === 'not-helped') return undefined;
+  return explainHold(pod, exempt ? { kind: exempt } : hold, canSurge);
+}
+
+/** Completes the warning about a pod whose secret is running out. A restart is never advised, since rollouts don't work. */
+export function describeReplacement(
+  pod: Replica,
+  hold: Hold | undefined,
+): Pick<Replacement, 'isExpected' | 'remedy'> {
+  const isExpected = !hold || ['in-progress', 'changed', 'last-call'].includes(hold.kind);
+  return { isExpected, remedy: explainHold(pod, hold, false) };
+}
+
+function explainHold({ name, owner }: Replica, hold: Hold | undefined, canSurge: boolean): Remedy {
   const kubectl = (words: string) => runnable(`kubectl -n ${owner.namespace} ${words}`);
   const deletion = kubectl(`delete pod ${name}`);
-  const byHand = state?.canSurge
+  const byHand = canSurge
     ? advise`run: ${kubectl(`rollout restart deployment/${owner.name}`)}`
     : advise`choose a time when this replica can be down, and run: ${deletion}`;
   const holdsBack = (why: string) =>
     advise`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
 
-  if (missed === undefined || missed.exempt === 'not-helped') return undefined;
-  if (missed.exempt === 'not-recreated')
-    return advise`the controllers replace only the pods of Kubernetes' own workloads, so delete this one with ${deletion} and have it created again`;
-  if (missed.exempt === 'job-started')
-    return advise`the controllers don't interrupt a Job, so let it end; to stop it, which counts as a failed attempt, run: ${deletion}`;
   switch (hold?.kind) {
+    case 'not-recreated':
+      return advise`the controllers replace only the pods of Kubernetes' own workloads, so delete this one with ${deletion} and have it created again`;
+    case 'job-started':
+      return advise`the controllers don't interrupt a Job, so let it end; to stop it, which counts as a failed attempt, run: ${deletion}`;
+    case 'tainted-node':
+      return 'the controllers will replace it once its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node';
+    case 'too-short':
+      return advise`the controllers won't replace it, because its secret lasts less than a minute; raise the secret's TTL, and run: ${deletion}`;
+    case 'other-release':
+      return advise`the controllers won't replace it, because it might come back with another release; roll the ${owner.kind} back to this pod's release or, to accept the new one, run: ${deletion}`;
+    case 'bad-version':
+      return "the controllers won't replace it, because the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise";
+    case 'last-call':
+      return `the controllers will replace it at ${formatTime(hold.at)}, with a short outage, because it is the app's only running replica; to avoid that, repair the rollout, as the workload's Events advise`;
+    case 'too-often':
+      return "the controllers will replace it once it is 10 minutes old, because the leases of new pods keep ending early; find the cause in Vault's audit log";
+    case 'no-policy':
+      return advise`the controllers will replace it once the admission policy is in effect again (an upgrade of the chart restores it)`;
     case undefined:
+    case 'changed':
     case 'in-progress':
       return "wait for the controllers to replace it; if they can't, this warning will say why";
     case 'not-ready':

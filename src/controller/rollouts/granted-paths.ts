@@ -1,10 +1,15 @@
 import type { Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { namespacePath } from '../../shared/wire/vault-address.ts';
-import type { SecretVersion, VersionReport } from '../../shared/wire/versions.ts';
+import {
+  leaseListPath,
+  type SecretVersion,
+  type VersionReport,
+} from '../../shared/wire/versions.ts';
 
 export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'> {
   readonly vault: Pick<ControllerSettings['vault'], 'namespace'>;
@@ -15,6 +20,12 @@ export interface GrantedVersion extends SecretVersion {
   readonly metadataPath: string;
   /** The mount and name as the pod has reported them. Unlike `mount`, it lacks the prefix of the pod's Vault namespace. */
   readonly path: string;
+}
+
+export interface GrantedLease {
+  /** The Vault path that lists the lease, such as `sys/leases/lookup/database/creds/web/`. */
+  readonly listPath: string;
+  readonly digest: string;
 }
 
 /** Matches a path with an empty, `.` or `..` segment, which could lead outside of a granted prefix. */
@@ -35,19 +46,39 @@ export function grantedVersions(
   const granted = grantedPaths(settings, namespace);
   return versions.flatMap((secret) => {
     const mount = namespacePrefix + secret.mount;
-    const path = mount + secret.name;
-    const isSafe = mount.endsWith('/') && !UNSAFE_SEGMENT.test(path) && sanitize(path) === path;
-    const isGranted = granted.some((one) =>
-      one.endsWith('/*') ? path.startsWith(one.slice(0, -1)) : path === one,
-    );
     const metadataPath = `${mount}metadata/${secret.name}`;
-    return isSafe && isGranted
+    return mount.endsWith('/') && isAmong(granted, mount + secret.name)
       ? { ...secret, mount, metadataPath, path: secret.mount + secret.name }
       : [];
   });
 }
 
-/** The same for the secrets in a revision's record, which a tenant can edit too. */
+/**
+ * The same for the pod's leases. Each cluster of Vault lists only its own leases, and only a pod that has unwrapped the
+ * controllers' secret_id is known to use theirs.
+ */
+export function grantedLeases(
+  settings: GrantSettings,
+  { namespace, vaultRole }: Pick<PodFacts, 'namespace' | 'vaultRole'>,
+  report: VersionReport | undefined,
+): GrantedLease[] {
+  if (report?.leaseMarks === undefined || vaultRole !== undefined) return [];
+  const prefix = relativeVaultNamespace(settings.vault.namespace ?? '', report.vaultNamespace);
+  if (prefix === undefined) return [];
+  const granted = grantedPaths(settings, namespace);
+  return report.leaseMarks
+    .filter(({ path }) => isAmong(granted, prefix + path))
+    .map(({ path, digest }) => ({ listPath: prefix + leaseListPath(path), digest }));
+}
+
+function isAmong(granted: readonly string[], path: string): boolean {
+  const isSafe = !UNSAFE_SEGMENT.test(path) && sanitize(path) === path;
+  const covers = (one: string) =>
+    one.endsWith('/*') ? path.startsWith(one.slice(0, -1)) : path === one;
+  return isSafe && granted.some(covers);
+}
+
+/** Like `grantedVersions`, for the secrets in a revision's record, which a tenant can edit too. */
 export function grantedInRecord(
   settings: GrantSettings,
   namespace: string,
@@ -71,7 +102,7 @@ function grantedPaths({ namespaceRoles, rollouts }: GrantSettings, namespace: st
   const folder = namespaceFolder(namespaceRoles.folder, namespace);
   const granted = namespaceRoles.grants
     .filter(({ namespaces }) => namespaces.includes(namespace))
-    .flatMap(({ read }) => read);
+    .flatMap(({ read, write }) => [...read, ...write]);
   return [...configured, folder, `${folder}/*`, ...granted];
 }
 

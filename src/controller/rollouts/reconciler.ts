@@ -6,6 +6,7 @@ import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { pace } from './decide/pacing.ts';
 import { roundRobin } from './decide/round-robin.ts';
@@ -18,7 +19,7 @@ import { EventReporter } from './report/event-reporter.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { TrackedWorkloads } from './tracked-workloads.ts';
-import { secretsOf } from './vault-view.ts';
+import { hasUnlistedLease, polledPathsOf } from './vault-view.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
 import {
@@ -57,6 +58,8 @@ const RETRY_MS = 5_000;
  * outdated, it starts a rollout by patching the annotation `vault-versions` in the workload's pod template.
  */
 export class Reconciler implements Disposable {
+  /** By the pods' UIDs. */
+  deadlines: ReadonlyMap<string, Deadline> = new Map();
   readonly #deps: ReconcilerDeps;
   readonly #pods: ReadonlyMap<string, RolloutPod>;
   readonly #term: Term;
@@ -82,7 +85,10 @@ export class Reconciler implements Disposable {
     this.#realSecrets = new RealSecrets(deps);
     this.#unversioned = {
       minLifetimeMs: deps.settings.rollouts.minLifetimeMs,
-      hasLostToken: ({ uid }) => deps.isTokenGone(uid),
+      isRevoked: (pod) =>
+        pod.leaseLifetimeMs !== undefined &&
+        (deps.isTokenGone(pod.uid) ||
+          hasUnlistedLease(pod, (path) => this.#poller.lastResult(path))),
       lastChange: (secret) => this.#realSecrets.lastChange(secret),
       whyUnfollowed: (pod) => this.#realSecrets.whyUnfollowed(pod),
     };
@@ -137,6 +143,10 @@ export class Reconciler implements Disposable {
           await this.#recorder.save(() => this.#workloads.all(), signal);
         const due = workloads.filter(({ status }) => status.progress.state === 'due');
         await this.#startRollouts(due, signal);
+        // Healing acts on these, so they follow the record that gives a replacement its versions.
+        for (const workload of workloads)
+          workload.updateDeadlines(this.#unversioned, clock.wallClock());
+        this.deadlines = new Map(workloads.flatMap(({ deadlines }) => [...deadlines]));
 
         // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
         const now = clock.now();
@@ -172,8 +182,7 @@ export class Reconciler implements Disposable {
   #passOnRequests(): void {
     for (const workload of this.#workloads.all()) {
       if (!workload.pods.some(({ uid }) => this.#requestingPods.has(uid))) continue;
-      const paths = secretsOf(workload).map(({ metadataPath }) => metadataPath);
-      this.#poller.request(workload.owner.namespace, paths);
+      this.#poller.request(workload.owner.namespace, polledPathsOf(workload));
     }
     this.#requestingPods.clear();
   }
@@ -242,7 +251,8 @@ export class Reconciler implements Disposable {
     const lookUp = (path: string) => this.#poller.lastResult(path);
     const now = this.#deps.clock.wallClock();
     const previous = workload.revisions.at(-1);
-    if (workload.updateRevisions(lookUp, now)) this.#recorder.markChanged(workload.owner.namespace);
+    if (workload.updateRevisions(lookUp, this.#unversioned, now))
+      this.#recorder.markChanged(workload.owner.namespace);
     const status = evaluate(workload, lookUp, this.#unversioned, now);
     const current = workload.revisions.at(-1);
     if (current && current.hash !== previous?.hash)

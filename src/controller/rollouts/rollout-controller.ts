@@ -2,7 +2,8 @@ import type { Term } from '../../shared/base/term.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
-import { grantedVersions } from './granted-paths.ts';
+import type { Deadline } from './decide/deadlines.ts';
+import { grantedLeases, grantedVersions } from './granted-paths.ts';
 import type { Writer } from './real-secrets.ts';
 import { Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { decodeRolloutPod, RolloutPod } from './rollout-pod.ts';
@@ -23,6 +24,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   /** Returns undefined unless this controller is the leader and has listed all pods. */
   workloads(): readonly TrackedWorkload[] | undefined {
     return this.work?.workloads();
+  }
+
+  /** The pods whose lease or certificate is due for rotation, by UID. Only the leader has any. */
+  deadlines(): ReadonlyMap<string, Deadline> {
+    return this.work?.deadlines ?? new Map();
   }
 
   /** Takes what a writer has said about its real Secrets. */
@@ -47,6 +53,7 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
       grantedVersions: pod.versionReport
         ? grantedVersions(settings, namespace, pod.versionReport)
         : [],
+      grantedLeases: grantedLeases(settings, facts, pod.versionReport),
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });
     this.work?.markPodsChanged();

@@ -22,10 +22,10 @@ import type {
   PodStatus,
 } from '../../shared/wire/kubernetes.ts';
 import { isRevisionHash } from '../../shared/wire/revision-record.ts';
-import { parseToken } from '../../shared/wire/termination.ts';
+import { type DeliveredToken, parseToken } from '../../shared/wire/termination.ts';
 import { type ParsedVersionReport, parseVersions } from '../../shared/wire/versions.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
-import type { GrantedVersion } from './granted-paths.ts';
+import type { GrantedLease, GrantedVersion } from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
 /** Times are in milliseconds since the Unix epoch, unless noted otherwise. */
@@ -62,12 +62,15 @@ export interface RolloutPod {
   readonly hasOnlyRealSecrets: boolean;
   /** From `initFinishedAt` until its first lease ends, by itself or with the token. Undefined without leases. */
   readonly leaseLifetimeMs: number | undefined;
+  /** The same until its first lease or certificate ends. */
+  readonly lifetimeMs: number | undefined;
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
   /** The secret versions that the init container listed in its termination message. */
   readonly versionReport: ParsedVersionReport | undefined;
   /** The versions in `versionReport` whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
   readonly grantedVersions: readonly GrantedVersion[];
+  readonly grantedLeases: readonly GrantedLease[];
   /** When this controller first saw `versionReport`, in milliseconds on the monotonic clock. */
   readonly reportSeenAt: number;
 }
@@ -90,7 +93,7 @@ const EMPTY_REPORT: ParsedVersionReport = {
 };
 
 /**
- * Decodes the fields that come from the pod itself. The RolloutController adds `grantedVersions` and `reportSeenAt`
+ * Decodes the fields that come from the pod itself. The RolloutController adds the others
  * when it stores the pod. Returns undefined if the pod does not ask for rollouts, or has ended.
  * @param keepsTokensAlive the setting `tokens.keepAlive`
  */
@@ -98,7 +101,7 @@ export function decodeRolloutPod(
   facts: PodWithTokenClaim,
   { metadata = {}, spec, status = {} }: Pod,
   keepsTokensAlive: boolean,
-): Omit<RolloutPod, 'grantedVersions' | 'reportSeenAt'> | undefined {
+): Omit<RolloutPod, 'grantedVersions' | 'grantedLeases' | 'reportSeenAt'> | undefined {
   if (!asksForRollouts(metadata) || hasEnded(facts)) return undefined;
   const createdAt = time(metadata.creationTimestamp) ?? 0;
 
@@ -118,9 +121,15 @@ export function decodeRolloutPod(
   const message = initEnd?.message ?? '';
   const versionReport = hasOnlyRealSecrets ? EMPTY_REPORT : parseVersions(message);
   const isKeptAlive = keepsTokensAlive && typeof facts.claim === 'object';
+  const token = parseToken(message);
   // A TTL of 0 means that the token never expires.
-  const tokenSeconds = (!isKeptAlive && parseToken(message)?.ttlSeconds) || Infinity;
+  const tokenSeconds = (!isKeptAlive && token?.ttlSeconds) || Infinity;
   const leases = versionReport?.leases;
+  const leaseSeconds = leases && Math.min(leases.seconds, tokenSeconds, LONGEST_LEASE_SECONDS);
+  const lifetimeSeconds = Math.min(
+    leaseSeconds ?? Infinity,
+    certificateSeconds(versionReport, token),
+  );
 
   return {
     uid: facts.uid,
@@ -142,12 +151,38 @@ export function decodeRolloutPod(
     ),
     realSecrets: realSecretsOf(facts, spec),
     hasOnlyRealSecrets,
-    leaseLifetimeMs:
-      leases && Math.min(leases.seconds, tokenSeconds, LONGEST_LEASE_SECONDS) * 1_000,
+    leaseLifetimeMs: leaseSeconds && leaseSeconds * 1_000,
+    lifetimeMs: lifetimeSeconds <= LONGEST_LEASE_SECONDS ? lifetimeSeconds * 1_000 : undefined,
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(initEnd?.finishedAt) ?? 0, createdAt) : undefined,
     versionReport,
+  };
+}
+
+/** Only the token's line has the life of a certificate that is too short for rollouts. A static role would count there too. */
+function certificateSeconds(
+  report: ParsedVersionReport | undefined,
+  token: DeliveredToken | undefined,
+): number {
+  const reasons = report?.unfollowed.map(({ reason }) => reason) ?? [];
+  return reasons.includes('short-lived') && !reasons.includes('static-role')
+    ? (token?.secretTtlSeconds ?? Infinity)
+    : (report?.replaceAfterSeconds ?? Infinity) * 1.5;
+}
+
+/** When the pod's first lease or certificate is due for rotation, and when it ends. Undefined if the pod has none. */
+export function lifeOf({
+  initFinishedAt: start,
+  lifetimeMs,
+}: Pick<RolloutPod, 'initFinishedAt' | 'lifetimeMs'>):
+  | Readonly<Record<'rotateAt' | 'endsAt' | 'lifetimeMs', number>>
+  | undefined {
+  if (start === undefined || lifetimeMs === undefined) return undefined;
+  return {
+    rotateAt: start + Math.round((lifetimeMs * 2) / 3),
+    endsAt: start + lifetimeMs,
+    lifetimeMs,
   };
 }
 
@@ -179,7 +214,7 @@ function realSecretsOf({ namespace, initContainer }: PodFacts, spec: Pod['spec']
   return bounded([...new Set(names)].map((name) => `${namespace}/${name}`));
 }
 
-function revisionOf({ labels = {} }: ObjectMeta): string {
+export function revisionOf({ labels = {} }: ObjectMeta): string {
   const hash =
     labels['pod-template-hash'] ??
     labels['controller-revision-hash'] ??

@@ -2,9 +2,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
+import { type Deadline, findDeadlines, needsRotation } from './decide/deadlines.ts';
 import { type Backoff, hasFailedWith, type ObservedWorkload } from './decide/evaluate.ts';
 import { pinVersions } from './decide/pins.ts';
-import { currentRevision, KEEP_REVISIONS_MS, trackRevisions } from './decide/revisions.ts';
+import {
+  currentRevision,
+  KEEP_REVISIONS_MS,
+  STUCK_AFTER_MS,
+  trackRevisions,
+} from './decide/revisions.ts';
+import type { Unversioned } from './decide/unversioned.ts';
 import type { Blocker, RecordProblem, WorkloadStatus } from './decide/workload-status.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import type { RolloutPod } from './rollout-pod.ts';
@@ -70,6 +77,10 @@ export class TrackedWorkload implements ObservedWorkload {
   fetchedAt: number | undefined;
   /** The pods or the facts have changed since `status` was computed. */
   isDirty = false;
+  /** By the pods' UIDs. */
+  deadlines: ReadonlyMap<string, Deadline> = new Map();
+  /** Until this time, a new pod may be one that healing has caused, in milliseconds since the Unix epoch. */
+  #rotatingUntil = 0;
   #lastPatch: LastPatch | undefined;
   /** When the workload was first and last found to be missing, in milliseconds since the Unix epoch. */
   #missing: { readonly since: number; readonly until: number } | undefined;
@@ -146,16 +157,24 @@ export class TrackedWorkload implements ObservedWorkload {
   }
 
   /** Brings the revisions up to date with the pods, and returns whether they have changed. */
-  updateRevisions(lookUp: LookUp, now: number): boolean {
+  updateRevisions(lookUp: LookUp, known: Unversioned, now: number): boolean {
+    if (this.pods.some((pod) => needsRotation(pod, known, now)))
+      this.#rotatingUntil = now + STUCK_AFTER_MS;
     const revisions = this.#nextRevisions(lookUp, now);
     if (isDeepStrictEqual(revisions, this.revisions)) return false;
     this.revisions = revisions;
     return true;
   }
 
+  updateDeadlines(known: Unversioned, now: number): void {
+    const isKnown = this.fetchedAt !== undefined || !isSupportedKind(this.owner);
+    this.deadlines = findDeadlines(this, isKnown, known, now);
+  }
+
   /**
    * A pinned revision gets a new version only through a rollout. Where the leader cannot start one, people delete a
-   * pod instead, so nothing may stay pinned there. The exception is a workload that is paused because it fails.
+   * pod instead, so nothing may stay pinned there. The exceptions are a workload that is paused because it fails, and
+   * one whose pods are being replaced only for their leases.
    */
   #nextRevisions(lookUp: LookUp, now: number): readonly Revision[] {
     const { pods, recordedSecrets, facts, revisions, blocker } = this;
@@ -163,7 +182,8 @@ export class TrackedWorkload implements ObservedWorkload {
       blocker?.reason === 'paused' &&
       revisions.length > 1 &&
       revisions.some(({ hasFailed }) => hasFailed);
-    if ((blocker !== undefined && !isPausedOnFailure) || this.#isPatchRefused()) return [];
+    const isBlocked = (blocker !== undefined && !isPausedOnFailure) || this.#isPatchRefused();
+    if (isBlocked && this.#rotatingUntil <= now) return [];
     // An old copy of the workload could name the wrong revision as the current one.
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
     const patch = this.#lastPatch;
@@ -206,7 +226,10 @@ export class TrackedWorkload implements ObservedWorkload {
   isIdle(): boolean {
     const { progress, warnings } = this.status;
     const hasProblem =
-      warnings.length > 0 || this.blocker !== undefined || this.recordProblem !== undefined;
+      warnings.length > 0 ||
+      this.blocker !== undefined ||
+      this.recordProblem !== undefined ||
+      this.deadlines.size > 0;
     return !this.isDirty && progress.state === 'current' && !hasProblem;
   }
 
@@ -223,7 +246,7 @@ export class TrackedWorkload implements ObservedWorkload {
     const isWorking =
       revisions.length === 0 || (current?.completedAt !== undefined && !current.hasFailed);
     const isHealthy = status.progress.state === 'current' && blocker === undefined && isWorking;
-    return !isHealthy && isDue;
+    return (!isHealthy || this.deadlines.size > 0) && isDue;
   }
 }
 

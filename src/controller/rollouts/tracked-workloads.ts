@@ -4,7 +4,7 @@ import { MAX_REVISIONS } from './decide/revisions.ts';
 import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';
-import { secretsOf } from './vault-view.ts';
+import { polledPathsOf } from './vault-view.ts';
 
 /**
  * The workloads of one leadership term. The leader learns of a workload from its pods. One that has lost all its pods
@@ -51,13 +51,13 @@ export class TrackedWorkloads {
     }
   }
 
-  /** Returns the metadata paths of the secrets that the workloads use, by namespace. */
+  /** Returns the paths that the leader polls, by namespace. */
   pathsByNamespace(): Map<string, Set<string>> {
     const pathsByNamespace = new Map<string, Set<string>>();
     for (const workload of this.#workloads.values()) {
       const { owner } = workload;
       const paths = pathsByNamespace.get(owner.namespace) ?? new Set();
-      for (const secret of secretsOf(workload)) paths.add(secret.metadataPath);
+      for (const path of polledPathsOf(workload)) paths.add(path);
       pathsByNamespace.set(owner.namespace, paths);
     }
     return pathsByNamespace;

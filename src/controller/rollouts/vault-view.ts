@@ -13,8 +13,34 @@ export interface SecretUser {
   readonly recordedSecrets?: readonly GrantedVersion[];
 }
 
-export function secretsOf({ pods, recordedSecrets = [] }: SecretUser): GrantedVersion[] {
+function secretsOf({ pods, recordedSecrets = [] }: SecretUser): GrantedVersion[] {
   return [...recordedSecrets, ...pods.flatMap((pod) => pod.grantedVersions)];
+}
+
+/** The paths that the leader polls for the workload: its secrets' metadata, and the lists of its leases. */
+export function polledPathsOf(workload: SecretUser): string[] {
+  return [
+    ...secretsOf(workload).map(({ metadataPath }) => metadataPath),
+    ...workload.pods.flatMap((pod) => pod.grantedLeases).map(({ listPath }) => listPath),
+  ];
+}
+
+/** A standby of Vault may not know a new lease yet, so a list counts only if it is this much newer. */
+const STANDBY_LAG_MS = 5_000;
+
+/** A refusal or an outage proves nothing. */
+export function hasUnlistedLease(
+  { grantedLeases, reportSeenAt }: RolloutPod,
+  lookUp: LookUp,
+): boolean {
+  return grantedLeases.some(({ listPath, digest }) => {
+    const list = lookUp(listPath);
+    return (
+      list?.kind === 'leases' &&
+      reportSeenAt + STANDBY_LAG_MS <= list.polledAt &&
+      !list.digests.has(digest)
+    );
+  });
 }
 
 export function viewOfVault(workload: SecretUser, lookUp: LookUp): VaultView {

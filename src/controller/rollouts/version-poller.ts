@@ -10,6 +10,7 @@ import {
 import { isSameVersion } from '../../shared/wire/versions.ts';
 import { roundRobin } from './decide/round-robin.ts';
 import { type KvMetadata, readMetadata } from './kv-metadata.ts';
+import { isLeaseListPath, listLeases } from './lease-list.ts';
 
 export interface PollerDeps {
   readonly vault: VaultClient;
@@ -31,6 +32,7 @@ export type PollResult =
       /** False while the secret was written so recently that more writes may follow. */
       readonly isSettled: boolean;
     })
+  | { readonly kind: 'leases'; readonly digests: ReadonlySet<string>; readonly polledAt: number }
   | { readonly kind: 'unreadable'; readonly detail: string }
   /** The secret is not polled, because its namespace exceeds `MAX_PATHS_PER_NAMESPACE`. */
   | { readonly kind: 'too-many' };
@@ -74,7 +76,7 @@ const SETTLE_MS = 10_000;
 const MAX_UNSETTLED_MS = 600_000;
 const RETRY_MS = 5_000;
 
-/** Reads each secret's metadata from Vault once per interval, however many pods use the secret. */
+/** Reads each secret's metadata, and each role's list of leases, once per interval, however many pods use them. */
 export class VersionPoller {
   readonly #deps: PollerDeps;
   #secrets = new Map<string, PolledSecret>();
@@ -132,7 +134,7 @@ export class VersionPoller {
 
   /**
    * Call this once a second. It reads the secrets that are due, up to the rate limit, and returns whether any
-   * result has changed.
+   * result may have changed.
    * @throws the abort reason if the signal is aborted
    */
   async poll(signal: AbortSignal): Promise<boolean> {
@@ -147,7 +149,11 @@ export class VersionPoller {
     // A rollout needs a second read once the version has settled, which must not queue behind the regular polls.
     for (const { secret, waiting } of requested)
       if (secret.unsettledSince !== undefined) waiting.add(secret);
-    return batch.some(({ result }, index) => fingerprint(result) !== before[index]);
+    // A list that looks the same may still lack a lease that was created and revoked since the last one.
+    return (
+      requested.length > 0 ||
+      batch.some(({ result }, index) => fingerprint(result) !== before[index])
+    );
   }
 
   /** Takes one secret from each namespace in turn. */
@@ -175,13 +181,19 @@ export class VersionPoller {
   async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
     const { vault, clock, intervalMs } = this.#deps;
     const polledAt = clock.now();
-    const request = readMetadata(vault, secret.path, clock.wallClock(), signal);
+    const request = isLeaseListPath(secret.path)
+      ? listLeases(vault, secret.path, signal)
+      : readMetadata(vault, secret.path, clock.wallClock(), signal);
     const latest = await request.catch(vaultFailure);
     // Polling a second early leaves time to patch the workload, so its rollout starts within one interval of the write.
     secret.nextPollAt = polledAt + intervalMs - 1_000;
     if (isVaultError(latest)) return this.#handleError(secret, latest);
     this.#isVaultFailing = false;
     secret.hasFailed = false;
+    if (latest instanceof Set) {
+      secret.result = { kind: 'leases', digests: latest, polledAt };
+      return;
+    }
 
     const previous = secret.result?.kind === 'read' ? secret.result : undefined;
     const isNewVersion = previous === undefined || !isSameVersion(previous, latest);
@@ -197,7 +209,8 @@ export class VersionPoller {
     const { clock, logger } = this.#deps;
     // The paths come from the pods, so a tenant can name one that returns something other than KV metadata. That must
     // not look like an outage.
-    if (!error.retryable || (error.kind === 'malformed' && secret.result?.kind !== 'read')) {
+    const hasWorked = secret.result !== undefined && 'polledAt' in secret.result;
+    if (!error.retryable || (error.kind === 'malformed' && !hasWorked)) {
       secret.result = { kind: 'unreadable', detail: error.detail };
       return;
     }
@@ -212,6 +225,7 @@ export class VersionPoller {
 }
 
 function fingerprint(result: PollResult | undefined): string | undefined {
+  if (result?.kind === 'leases') return `${result.digests.size}`;
   return result?.kind === 'read'
     ? `${result.version} ${result.createdAt} ${result.isDeleted} ${result.readable.length}`
     : result?.kind;

@@ -42,6 +42,10 @@ export function versionsIn(changes: readonly Change[]): RecordedVersion[] {
   return changes.flatMap(({ secret }) => secret ?? []);
 }
 
+export function isRotation({ kind }: Change): boolean {
+  return kind === 'lease' || kind === 'certificate';
+}
+
 /** Whether the annotation lists a change that has no version. */
 export function listsUnversioned(versionsAnnotation: string): boolean {
   return /^(certificate due at|lease due at|Secret) /m.test(versionsAnnotation);
@@ -56,7 +60,7 @@ export function certificateChange(dueAt: number): Change {
 /** @param isLost whether the lease has ended early. The ID is the same, so that no second rollout follows when it is due. */
 export function leaseChange(dueAt: number, paths: readonly string[], isLost: boolean): Change {
   const id = `lease due at ${new Date(dueAt).toISOString()}`;
-  const state = isLost ? "has ended with its pod's token" : 'has passed two thirds of its life';
+  const state = isLost ? 'has ended' : 'has passed two thirds of its life';
   const description = `the lease of ${listed(paths)} ${state}`;
   return { kind: 'lease', id, description, time: dueAt, isSettled: true };
 }

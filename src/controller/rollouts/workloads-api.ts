@@ -43,6 +43,7 @@ export type BlockingSetting =
 export interface WorkloadFacts {
   readonly uid: string;
   readonly resourceVersion: string;
+  readonly generation: number | undefined;
   /** The annotation `vault-versions` in the pod template, or ''. */
   readonly versionsAnnotation: string;
   /** A digest of the pod template. */
@@ -64,6 +65,10 @@ export interface WorkloadFacts {
   readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
   /** The number of replicas, or of nodes for a DaemonSet. */
   readonly desiredPods: number;
+  /** What the grace period and `minReadySeconds` add to the replacement of one pod. */
+  readonly pacingMs: number;
+  /** A StatefulSet recreates the pods below this ordinal with this revision. */
+  readonly partition?: { readonly ordinal: number; readonly revision: string | undefined };
   readonly blockedBy: BlockingSetting | undefined;
   /** Such a StatefulSet replaces no pod while any pod is not ready, not even the unready pod itself. */
   readonly isOrderedStatefulSet: boolean;
@@ -217,10 +222,13 @@ function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
   const ourPatch = managers.find(
     ({ manager, operation }) => manager === FIELD_MANAGER && operation !== 'Apply',
   );
+  const graceSeconds = spec.template?.spec?.terminationGracePeriodSeconds ?? 0;
+  const ordinal = spec.updateStrategy?.rollingUpdate?.partition;
   // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: metadata.uid ?? '',
     resourceVersion: metadata.resourceVersion ?? '',
+    generation: metadata.generation,
     versionsAnnotation: readVersionsAnnotation(spec.template?.metadata),
     ...digestsOf(spec.template),
     updatedPods: countUpdatedPods(workload),
@@ -229,6 +237,8 @@ function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
     annotationsToClaim: findAnnotationsToClaim(spec.template, managers),
     syncedBy: managers.map(({ manager }) => SYNC_TOOLS.get(manager)).find(Boolean),
     desiredPods: spec.replicas ?? status.desiredNumberScheduled ?? 1,
+    pacingMs: (graceSeconds + (spec.minReadySeconds ?? 0)) * 1_000,
+    ...(ordinal && { partition: { ordinal, revision: status.currentRevision } }),
     blockedBy: findBlockingSetting(workload),
     isOrderedStatefulSet: kind === 'StatefulSet' && spec.podManagementPolicy !== 'Parallel',
     ...(isArgoRollout({ kind }) && { argo: decodeArgoFacts(workload) }),

@@ -1,6 +1,12 @@
-/** The words about revisions that the page and the terminal share. */
-import { counted, notShown, type Verdict } from './describe.ts';
-import type { Difference, RevisionList, RevisionStatus, WorkloadRevisions } from './status.ts';
+/** The words about revisions and rotations that the page and the terminal share. */
+import { between, counted, notShown, type Verdict } from './describe.ts';
+import type {
+  Difference,
+  RevisionList,
+  RevisionStatus,
+  RotationList,
+  WorkloadRevisions,
+} from './status.ts';
 
 /** By the difference in the secrets, and then by that in the release. `%` stands for the earlier revision. */
 const DIFFERENCES: Readonly<Record<Difference, Readonly<Record<Difference, string>>>> = {
@@ -82,6 +88,15 @@ export function waysBack({ revisions, lastGood, previousRelease }: WorkloadRevis
   });
 }
 
-export function omitted({ count, workloads }: RevisionList): string | undefined {
+export function rotationLines({ workloads }: RotationList, now: string): string[] {
+  const when = (time: string, future: string, past: string) =>
+    time > now ? `${future} in ${between(now, time)}` : `${past} ${between(time, now)} ago`;
+  return workloads.map(
+    ({ namespace, name, due, ends }) =>
+      `${namespace}/${name}: its lease or certificate ${when(ends, 'ends', 'ended')}, and a rotation ${when(due, 'is due', 'was due')}`,
+  );
+}
+
+export function omitted({ count, workloads }: RevisionList | RotationList): string | undefined {
   return notShown(count - workloads.length, 'workload');
 }

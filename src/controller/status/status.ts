@@ -23,6 +23,8 @@ export interface Status {
   readonly rollouts?: PodGroups;
   /** Missing without `rollouts.enabled`, and from a controller that records no revisions. */
   readonly revisions?: RevisionList;
+  /** Missing without `rollouts.enabled`, and before 1.0.0-rc.4. */
+  readonly rotations?: RotationList;
   /** The latest first, as in `failures`. */
   readonly deliveries: readonly DeliveredPod[];
   readonly failures: readonly Failures[];
@@ -144,6 +146,14 @@ export interface WriterProblem {
   readonly remedy: string;
   /** The commands in `remedy` that act on the cluster. */
   readonly commands: readonly string[];
+}
+
+/** The workloads with rollouts whose pods hold a lease or certificate. */
+export interface RotationList {
+  /** The number of workloads, including those that are left out. */
+  readonly count: number;
+  /** The earliest end first. The times are those of the workload's secret that ends first. */
+  readonly workloads: readonly (PodName & { readonly due: string; readonly ends: string })[];
 }
 
 /** The workloads that have several revisions, or whose current revision has failed. */

@@ -58,6 +58,7 @@ Secrets as files:
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
   SECRET_REFERENCES    the variables and volumes that name a Secret which comes from Vault, as JSON
+  RUNS_TO_COMPLETION   true in a pod that ends by itself, such as a Job's
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
   RESTART_PROBES       the period, timeout, grace period and headers of those probes
   APP_START_SECONDS    how long the app may take to start; restarts are spread over ten times that

@@ -64,15 +64,28 @@ export function kubeletVersions(client: Pick<KubeClient, 'json'>, clock: Clock):
   };
 }
 
-/** This lists a single node, because the controllers have the right `list` for the doctor's sake, but not `get`. */
 async function readKubeletVersion(
   client: Pick<KubeClient, 'json'>,
   node: string,
 ): Promise<string | undefined> {
+  const found = await readNode(client, node).catch(asKubeError);
+  const version = !isKubeError(found) && found?.status?.nodeInfo?.kubeletVersion;
+  return version ? sanitize(version) : undefined;
+}
+
+/**
+ * This lists a single node, because the controllers have the right `list` for the doctor's sake, but not `get`. That
+ * right is optional, so the result is undefined without it.
+ * @throws KubeError
+ */
+export async function readNode(
+  client: Pick<KubeClient, 'json'>,
+  node: string,
+): Promise<KubeNode | undefined> {
   const query = { fieldSelector: `metadata.name=${node}`, resourceVersion: '0' };
   const request = { name: 'list nodes', path: '/api/v1/nodes', query, deadlineMs: DEADLINE_MS };
   const list = await client.json<List<KubeNode>>(request).catch(asKubeError);
-  if (isKubeError(list)) return undefined;
-  const version = list.items?.[0]?.status?.nodeInfo?.kubeletVersion;
-  return version ? sanitize(version) : undefined;
+  if (!isKubeError(list)) return list.items?.[0];
+  if (list.kind === 'forbidden') return undefined;
+  throw list;
 }

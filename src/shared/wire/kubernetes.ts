@@ -53,6 +53,7 @@ export type ContainerPort = core.IContainerPort;
 export type ContainerStatus = core.IContainerStatus;
 export type EnvVar = core.IEnvVar;
 export type Probe = core.IProbe;
+export type Toleration = core.IToleration;
 export type Volume = core.IVolume;
 export type VolumeMount = core.IVolumeMount;
 export type ContainerEnd = core.IContainerStateTerminated;

@@ -2,6 +2,7 @@
  * An init container with REPORT_VERSIONS appends a report of the secret versions that it has read to its termination
  * message. The leader compares the report with Vault, and starts a rollout when a secret has changed.
  */
+import { hash } from 'node:crypto';
 import { LONGEST_TEXT, MOST_ELEMENTS, shortened } from '../base/bounded.ts';
 import { count, elements, text, valueIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
@@ -42,6 +43,22 @@ export interface Unfollowed {
   readonly paths: readonly string[];
 }
 
+/** Whoever knows a lease's ID can end the lease, so a pod reports only where Vault lists it, and a digest. */
+export interface LeaseMark {
+  readonly path: string;
+  readonly digest: string;
+}
+
+/** @param key the random part of a lease's ID, after its last slash */
+export function leaseDigest(key: string): string {
+  return hash('sha256', key, 'base64url').slice(0, 11);
+}
+
+/** Where Vault lists the leases of a path. For a folder such as `database/creds/*`, this is the pattern for a policy. */
+export function leaseListPath(path: string): string {
+  return `sys/leases/lookup/${path}${path.endsWith('*') ? '' : '/'}`;
+}
+
 export interface VersionReport {
   /** The Vault namespace that the paths are relative to: '' for the root, undefined for the controllers' namespace. */
   readonly vaultNamespace: string | undefined;
@@ -49,6 +66,8 @@ export interface VersionReport {
   readonly replaceAfterSeconds: number | undefined;
   /** The leased secrets, and the time from the init container's exit until the first ends, if its token is kept alive. */
   readonly leases?: { readonly paths: readonly string[]; readonly seconds: number };
+  /** Missing before 1.0.0-rc.4. */
+  readonly leaseMarks?: readonly LeaseMark[];
   readonly unfollowed: readonly Unfollowed[];
   readonly versions: readonly SecretVersion[];
 }
@@ -70,7 +89,7 @@ const LAST_LINE = '["end"]';
 const MAX_PATHS_BYTES = 200;
 
 /**
- * Writes one JSON array on each line, and a last line that marks the end. The kubelet truncates termination messages
+ * Writes one JSON array on each line, and a line that marks the end of the versions. The kubelet truncates termination messages
  * in a pod with many containers. With this format, the leader can still use the complete lines, and can tell that
  * others are missing.
  * @param bytes the room that is left in the termination message
@@ -84,6 +103,8 @@ export function encodeVersions(report: VersionReport, bytes: number): string {
     ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, MAX_PATHS_BYTES)]),
     ...versions.map((kv) => ['kv', kv.mount, kv.name, kv.version, kv.createdAt, kv.isOptional]),
     ['end'],
+    // These come last, so that they never displace a version.
+    ...(report.leaseMarks ?? []).map(({ path, digest }) => ['mark', path, digest]),
   ];
   let room = bytes;
   const fits = (line: string) => {
@@ -108,11 +129,17 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
   const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(valueIn).map(elements);
   const seconds = count(replaceAfter);
   const leases = rows.find(([kind, , life]) => kind === 'lease' && count(life) !== undefined);
+  const leaseMarks = rows.flatMap(([kind, path, digest]) =>
+    kind === 'mark' && typeof path === 'string' && typeof digest === 'string'
+      ? { path, digest }
+      : [],
+  );
   return {
     vaultNamespace: typeof vaultNamespace === 'string' ? vaultNamespace : undefined,
     replaceAfterSeconds:
       seconds === undefined ? undefined : Math.max(seconds, MIN_REPLACE_AFTER_SECONDS),
     ...(leases && { leases: { paths: parseNames(leases[1]), seconds: Number(leases[2]) } }),
+    ...(leaseMarks.length > 0 && { leaseMarks }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
       const row = rows.find((one) => one[0] === reason && one !== leases);
       return row === undefined ? [] : { reason, paths: parseNames(row[1]) };

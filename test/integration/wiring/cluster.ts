@@ -14,7 +14,7 @@ import { kvOn } from '../../support/setup.ts';
 import { advanceUntil } from './local-controller.ts';
 
 export const MERGE = 'application/merge-patch+json';
-const ALL_PATHS = 'path "*" { capabilities = ["create", "read", "update"] }';
+const ALL_PATHS = 'path "*" { capabilities = ["create", "read", "update", "list", "sudo"] }';
 export const OLD_KUBELET = 'v1.33.4';
 
 export const home = await sharedInstallation({

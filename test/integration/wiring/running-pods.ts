@@ -55,15 +55,18 @@ async function deploy(builder: PodBuilder): Promise<void> {
   await create(pod);
 }
 
-/** A pod with rollouts whose init container has reported this, and a token of a minute that Vault doesn't know. */
-function reporting(report: Partial<VersionReport>): PodBuilder {
+/** A pod with rollouts whose init container has reported this, and a token that Vault doesn't know. */
+function reporting(report: Partial<VersionReport>, ttlSeconds = 60): PodBuilder {
   const empty = {
     vaultNamespace: undefined,
     replaceAfterSeconds: undefined,
     unfollowed: [],
     versions: [],
   };
-  const message = encodeToken({ accessor: 'unknown', ttlSeconds: 60 }, { ...empty, ...report });
+  const message = encodeToken(
+    { accessor: 'unknown', ttlSeconds, secretTtlSeconds: report.leases?.seconds },
+    { ...empty, ...report },
+  );
   return ROLLING.annotated('web').withInitRunning().withInitEnded(0, message);
 }
 
@@ -209,6 +212,43 @@ test('a lost token is reported, and starts a rollout of a pod with a lease', asy
   assert.equal(await leader.metric('rollouts_started_total', { cause: 'lease' }), 1);
   await untilEvent('web-1', 'VaultSecretStale', /was revoked/);
   assert.equal((await leader.status()).expiring.count, 1);
+});
+
+test('a revoked lease that no rollout rotates is reported with the reason, and its pod is replaced', async () => {
+  const path = 'database/creds/web';
+  const paths = [{ namespaces: ['shop'], prefixes: [path] }];
+  await using leader = await localLeader(home, {
+    rollouts: { enabled: true, interval: '6s', paths },
+    healing: { enabled: true },
+  });
+  const allow = kubeProxy.faults.order({
+    method: 'DELETE',
+    fault: { kind: 'answer', status: 403 },
+  });
+  const leaseMarks = [{ path, digest: 'unlisted' }];
+  await deploy(reporting({ leases: { paths: [path], seconds: 1_800 }, leaseMarks }, 0));
+  await untilEvent('web-1', 'VaultSecretStale', /was revoked.*their request has failed/);
+  assert.equal((await leader.status()).rotations?.count, 1);
+  allow();
+  await untilEvent('web', 'VaultPodReplaced');
+  assert.equal(await leader.metric('expiring_pods_replaced_total'), 1);
+});
+
+test('a bare pod whose lease is about to end counts for the critical alert', async () => {
+  await using leader = await localLeader(home, {
+    rollouts: { enabled: true },
+    healing: { enabled: true },
+  });
+  const pod: KubeObject = reporting(
+    { leases: { paths: ['database/creds/web'], seconds: 86_400 } },
+    0,
+  ).build();
+  pod.status.initContainerStatuses[0].state.terminated.finishedAt = new Date(
+    Date.now() - 21 * 3_600_000,
+  );
+  await create(pod);
+  await untilEvent('web-1', 'VaultSecretStale');
+  assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
 });
 
 // Proves: monitorFreshness

@@ -11,9 +11,14 @@ interface StoredVersion extends KvVersion {
   isDeleted?: boolean;
 }
 
-/** The versions of the engine `secret/`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
+export const CREDS = 'database/creds/web';
+
+/** The versions of the engine `secret/`, and the leases of `CREDS`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
 export class ModelKv {
   isDown = false;
+  isDatabaseDown = false;
+  /** When each lease ends, by the last part of its ID. To revoke a lease, delete it. */
+  readonly leases = new Map<string, number>();
   /** By name, such as `apps/shop/api`. */
   readonly latest = new Map<string, StoredVersion>();
   /** The values that no longer work at their source. */
@@ -63,11 +68,19 @@ export class ModelKv {
     return latest === undefined || latest.isDeleted ? { ...NO_VERSION, value: 'missing' } : latest;
   }
 
+  hasLease(key: string): boolean {
+    return this.#clock.wallClock() < (this.leases.get(key) ?? 0);
+  }
+
   #answer({ name, path }: VaultRequest): object {
     this.requests.push({ path, at: this.#clock.now() });
     if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };
     if (this.denied.has(path)) throw new FinalVaultError('denied', name, 'permission denied');
+    const keys = path.endsWith(`/${CREDS}/`)
+      ? [...this.leases.keys()].filter((key) => this.hasLease(key))
+      : [];
+    if (keys.length > 0) return { keys };
     const secret = path.replace(/^.*?secret\/metadata\//, '');
     const latest = this.latest.get(secret);
     if (latest === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');

@@ -60,7 +60,6 @@ export class ModelRollout extends ModelWorkload {
 
   override json(): object {
     const json: KubeObject = super.json();
-    json.metadata.generation = this.resourceVersion;
     if (this.#hasDefaults) json.spec.template.spec.dnsPolicy = 'ClusterFirst';
     const abort = this.#state === 'aborted';
     const status = {

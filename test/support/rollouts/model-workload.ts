@@ -4,8 +4,8 @@ import type { Clock } from '../../../src/shared/base/clock.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
-import type { VersionReport } from '../../../src/shared/wire/versions.ts';
-import type { ModelKv } from './model-kv.ts';
+import { leaseDigest, type VersionReport } from '../../../src/shared/wire/versions.ts';
+import { CREDS, type ModelKv } from './model-kv.ts';
 import type { ModelSecrets } from './model-secrets.ts';
 
 export interface WorkloadSpec {
@@ -20,6 +20,10 @@ export interface WorkloadSpec {
   /** From a pod's creation until its init container reads, and until it is ready. */
   readonly readsAfterMs: number;
   readonly readyAfterMs: number;
+  /** Each pod gets a lease of this length, which has the pod's name as its key. */
+  readonly leaseSeconds?: number;
+  /** A pod is ready only while its lease works. */
+  readonly probesDatabase?: boolean;
   /** Replaces parts of what the init containers report. */
   readonly report?: Partial<VersionReport>;
   /** More of the object's `spec` and `metadata`. */
@@ -86,6 +90,8 @@ export class ModelWorkload {
   isOverQuota = false;
   /** New pods stay pending. */
   hasNoNode = false;
+  /** How many pods fit on the nodes. If this is set, pending pods get a node as soon as there is room. */
+  room: number | undefined;
   /** The pods have no owner references. */
   hasOrphans = false;
   /** The API server has the pods, but not the workload. */
@@ -178,6 +184,12 @@ export class ModelWorkload {
     this.addPod(pod?.template);
   }
 
+  /** `kubectl delete pod`. Only a ReplicaSet recreates the pod's own revision. */
+  delete(pod: ModelledPod): void {
+    this.pods = this.pods.filter((one) => one !== pod);
+    if (this.spec.kind === 'Deployment' && !this.isOverQuota) this.addPod(pod.template);
+  }
+
   /** All init containers run again. */
   reboot(): void {
     for (const pod of this.pods) {
@@ -193,7 +205,7 @@ export class ModelWorkload {
       name,
       template,
       ...times,
-      state: this.hasNoNode ? 'pending' : 'starting',
+      state: this.hasNoNode || this.room !== undefined ? 'pending' : 'starting',
       restarts: 0,
     } as const;
     this.pods.push(pod);
@@ -212,6 +224,10 @@ export class ModelWorkload {
 
   /** Simulates one second. */
   step(): void {
+    const pending = this.pods.filter(({ state }) => state === 'pending');
+    const free = Math.max(0, (this.room ?? 0) - this.pods.length + pending.length);
+    for (const pod of pending.slice(0, free))
+      Object.assign(pod, { state: 'starting', startedAt: this.#now() });
     for (const pod of this.pods) this.#runContainers(pod);
     this.replacePods();
   }
@@ -254,6 +270,7 @@ export class ModelWorkload {
         namespace,
         name,
         resourceVersion,
+        generation: this.resourceVersion,
         managedFields: [
           ours,
           this.isSyncedByFlux && { manager: 'kustomize-controller' },
@@ -262,7 +279,11 @@ export class ModelWorkload {
         ...metadata,
       },
       spec: { template, replicas: this.spec.replicas, ...spec },
-      status: { replicas: this.pods.length, updatedReplicas },
+      status: {
+        observedGeneration: this.resourceVersion,
+        replicas: this.pods.length,
+        updatedReplicas,
+      },
     };
   }
 
@@ -294,6 +315,7 @@ export class ModelWorkload {
           kind === 'Pod' || this.hasOrphans ? [] : [{ ...owner, apiVersion, controller: true }],
       },
       spec: {
+        nodeName: state === 'pending' ? undefined : 'node',
         initContainers: isOurs ? [{ name: 'kubernetes-vault' }] : [],
         containers: [{ name: 'app', envFrom }],
       },
@@ -323,6 +345,8 @@ export class ModelWorkload {
     if (ageMs < readyAfterMs && pod.state === 'starting') return;
     const isWrong = values.some((value) => value === 'bad' || this.#deps.kv.revoked.has(value));
     if (isWrong || pod.template.release.startsWith('broken')) this.#setState(pod, 'crashing');
+    else if (this.spec.probesDatabase && !this.#deps.kv.hasLease(pod.name))
+      this.#setState(pod, 'starting');
     else if (values.includes('late') && pod.state === 'ready') {
       if (inStateMs >= LATE.readyMs) this.#setState(pod, 'crashing');
     } else if (values.includes('late') && pod.state === 'crashing') {
@@ -339,7 +363,8 @@ export class ModelWorkload {
 
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
     const { kv, records, secrets } = this.#deps;
-    const { namespace, realSecret } = this.spec;
+    const { namespace, realSecret, leaseSeconds: seconds } = this.spec;
+    if (seconds && (kv.isDown || kv.isDatabaseDown)) return;
     const real = realSecret && secrets.values.get(`${namespace}/${realSecret}`);
     // The kubelet waits for a missing Secret.
     if (realSecret && real === undefined) return;
@@ -359,8 +384,18 @@ export class ModelWorkload {
     this.#setState(pod, fails ? 'crashing' : state);
     if (fails) return;
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
-    const token = { accessor: 'a', ttlSeconds: 3_600, use: 'none' } as const;
-    const message = encodeToken(token, { ...nothing, versions, ...this.spec.report });
+    const token = {
+      accessor: 'a',
+      ttlSeconds: 3_600,
+      secretTtlSeconds: seconds,
+      use: seconds ? 'leases' : 'none',
+    } as const;
+    if (seconds) kv.leases.set(pod.name, this.#now() + seconds * 1_000);
+    const lease = seconds && {
+      leases: { paths: [CREDS], seconds },
+      leaseMarks: [{ path: CREDS, digest: leaseDigest(pod.name) }],
+    };
+    const message = encodeToken(token, { ...nothing, versions, ...lease, ...this.spec.report });
     const values =
       [...versions.map(({ value }) => value), ...(real ? [real] : [])].join() || 'none';
     pod.init = { at: this.#now(), message, values };

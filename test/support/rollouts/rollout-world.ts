@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
+import { findReplacement } from '../../../src/bin/controller/healing.ts';
 import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
+import {
+  type PodProblem,
+  problemsWithoutSidecar,
+} from '../../../src/controller/freshness/problems.ts';
+import { Healer } from '../../../src/controller/healing/healer.ts';
 import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
 import { conditionsOf } from '../../../src/controller/rollouts/report/conditions.ts';
 import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
@@ -9,13 +15,14 @@ import { compileGlob } from '../../../src/shared/base/pattern.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import { refusalError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../src/shared/kube/events/events-api.ts';
+import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { asPod } from '../kube/pod-json.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
-import { ModelKv } from './model-kv.ts';
+import { CREDS, ModelKv } from './model-kv.ts';
 import { ModelRollout } from './model-rollout.ts';
 import { ModelSecrets } from './model-secrets.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
@@ -31,7 +38,7 @@ export const API = 'apps/shop/api';
 /** Each namespace may follow its folder below `secret/apps`, and `secret/shared`. */
 export function grants(vaultNamespace?: string): GrantSettings {
   const names = { mount: 'pods', policy: 'own-folder', loginMount: 'accounts', audience: 'ours' };
-  const paths = [{ namespaces: ALL, prefixes: ['secret/shared', 'team/secret/shared'] }];
+  const paths = [{ namespaces: ALL, prefixes: ['secret/shared', 'team/secret/shared', CREDS] }];
   return {
     vault: { namespace: vaultNamespace },
     namespaceRoles: {
@@ -62,7 +69,12 @@ export class RolloutWorld {
   readonly records = new Map<string, string>();
   /** All requests to the API server, by their names. */
   readonly requests: string[] = [];
+  /** The pods that the leader has deleted. */
+  readonly deleted: ModelWorkload['pods'] = [];
+  /** The PodDisruptionBudgets of every namespace. */
+  budgets: object[] = [];
   hasGuard = true;
+  hasPolicy = true;
   /** The setting `tokens.keepAlive`. */
   keepsTokensAlive = true;
   /** The UIDs of the pods whose tokens the controllers have found to be gone. */
@@ -77,8 +89,11 @@ export class RolloutWorld {
   #term = new AbortController();
   #isTermValid = true;
   #rollouts: RolloutController | undefined;
+  #healer: Healer | undefined;
+  readonly #heals: boolean;
 
-  constructor(intervalSeconds = 60) {
+  constructor(intervalSeconds = 60, { heals = false } = {}) {
+    this.#heals = heals;
     this.#intervalMs = intervalSeconds * 1_000;
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
@@ -116,21 +131,31 @@ export class RolloutWorld {
     this.killLeader();
     const { clock, kv, log } = this;
     const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
+    const kube = {
+      json: async <T>(request: KubeRequest) => this.#answer(request) as T,
+      stream: (request: KubeRequest) => this.#listRecords(request),
+    };
+    const write = (notice: PodNotice) => void this.notices.push(notice);
+    if (this.#heals) {
+      this.#healer = new Healer({
+        ...{ clock, logger: log.logger, kube, write, onReplace() {} },
+        policy: { stateFor: async () => (this.hasPolicy ? 'serves' : 'not-in-effect') },
+        hasVault: () => !kv.isDown,
+        deadlines: () => this.#rollouts?.deadlines() ?? new Map(),
+      });
+    }
     this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
       settings: grants(),
       watch: { kind: 'matching', regex: /./ },
-      kube: {
-        json: async <T>(request: KubeRequest) => this.#answer(request) as T,
-        stream: (request) => this.#listRecords(request),
-      },
-      write: (notice) => void this.notices.push(notice),
+      ...{ kube, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
     registerRolloutMetrics(metrics, this.#rollouts);
     [this.#metrics, this.#term] = [metrics, new AbortController()];
-    this.#rollouts.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
+    for (const worker of [this.#rollouts, this.#healer])
+      worker?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
     this.relist();
   }
 
@@ -144,9 +169,9 @@ export class RolloutWorld {
   /** The watch has missed events, and all pods are listed again. */
   relist(): void {
     this.#sentPods.clear();
-    this.#rollouts?.take({ kind: 'sync-started' });
+    this.#take({ kind: 'sync-started' });
     this.#sendPodEvents();
-    this.#rollouts?.take({ kind: 'sync-finished' });
+    this.#take({ kind: 'sync-finished' });
   }
 
   followed = () => this.#rollouts?.workloads() ?? [];
@@ -173,6 +198,42 @@ export class RolloutWorld {
     return lines.flatMap((line) => /^kubernetesvault_(rollout.* [1-9]\d*)$/.exec(line)?.[1] ?? []);
   }
 
+  /** What the leader would report about the pod's secrets now. */
+  problemOf(workload: ModelWorkload, pod = workload.pods[0]): PodProblem | undefined {
+    const { uid, running } = this.#decode(workload, pod ?? assert.fail());
+    assert.ok(this.#rollouts && typeof running === 'object' && running.kind === 'no-sidecar');
+    const replacement = findReplacement(uid, this.#rollouts, this.#healer);
+    const problems = problemsWithoutSidecar(
+      running,
+      { outlook: () => undefined },
+      this.clock.wallClock(),
+      replacement,
+    );
+    return problems === 'unknown' ? undefined : problems[0];
+  }
+
+  #decode(workload: ModelWorkload, pod: ModelWorkload['pods'][number]) {
+    const json = asPod(workload.podJson(pod));
+    return (
+      decodeWatchedPod(json, ANY_POD, true, this.#heals, this.keepsTokensAlive) ?? assert.fail()
+    );
+  }
+
+  #take(event: PodEvent): void {
+    for (const worker of [this.#rollouts, this.#healer]) worker?.take(event);
+  }
+
+  #deletePod(uid: string): object {
+    for (const workload of this.workloads) {
+      const pod = workload.pods.find(({ name }) => uid === `${workload.spec.namespace}/${name}`);
+      if (pod === undefined) continue;
+      this.deleted.push(pod);
+      workload.delete(pod);
+    }
+    this.#sendPodEvents();
+    return {};
+  }
+
   #sendPodEvents(): void {
     const gone = new Set(this.#sentPods.keys());
     for (const workload of this.workloads) {
@@ -182,20 +243,12 @@ export class RolloutWorld {
         gone.delete(uid);
         if (this.#sentPods.get(uid) === state) continue;
         this.#sentPods.set(uid, state);
-        const facts =
-          decodeWatchedPod(
-            asPod(workload.podJson(pod)),
-            ANY_POD,
-            true,
-            false,
-            this.keepsTokensAlive,
-          ) ?? assert.fail();
-        this.#rollouts?.take({ kind: 'pod', facts });
+        this.#take({ kind: 'pod', facts: this.#decode(workload, pod) });
       }
     }
     for (const uid of gone) {
       this.#sentPods.delete(uid);
-      this.#rollouts?.take({ kind: 'gone', uid });
+      this.#take({ kind: 'gone', uid });
     }
   }
 
@@ -221,6 +274,12 @@ export class RolloutWorld {
     }
     const refusal = (code: number, message: string) =>
       refusalError(request.name, { code, status: { message } });
+    if (request.path.endsWith('/poddisruptionbudgets')) return { items: this.budgets };
+    if (request.path.endsWith('/nodes')) return {};
+    if (request.method === 'DELETE') {
+      if (applied.dryRun && this.hasGuard) throw refusal(422, REFUSAL);
+      return this.#deletePod(applied.preconditions?.uid);
+    }
     const workload = this.workloads.find(
       ({ spec: { kind, namespace, name } }) =>
         request.path ===

@@ -179,6 +179,17 @@ groups:
             `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
             secrets, and what to do.
 
+      - alert: KubernetesVaultSecretsExpiring
+        expr: max(max_over_time(kubernetesvault_pods_expiring_unreplaced[1m])) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Running pods are about to lose a lease or certificate, and cannot be replaced: {{ $value }}'
+          description: >-
+            Less than a sixth of the secret's life is left. `kubernetes-vault status` and the
+            VaultSecretStale Events of the pods say when it ends, what is in the way, and what to do.
+
       - alert: KubernetesVaultSecretsAtRisk
         expr: max by (reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
         for: 5m

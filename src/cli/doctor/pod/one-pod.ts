@@ -1,4 +1,5 @@
 import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
+import { decodeRolloutPod } from '../../../controller/rollouts/rollout-pod.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
@@ -32,6 +33,7 @@ import { examineAppRole } from '../vault/vault-policy.ts';
 import { checkMesh } from './mesh.ts';
 import { examineNetwork, type PortSeen } from './network/examine-network.ts';
 import {
+  checkRealSecretsUser,
   checkSteps,
   eligibilityIfRunning,
   examineUnserved,
@@ -70,6 +72,8 @@ async function examineSteps(
   if (pod.unserved) {
     return await examineUnserved(found, pod.unserved, scope, new PolicyProbe({ ...deps, client }));
   }
+  const { hasOnlyRealSecrets, realSecrets = [] } = decodeRolloutPod(pod, found.json, false) ?? {};
+  if (hasOnlyRealSecrets && realSecrets.length > 0) return checkRealSecretsUser(found, scope);
   return [
     ...checkSteps(found, scope, deps.eligibility, deps.clock.wallClock()),
     ...(isServed(pod) ? [] : checkMesh(found.json)),

@@ -80,6 +80,17 @@ export async function examineUnserved(
   return [checkWatched(found, scope), about(check).failed(message, remedy), ...checkWarnings(pod)];
 }
 
+/** A pod that only asks for rollouts of its real Secrets gets nothing from Vault itself. */
+export function checkRealSecretsUser(found: FoundPod, scope: PodScope): Finding[] {
+  const reason =
+    'it asks only for a rollout when a real Secret changes, which needs no init container';
+  return [
+    checkWatched(found, scope),
+    about('pod.annotations').ok(reason),
+    ...checkWarnings(found.pod),
+  ];
+}
+
 const DOCUMENTATION_IP = '192.0.2.1';
 
 /** Whether the pod would be eligible if its init container were running and it had an IP. */

@@ -5,7 +5,9 @@ import {
   problemsWithSidecar,
 } from '../../../controller/freshness/problems.ts';
 import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
+import { decodeRolloutPod, lifeOf } from '../../../controller/rollouts/rollout-pod.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
+import { formatTime } from '../../../shared/base/duration.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import type { FoundPod } from './pod-steps.ts';
@@ -34,7 +36,12 @@ export async function examinePodSecrets(
   if (pod.kind === 'no-sidecar') {
     const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
     const problems = problemsWithoutSidecar(pod, tokens, clock.wallClock());
-    return findingsOf(problems === 'unknown' ? [] : problems, 'none of them is known to expire');
+    const withRollouts = decodeRolloutPod(facts, json, settings.tokens.keepAlive);
+    const life = withRollouts && lifeOf(withRollouts);
+    const outlook = life
+      ? `the first of them expires at ${formatTime(life.endsAt)}, and is due for rotation at ${formatTime(life.rotateAt)}`
+      : 'none of them is known to expire';
+    return findingsOf(problems === 'unknown' ? [] : problems, outlook);
   }
   if (pod.target === undefined) return [];
   const answer = await askSidecar(pod.target, { clock });

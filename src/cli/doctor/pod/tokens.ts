@@ -24,6 +24,7 @@ import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { examineVault } from '../vault/vault.ts';
 import { examineKeepAlive } from '../vault/vault-policy.ts';
+import { examinePodLeases } from './leases.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 /** Enough to notice a restore of Vault. The leader checks all tokens. */
@@ -110,6 +111,7 @@ export async function examinePodToken(
   return [
     ...before,
     isVaultError(found) ? it.skipped(`its lookup failed: ${found.detail}`) : found,
+    ...(await examinePodLeases(client, deps.settings, { pod, json })),
   ];
 }
 

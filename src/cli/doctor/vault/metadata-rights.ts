@@ -1,12 +1,13 @@
-/** Whether the controllers may see the versions of the secrets that rollouts follow. */
+/** Whether the controllers may see the versions and the leases of the secrets that rollouts follow. */
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../../../shared/vault/token.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../setup/policies.ts';
 import { about, type Finding } from '../finding.ts';
-import { type Engines, metadataPathOf } from './engines.ts';
+import { type Engines, engineOf, metadataPathOf } from './engines.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
 import { example } from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
@@ -36,4 +37,32 @@ export async function examineMetadataRights(
   if (denied.length === 0) return [it.ok('the token sees the versions in the folders and grants')];
   const reason = `the controller's token may not read ${firstOf(denied)}, so a change there starts no rollout`;
   return [it.warning(reason, setUpAgain(roles))];
+}
+
+/** There is a finding only if a grant names an engine other than KV. */
+export async function examineLeaseRights(
+  vault: VaultClient,
+  roles: NamespaceRoleSettings,
+  rollouts: ControllerSettings['rollouts'],
+  engines: Engines,
+): Promise<Finding[]> {
+  const leases = about('rollouts.leases');
+  const paths = [...new Set(roles.grants.flatMap(({ read, write }) => [...read, ...write]))].filter(
+    (path) => {
+      const engine = engineOf(engines, path);
+      return engine !== undefined && engine.kvVersion === undefined;
+    },
+  );
+  if (!rollouts.enabled || paths.length === 0) return [];
+  const granted = await readCapabilities(vault, paths.map(example).map(leaseListPath)).catch(
+    vaultFailure,
+  );
+  if (isVaultError(granted))
+    return [leases.skipped(`cannot check what the token may do: ${granted.detail}`)];
+  const denied = paths.filter(
+    (_, at) => !['list', 'sudo'].every((one) => allows(granted[at] ?? [], one)),
+  );
+  if (denied.length === 0) return [leases.ok('the token sees when a lease of a grant is revoked')];
+  const reason = `the controller's token may not list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
+  return [leases.warning(reason, setUpAgain(roles))];
 }

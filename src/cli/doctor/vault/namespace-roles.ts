@@ -18,7 +18,7 @@ import { examineRights } from './controllers-rights.ts';
 import { type Engines, readEngines } from './engines.ts';
 import { examineGrants, type GrantsDeps } from './grants.ts';
 import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
-import { examineMetadataRights } from './metadata-rights.ts';
+import { examineLeaseRights, examineMetadataRights } from './metadata-rights.ts';
 import { parsePolicy } from './policy-parser.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
@@ -48,6 +48,7 @@ export async function examineNamespaceRoles(
     ),
     examineRights(vault, roles, engines),
     examineMetadataRights(vault, roles, rollouts, engines),
+    examineLeaseRights(vault, roles, rollouts, engines),
   ]);
   return [
     ...findings.flat(),

@@ -15,6 +15,7 @@ import type { LookUp } from '../version-poller.ts';
 import {
   annotationLines,
   type Change,
+  isRotation,
   MAX_CHANGES,
   versionChange,
   versionsIn,
@@ -116,7 +117,9 @@ export function evaluate(
     (pod.initFinishedAt === undefined
       ? isCrashing(pod, now) && !(current && hasFailedWith(current, newChanges))
       : changesOf([pod]).length > 0);
-  if (newChanges.length === 0 || !pods.some(needsReplacement)) {
+  const wouldFailAgain =
+    ongoing && newChanges.every(isRotation) && failsOnVersions(current, changes);
+  if (newChanges.length === 0 || wouldFailAgain || !pods.some(needsReplacement)) {
     if (ongoing !== undefined) return status(ongoing);
     if (changes.length === 0) return status({ state: 'current' });
     // The rollout is over, but the new pods have read a different version from the one that the leader sees.
@@ -171,9 +174,11 @@ function whyNotDue(
       ({ unreadySince = Infinity }) => unreadySince + STUCK_AFTER_MS <= now,
     );
     const earlier = revisions.filter((one) => one !== current);
-    // A secret without versions may expire, or have been replaced already, so it can't wait.
-    const canWait = changes.every(({ kind }) => kind === 'version');
-    if (!isDown && canWait && isHeldBack(earlier, current.release, versionsIn(changes))) {
+    // A real Secret has been replaced already, so it can't wait. A lease or certificate can, because healing replaces
+    // its pods within their revision.
+    const versions = versionsIn(changes);
+    const canWait = versions.length > 0 && !changes.some(({ kind }) => kind === 'secret');
+    if (!isDown && canWait && isHeldBack(earlier, current.release, versions)) {
       const lost = current.pins.find((one) => isLost(one, vault.get(one.path)));
       return { state: 'outdated', reason: 'held-back', detail: lost?.path ?? '' };
     }
@@ -187,6 +192,12 @@ function whyNotDue(
     now < backoff.retryAt &&
     changes.every(({ id }) => backoff.changeIds?.includes(id) ?? true);
   return isBackingOff ? backoff.progress : undefined;
+}
+
+/** A rotation on top of such a revision would fail too, and would be what `kubectl rollout undo` then takes back. */
+function failsOnVersions(current: Revision | undefined, changes: readonly Change[]): boolean {
+  const versions = changes.filter(({ kind }) => kind === 'version');
+  return current !== undefined && versions.length > 0 && hasFailedWith(current, versions);
 }
 
 /** Whether the revision has failed, and already had all of these changes. */

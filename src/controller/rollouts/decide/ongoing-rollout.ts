@@ -1,17 +1,21 @@
 /** Judges a rollout that has started: whether it goes on or is stuck, and whether the secrets or the release are new. */
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { isCrashing, isReady, type RolloutPod } from '../rollout-pod.ts';
-import { type Change, listsUnversioned } from '../versions-annotation.ts';
+import { type Change, isRotation, listsUnversioned } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workloads-api.ts';
 import {
   differingVersions,
   hasAllPods,
   isAborted,
+  isPromoted,
   lastGoodRevision,
   overdueTest,
   STUCK_AFTER_MS,
 } from './revisions.ts';
 import type { Comparison, Progress, StuckReason } from './workload-status.ts';
+
+/** The command that deletes them has to fit into an Event. */
+const MAX_PODS_TO_DELETE = 10;
 
 /** @param crashing a pod of the current revision */
 export function compareRevisions(
@@ -85,18 +89,20 @@ export function ongoingRollout(rollout: Rollout, now: number): Progress | undefi
     return isOverdue(trying.tryingSince) ? stuck('pod-unready', trying) : { state: 'rolling' };
   }
   // An old pod blocks only a StatefulSet that replaces its pods in order.
-  const blocking = oldPods.find(
+  const blocking = oldPods.filter(
     (pod) =>
       !pod.isTerminating &&
       (isCrashing(pod, now) || isOverdue(pod.tryingSince) || (isPastDeadline && !isReady(pod))),
   );
-  if (blocking !== undefined && facts?.isOrderedStatefulSet)
-    return stuck('pod-to-delete', blocking);
+  if (blocking.length > 0 && facts?.isOrderedStatefulSet) {
+    const names = blocking.slice(0, MAX_PODS_TO_DELETE).map(({ name }) => name);
+    return { state: 'stuck', reason: 'pod-to-delete', detail: names.join(' ') };
+  }
   if (!isPastDeadline) return { state: 'rolling' };
   if (facts?.argo?.update?.state !== 'on-course') return { state: 'stuck', reason: 'no-new-pod' };
   // A canary may pause for days, unless what the old pods have expires. While it is `waiting`, it no longer counts
   // against the limits in pacing.ts.
-  return changes.some(({ kind }) => kind === 'lease' || kind === 'certificate')
+  return changes.some(isRotation) && !isPromoted(facts)
     ? { state: 'stuck', reason: 'unpromoted' }
     : { state: 'waiting', reason: 'promotion' };
 }

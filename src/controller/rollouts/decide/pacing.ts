@@ -4,7 +4,12 @@
  */
 
 import type { Owner } from '../../../shared/kube/owner.ts';
-import { annotationLines, type Change, WAS_UNREADY_LINE } from '../versions-annotation.ts';
+import {
+  annotationLines,
+  type Change,
+  isRotation,
+  WAS_UNREADY_LINE,
+} from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workloads-api.ts';
 import { STUCK_AFTER_MS } from './revisions.ts';
 import { roundRobin } from './round-robin.ts';
@@ -104,13 +109,18 @@ export function pace<Workload extends EvaluatedWorkload>(
       ({ id, isSettled }) => isSettled && !versionsAnnotation.includes(id),
     );
     // Certificates and leases are exempt from the limits, because they could expire while waiting for other workloads.
-    const mayStart = ({ kind, id }: Change) =>
-      kind === 'certificate' || kind === 'lease' || counterOf(id).hasRoomFor(namespace);
+    // But their rollout would also bring a version that has been halted, so then healing has to replace the pods.
+    const isHalted = (change: Change) =>
+      (isRotation(change) ? triggers.filter(({ secret }) => secret) : [change]).some(({ id }) =>
+        counterOf(id).isHalted(),
+      );
+    const mayStart = (change: Change) =>
+      isRotation(change) ? !isHalted(change) : counterOf(change.id).hasRoomFor(namespace);
     if (started < MAX_STARTS_PER_SECOND && triggers.some(mayStart)) {
       started += 1;
       for (const { id } of changes) counterOf(id).add(namespace, 'active');
       decisions.set(workload, { state: 'due' });
-    } else if (triggers.every(({ id }) => counterOf(id).isHalted())) {
+    } else if (triggers.every(isHalted)) {
       decisions.set(workload, { state: 'outdated', reason: 'halted' });
     } else {
       decisions.set(workload, { state: 'waiting', reason: 'turn' });

@@ -236,6 +236,12 @@ export function isAborted(facts: WorkloadFacts | undefined): boolean {
   return facts?.argo?.update?.state === 'aborted';
 }
 
+/** After its promotion, an Argo Rollout may keep its old pods for a while, but they get no more requests. */
+export function isPromoted(facts: WorkloadFacts | undefined): boolean {
+  const { update, stableRevision } = facts?.argo ?? {};
+  return update?.state === 'on-course' && update.revision === stableRevision;
+}
+
 function withFailure(current: Revision, seen: Observation): Revision {
   // An init container that fails reports nothing. It has tried the latest versions.
   const versions =
@@ -264,17 +270,22 @@ export function hasAllPods(pods: readonly RolloutPod[], facts: WorkloadFacts | u
 }
 
 /**
- * Returns a test of whether a pod has been unready for too long. People take a rollout back long before its deadline,
- * so the limit is twice the time that the app has needed to start, plus a minute.
+ * How long a new pod may stay unready, in milliseconds. People take a rollout back long before its deadline, so the limit
+ * is twice the time that the app has needed to start, plus a minute.
  */
+export function timeToStart(pods: readonly RolloutPod[]): number {
+  return pods.reduce(
+    (shortest, { readyAfterMs = Infinity }) => Math.min(shortest, 2 * readyAfterMs + 60_000),
+    STUCK_AFTER_MS,
+  );
+}
+
+/** Returns a test of whether a pod has been unready for too long. */
 export function overdueTest(
   pods: readonly RolloutPod[],
   now: number,
 ): (since: number | undefined) => boolean {
-  const patienceMs = pods.reduce(
-    (shortest, { readyAfterMs = Infinity }) => Math.min(shortest, 2 * readyAfterMs + 60_000),
-    STUCK_AFTER_MS,
-  );
+  const patienceMs = timeToStart(pods);
   return (since = Infinity) => since + patienceMs <= now;
 }
 

@@ -18,8 +18,8 @@ import type { SecretWarning } from './workload-status.ts';
 export interface Unversioned {
   /** The setting `rollouts.minLifetime`. */
   readonly minLifetimeMs: number;
-  /** Whether the pod's token has ended early, and its leases with it. */
-  hasLostToken(pod: RolloutPod): boolean;
+  /** Whether one of the pod's leases has ended early, by itself or with the pod's token. */
+  isRevoked(pod: RolloutPod): boolean;
   /** @param secret `NAMESPACE/NAME` */
   lastChange(secret: string): SecretChange | undefined;
   /** Why a change of the pod's real Secrets would go unnoticed, if it would. */
@@ -48,8 +48,7 @@ export function unversionedChanges(
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
 
     const dueAt = initFinishedAt + Math.round((leaseLifetimeMs * 2) / 3);
-    const isDue =
-      leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || known.hasLostToken(pod));
+    const isDue = leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || known.isRevoked(pod));
     if (isDue && dueAt < (lease?.dueAt ?? Infinity)) lease = { dueAt, pod };
 
     for (const secret of pod.realSecrets) {
@@ -64,7 +63,7 @@ export function unversionedChanges(
   if (certificateDueAt <= now) changes.push(certificateChange(certificateDueAt));
   if (lease) {
     const paths = lease.pod.versionReport?.leases?.paths ?? [];
-    changes.push(leaseChange(lease.dueAt, paths, known.hasLostToken(lease.pod)));
+    changes.push(leaseChange(lease.dueAt, paths, known.isRevoked(lease.pod)));
   }
   return [...changes, ...outdatedSecrets.values()];
 }

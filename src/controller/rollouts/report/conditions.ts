@@ -71,9 +71,9 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the app in the new pod ${pod} is not running`,
     "read the pod's Events to see whether it lacks a node, an image or access to Vault",
   ],
-  'pod-to-delete': (pod, { deletePod }) => [
-    `the StatefulSet does not replace the pod ${pod} while it is not ready`,
-    advise`run ${deletePod(pod)}`,
+  'pod-to-delete': (pods, { deletePod }) => [
+    `the StatefulSet does not replace the pod ${pods.split(' ')[0]} while it is not ready`,
+    advise`run ${deletePod(pods)}`,
   ],
   'no-new-pod': () => [
     'no pod has been replaced for 10 minutes',

@@ -5,7 +5,7 @@ import { headline, MARKS, type Verdict } from '../describe.ts';
 import { isOfLeader, type Status } from '../status.ts';
 import { Deliveries } from './deliveries.tsx';
 import style from './page.css';
-import { Revisions } from './revisions.tsx';
+import { Revisions, Rotations } from './revisions.tsx';
 import { Controllers, FailureTable, Mark, RolloutList, Running, Waiting } from './sections.tsx';
 import { WriterList } from './writers.tsx';
 
@@ -83,6 +83,9 @@ function Sections({ status }: { status: Status }): VNode {
         {isLeader && status.writers && <WriterList list={status.writers} now={status.time} />}
         {isLeader && status.rollouts && <RolloutList status={status} />}
         {isLeader && status.revisions && <Revisions list={status.revisions} />}
+        {isLeader && !!status.rotations?.count && (
+          <Rotations list={status.rotations} now={status.time} />
+        )}
         <Deliveries status={status} />
         {isLeader && <FailureTable status={status} />}
       </div>

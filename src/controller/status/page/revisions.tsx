@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe-revisions.ts';
-import type { RevisionList, WorkloadRevisions } from '../status.ts';
+import type { RevisionList, RotationList, WorkloadRevisions } from '../status.ts';
 import { Section } from './sections.tsx';
 
 export function Revisions({ list }: { list: RevisionList }): VNode {
@@ -12,6 +12,17 @@ export function Revisions({ list }: { list: RevisionList }): VNode {
     >
       {list.workloads.map((workload) => (
         <Workload key={`${workload.namespace}/${workload.name}`} workload={workload} />
+      ))}
+      <p class="quiet">{say.omitted(list)}</p>
+    </Section>
+  );
+}
+
+export function Rotations({ list, now }: { list: RotationList; now: string }): VNode {
+  return (
+    <Section title="Rotations">
+      {say.rotationLines(list, now).map((line) => (
+        <p key={line}>{line}</p>
       ))}
       <p class="quiet">{say.omitted(list)}</p>
     </Section>

@@ -4,6 +4,8 @@
  */
 
 import {
+  type LeaseMark,
+  leaseDigest,
   NO_VERSION,
   type SecretVersion,
   SHORTEST_LIFE_SECONDS,
@@ -12,7 +14,7 @@ import {
   type VersionReport,
 } from '../../../shared/wire/versions.ts';
 import type { Settings } from '../../settings/settings.ts';
-import { secretVersionOf } from '../read/answer.ts';
+import { type SecretAnswer, secretVersionOf } from '../read/answer.ts';
 import { kvPathOf, pathsToRead } from '../read/engine.ts';
 import { isGenerated } from '../read/lifetime.ts';
 import type { Mounts } from '../read/mounts.ts';
@@ -25,7 +27,7 @@ type Engines = Pick<Mounts, 'cached'>;
 type Tracking =
   | { readonly kind: 'by-version'; readonly version: SecretVersion }
   | { readonly kind: 'by-expiry'; readonly lifetimeMs: number }
-  | { readonly kind: 'by-lease'; readonly endsAt: number }
+  | { readonly kind: 'by-lease'; readonly endsAt: number; readonly mark: LeaseMark | undefined }
   /** The leader cannot tell, for the given reason. */
   | { readonly kind: 'unfollowed'; readonly reason: Unfollowed['reason'] }
   /** The secret never becomes outdated. */
@@ -46,6 +48,7 @@ export function reportVersions(
   const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
   let shortestMs = Infinity;
   const leasedPaths = new Set<string>();
+  const marks = new Map<string, LeaseMark>();
   let leasesEndAt = Infinity;
   for (const source of outputs.flatMap(({ sources }) => sources)) {
     const tracking = trackingOf(source, engines);
@@ -53,6 +56,7 @@ export function reportVersions(
       shortestMs = Math.min(shortestMs, tracking.lifetimeMs);
     } else if (tracking.kind === 'by-lease') {
       leasedPaths.add(source.request.path);
+      if (tracking.mark) marks.set(tracking.mark.digest, tracking.mark);
       leasesEndAt = Math.min(leasesEndAt, tracking.endsAt);
     } else if (tracking.kind === 'unfollowed') {
       unfollowed.push({ reason: tracking.reason, path: source.request.path });
@@ -72,6 +76,7 @@ export function reportVersions(
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
     ...(leasesEndAt < Infinity && { leases: { paths: [...leasedPaths], seconds } }),
+    ...(marks.size > 0 && { leaseMarks: [...marks.values()] }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
       const paths = new Set(
         unfollowed.filter((entry) => entry.reason === reason).map(({ path }) => path),
@@ -95,7 +100,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
     return { kind: 'by-version', version: { ...path, ...NO_VERSION, isOptional: true } };
   }
   const { kind, ms } = answer.lifetime;
-  if (kind === 'leased') return { kind: 'by-lease', endsAt: answer.endsAt };
+  if (kind === 'leased') return { kind: 'by-lease', endsAt: answer.endsAt, mark: markOf(answer) };
   if (kind === 'rotated') return unfollowed('static-role');
   if (kind === 'expiring') {
     if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
@@ -107,4 +112,11 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   const version = secretVersionOf(answer);
   if (path === undefined || version === undefined) return unfollowed('unversioned');
   return { kind: 'by-version', version: { ...path, ...version, isOptional: optional } };
+}
+
+/** A new token has no lease ID, and a lease in another Vault namespace is not listed in the pod's own. */
+function markOf({ json: { lease_id: id }, namespace }: SecretAnswer): LeaseMark | undefined {
+  if (typeof id !== 'string' || !id.includes('/') || namespace !== '') return undefined;
+  const slash = id.lastIndexOf('/');
+  return { path: id.slice(0, slash), digest: leaseDigest(id.slice(slash + 1)) };
 }

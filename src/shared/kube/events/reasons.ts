@@ -42,7 +42,7 @@ const TABLE = {
     type: 'Normal',
     object: 'workload',
     meaning:
-      'The leader has [deleted a pod](healing.md) that the admission policy had missed, so that a new one gets the secrets',
+      'The leader has [deleted a pod](healing.md) that the admission policy had missed, or whose lease or certificate was running out',
   },
   VaultPodNotReplaced: {
     type: 'Warning',

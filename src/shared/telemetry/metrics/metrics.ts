@@ -88,6 +88,10 @@ function deliveryCounts() {
       'missed_pods_replaced_total',
       'Pods that this controller has deleted because the admission policy had missed them',
     ),
+    replacedExpiringPods: counter(
+      'expiring_pods_replaced_total',
+      'Pods that this controller has deleted because their lease or certificate was running out, and no rollout replaced them',
+    ),
     interceptions: counter(
       'interceptions_total',
       'Wrapping tokens that someone else may have used',
@@ -194,6 +198,10 @@ function secretMetrics() {
       'writers_missing',
       'Missing writers of real Secrets, by NAMESPACE/RELEASE, for the first 10 releases',
       ['writer_release'],
+    ),
+    stranded: unknownGauge(
+      'pods_expiring_unreplaced',
+      'Pods with rollouts whose lease or certificate is in the last sixth of its life, and which the controllers cannot replace',
     ),
     unchecked: unknownGauge(
       'pods_unchecked',

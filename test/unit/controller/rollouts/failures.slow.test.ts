@@ -152,7 +152,12 @@ function decoded(
   };
   const json = asPod({ ...pod, metadata: { ...pod.metadata, ...metadata }, status });
   const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
-  return { ...(facts?.rollout ?? assert.fail()), grantedVersions: [], reportSeenAt: 0 };
+  return {
+    ...(facts?.rollout ?? assert.fail()),
+    grantedVersions: [],
+    grantedLeases: [],
+    reportSeenAt: 0,
+  };
 }
 
 test('a pod is evidence against a value only from when it has tried that value', () => {

@@ -68,7 +68,7 @@ for (const [problem, condition, spoil] of [
   });
 }
 
-test('a lease waits neither for other workloads nor for a version that is held back', async () => {
+test("a lease doesn't wait for other workloads, but never brings a version that is held back", async () => {
   const world = new RolloutWorld();
   const web = world.add({ ...leasing(HOUR), secrets: ['apps/shop/api'] });
   for (let at = 0; at < 8; at += 1)
@@ -78,5 +78,5 @@ test('a lease waits neither for other workloads nor for a version that is held b
   await world.passes(200);
   web.undo();
   await world.passes((2 * HOUR) / 3 - 280);
-  assert.equal(world.patches.length, 1 + 9);
+  assert.equal(world.patches.length, 1 + 8);
 });

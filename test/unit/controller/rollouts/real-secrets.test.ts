@@ -37,6 +37,14 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   });
 }
 
+test('a StatefulSet whose replicas all fail with the old value gets one command for all of them', async () => {
+  const { world, secrets, passes } = await aWorkload({ kind: 'StatefulSet' });
+  world.kv.revoked.add('first');
+  secrets.write('shop/db', 'second');
+  await passes(120);
+  assert.match(world.events().join(), /kubectl delete pod web-1 web-2 web-3 -n shop/);
+});
+
 test('a pod follows a real Secret and a path in Vault, and each rolls it only when it has changed', async () => {
   const { world, web, secrets, passes } = await aWorkload({ secrets: [API] });
   world.kv.put(API, 'new');

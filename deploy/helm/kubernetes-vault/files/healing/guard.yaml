@@ -1,5 +1,5 @@
-# Limits the controllers' right to delete pods to those that the admission policy has missed, of which a healthy cluster
-# has none: docs/reference/healing.md. The sync wave lets Argo CD apply it before the right.
+# Limits the controllers' right to delete pods to those that the admission policy has missed, and those that ask to be
+# replaced before a secret expires: docs/reference/healing.md. The sync wave lets Argo CD apply it before the right.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -45,6 +45,15 @@ spec:
         ['approle', 'role', 'templates'].exists(key, 'pod.boostport.com/vault-' + key in variables.annotations) ||
         ['env', 'secrets'].exists(key, variables.annotations[?'pod.boostport.com/vault-' + key].orValue('').trim() != '') ||
         variables.secrets.exists(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
+    - name: isMissed
+      expression: variables.asksForSecrets && !('pod.boostport.com/vault-init-container' in variables.annotations)
+    # A policy has no clock, so it can't tell how much of the secret's life is left.
+    - name: hasExpiringSecret
+      expression: |-
+        variables.annotations[?'pod.boostport.com/vault-on-change'].orValue('') == 'rollout' &&
+        oldObject.status.?initContainerStatuses.orValue([]).exists(c,
+          c.name == variables.annotations[?'pod.boostport.com/vault-init-container'].orValue('') &&
+          c.?state.?terminated.?message.orValue('').matches('^delivered: token .* secret-ttl='))
     # A Job's pod is recreated too, but it must not have begun its work.
     - name: isRecreated
       expression: |-
@@ -59,10 +68,8 @@ spec:
   validations:
     - expression: request.options.?preconditions.?uid.hasValue() && variables.isGraceful
       message: the controllers of kubernetes-vault may change only a pod whose UID they name, and may not shorten its grace period
-    - expression: |-
-        variables.asksForSecrets && !('pod.boostport.com/vault-init-container' in variables.annotations) &&
-          variables.isRecreated && request.namespace != 'kube-system'
-      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container
+    - expression: (variables.isMissed || variables.hasExpiringSecret) && variables.isRecreated && request.namespace != 'kube-system'
+      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container, or that asks for rollouts and has a secret that expires
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -61,3 +61,25 @@ test('leases without a sidecar end with their token, unless the controllers keep
   assert.match(await examined(pod, { minutes: 11 }), /^failed pod\.secrets secret-not-renewed/);
   assert.match(await examined(pod, { minutes: 11, keepAlive: true }), /^ok /);
 });
+
+test('a pod with rollouts gets the end of its lease, and the time of its next rotation', async () => {
+  const seconds = 86_400;
+  const leases = { paths: ['database/creds/web'], seconds };
+  const message = encodeToken(
+    { accessor: 'a', ttlSeconds: 600, secretTtlSeconds: seconds, use: 'leases' },
+    {
+      vaultNamespace: undefined,
+      replaceAfterSeconds: undefined,
+      leases,
+      unfollowed: [],
+      versions: [],
+    },
+  );
+  const pod = aPod()
+    .annotated('web')
+    .withAnnotation('pod.boostport.com/vault-on-change', 'rollout');
+  assert.match(
+    await examined(pod.withInitRunning().withInitEnded(0, message).running(), { keepAlive: true }),
+    /^ok .* expires at \S+-02T00:00:30Z, .* rotation at \S+-01T16:00:30Z/,
+  );
+});

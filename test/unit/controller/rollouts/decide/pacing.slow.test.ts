@@ -120,7 +120,7 @@ test('workloads that were broken before do not halt a good version', async () =>
 });
 
 test(
-  "a halted version holds up neither a workload's own secret nor a certificate",
+  "a halted version doesn't hold up a workload's own secret, and no certificate's rollout spreads it",
   AT_SCALE,
   async () => {
     const world = new RolloutWorld(5);
@@ -131,7 +131,7 @@ test(
     await world.passes(100);
     world.kv.put(API);
     await world.passes(2_300);
-    assert.deepEqual(world.patches.slice(5), ['shop/web', 'shop/tls']);
+    assert.deepEqual(world.patches.slice(5), ['shop/web']);
   },
 );
 

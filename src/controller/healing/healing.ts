@@ -1,0 +1,297 @@
+import type { Clock } from '../../shared/base/clock.ts';
+import type { Term } from '../../shared/base/term.ts';
+import { TokenBucket } from '../../shared/base/token-bucket.ts';
+import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
+import type { RecentMap } from '../../shared/kube/events/event-queue.ts';
+import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
+import type { Deadline } from '../rollouts/decide/deadlines.ts';
+import {
+  type ExpiringPod,
+  findExpiryHold,
+  isDead,
+  nextToExpire,
+  staysUntilLastCall,
+} from './expiring.ts';
+import {
+  budgetsOf,
+  deletePod,
+  isGuarded,
+  isOnTaintedNode,
+  type Kube,
+  readWorkload,
+} from './healing-api.ts';
+import {
+  type Deletion,
+  ESTABLISHED_MS,
+  findHold,
+  type History,
+  type Hold,
+  isOverdue,
+  isReplaceable,
+  isUp,
+  nextToReplace,
+  steadyTest,
+  type WorkloadState,
+} from './next-step.ts';
+import type { Replica } from './replica.ts';
+import { reportDeletion, reportNoReplacement } from './report.ts';
+
+export interface HealingDeps extends EventReporterDeps {
+  readonly kube: Kube;
+  readonly clock: Clock;
+  readonly policy: PolicyStates;
+  readonly hasVault: () => boolean;
+  /** The pods whose lease or certificate is due for rotation, by UID. */
+  readonly deadlines: () => ReadonlyMap<string, Deadline>;
+  readonly onReplace: (cause: 'missed' | 'expiring') => void;
+  /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
+  readonly spentBudgets: RecentMap<true>;
+}
+
+/** The next pod to delete. It is a missed one unless it has a deadline. */
+type Candidate = ExpiringPod | { readonly pod: Replica; readonly deadline?: undefined };
+
+/** Each API server loads a policy by itself, so the one that gets the new pod may be later than the one that we ask. */
+const SETTLE_MS = 10_000;
+const RETRY_MS = 10_000;
+/** For what is likely to last, such as a node's taint. */
+const SLOW_RETRY_MS = 300_000;
+/** If something revokes each new lease at once, a pod is kept for this long after the first few deletions. */
+const MIN_AGE_MS = 600_000;
+const EARLY_DELETIONS = 20;
+
+/** The healing of one workload, one pod at a time. */
+export class Healing implements History {
+  last: Deletion | undefined;
+  state?: WorkloadState;
+  readonly #deps: HealingDeps;
+  readonly #owner: Owner;
+  readonly #pods: ReadonlyMap<string, Replica>;
+  /** Why each queue of pods waits, and until when it causes no request (ms, monotonic). See `queueOf`. */
+  #holds = new Map<string, { readonly hold: Hold; readonly retryAt: number }>();
+  /** The pods that are passed over because of their node's taints, and until when (ms, monotonic). */
+  readonly #onTaintedNodes = new Map<string, number>();
+  readonly #earlyDeletions = new TokenBucket(1_000 / MIN_AGE_MS, EARLY_DELETIONS);
+  /** Since when the admission policy has been known to serve the workload (ms, monotonic). */
+  #servedSince: number | undefined;
+  /** The deletion whose missing replacement has been looked into. */
+  #overdue: Deletion | undefined;
+  /** A replacement lacked our init container. */
+  #isMissedAgain = false;
+
+  constructor(deps: HealingDeps, owner: Owner, pods: ReadonlyMap<string, Replica>) {
+    this.#deps = deps;
+    this.#owner = owner;
+    this.#pods = pods;
+  }
+
+  noteNew({ uid, missed }: Replica): void {
+    if (!this.last || this.last.replacedBy) return;
+    this.last.replacedBy = uid;
+    this.#isMissedAgain = missed !== undefined;
+  }
+
+  noteGone(uid: string): void {
+    if (this.last?.uid === uid) this.last.goneAt = this.#deps.clock.wallClock();
+    this.#onTaintedNodes.delete(uid);
+    this.#isMissedAgain &&= this.#pods.size === 0 || this.#all().some(({ missed }) => missed);
+  }
+
+  holdOf(pod: Replica): Hold | undefined {
+    if (this.#onTaintedNodes.has(pod.uid)) return { kind: 'tainted-node' };
+    return this.#holds.get(queueOf(pod))?.hold;
+  }
+
+  /** A StatefulSet has no pod for a moment. If we forgot the deletion then, we would not notice a second miss. */
+  awaitsReplacement(): boolean {
+    const { last } = this;
+    return !!last && !last.replacedBy && this.#deps.clock.wallClock() - last.at < ESTABLISHED_MS;
+  }
+
+  isOver(): boolean {
+    const deadlines = this.#deps.deadlines();
+    const hasWork = this.#all().some((pod) => isReplaceable(pod) || deadlines.has(pod.uid));
+    const isRecent = this.#deps.clock.wallClock() - (this.last?.at ?? 0) < MIN_AGE_MS;
+    return !hasWork && !isRecent && !this.awaitsReplacement();
+  }
+
+  /** Deletes the next pod, or notes why not. */
+  async step(term: Term, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    await this.#reportIfOverdue(signal);
+    const holds = new Map<string, { hold: Hold; retryAt: number }>();
+    for (const next of await this.#candidates(signal)) {
+      const queue = queueOf(next.pod);
+      const earlier = this.#holds.get(queue);
+      const hasEnded = earlier?.hold.kind === 'last-call' && !this.#lastCallOf(next);
+      if (earlier && !hasEnded && clock.now() < earlier.retryAt) {
+        holds.set(queue, earlier);
+        continue;
+      }
+      const hold = await this.#attempt(next, term, signal);
+      if (hold === undefined) break;
+      holds.set(queue, { hold, retryAt: clock.now() + retryDelay(hold) });
+    }
+    this.#holds = holds;
+  }
+
+  async #candidates(signal: AbortSignal): Promise<Candidate[]> {
+    const { clock, policy } = this.#deps;
+    const deadlines = this.#deps.deadlines();
+    const pods = this.#all().filter(
+      ({ uid }) => (this.#onTaintedNodes.get(uid) ?? 0) <= clock.now(),
+    );
+    const withDeadlines = pods.flatMap((pod) => {
+      const deadline = deadlines.get(pod.uid);
+      return deadline ? { pod, deadline } : [];
+    });
+    const expiring = nextToExpire(withDeadlines, clock.wallClock());
+    const pod = nextToReplace(pods);
+    if (pod === undefined) {
+      this.#servedSince = undefined;
+      return expiring;
+    }
+
+    const cause = await findCause(pod.owner.namespace, pod.missed.request, policy);
+    signal.throwIfAborted();
+    if (cause === 'unknown') return expiring;
+    if (cause !== 'serves') {
+      // This explains a missed replacement, so the workload gets another try when the policy is back.
+      [this.last, this.#servedSince, this.#isMissedAgain] = [undefined, undefined, false];
+      return expiring;
+    }
+    this.#servedSince ??= clock.now();
+    return clock.now() < this.#servedSince + SETTLE_MS ? expiring : [{ pod }, ...expiring];
+  }
+
+  /** The deleted pod may have been the workload's only one, and then no pod is left to carry a warning. */
+  async #reportIfOverdue(signal: AbortSignal): Promise<void> {
+    const { kube, clock } = this.#deps;
+    const { last } = this;
+    if (!last || last.replacedBy || this.#overdue === last || !isOverdue(last, clock.wallClock()))
+      return;
+    this.#overdue = last;
+    const state = await readWorkload(kube, this.#owner, signal).catch(asKubeError);
+    if (!isKubeError(state) && state.lacksPods) reportNoReplacement(this.#deps, state.object);
+  }
+
+  /** Deletes the pod, or returns why it has to wait. */
+  async #attempt(next: Candidate, term: Term, signal: AbortSignal): Promise<Hold | undefined> {
+    try {
+      // The usual wait for a replacement costs no request.
+      if (this.#findHold(next)?.kind !== 'in-progress')
+        this.state = await readWorkload(this.#deps.kube, this.#owner, signal);
+      return this.#findHold(next) ?? (await this.#replace(next, term, signal).catch(ignoreChange));
+    } catch (error) {
+      return { kind: 'refused', error: asKubeError(error).detail };
+    }
+  }
+
+  /** @throws KubeError; the signal's reason */
+  async #replace(next: Candidate, term: Term, signal: AbortSignal): Promise<Hold | undefined> {
+    const { kube, clock, policy, spentBudgets } = this.#deps;
+    const { pod, deadline } = next;
+    const { namespace } = pod.owner;
+    if (deadline?.generation !== undefined && deadline.generation !== this.state?.generation)
+      return { kind: 'changed' };
+    if (deadline && (await policy.stateFor(namespace, [ANNOTATION.approle])) === 'not-in-effect')
+      return { kind: 'no-policy' };
+    if (await isOnTaintedNode(kube, pod)) {
+      this.#onTaintedNodes.set(pod.uid, clock.now() + SLOW_RETRY_MS);
+      return undefined;
+    }
+
+    // A budget would keep a pod with a dead secret for good, although that pod serves nobody for long.
+    const isWorking =
+      isUp(pod, clock.wallClock()) && !(deadline && isDead(deadline, clock.wallClock()));
+    const budgets = isWorking ? await budgetsOf(kube, pod, signal) : [];
+    const spent = budgets.find((one) => !one.allowsDisruption || spentBudgets.has(one.state));
+    if (spent) return { kind: 'budget', budget: spent.name };
+    if (!(await isGuarded(kube, { namespace, name: pod.name }, signal)))
+      return { kind: 'unguarded' };
+    // This comes last, so that any other reason is reported while there is time to act.
+    const lastCall = this.#lastCallOf(next);
+    if (lastCall) return lastCall;
+
+    // The pods can change while the API server answers.
+    const isStillDue =
+      term.isValid(clock.now()) && this.#pods.get(pod.uid) === pod && !this.#findHold(next);
+    if (!isStillDue) return undefined;
+    await this.#delete(next, signal);
+    for (const { state } of budgets) spentBudgets.set(state, true);
+    return undefined;
+  }
+
+  /** Returns a reason to wait that takes no request to find. */
+  #findHold(next: Candidate): Hold | undefined {
+    const { clock, hasVault } = this.#deps;
+    if (this.#isMissedAgain) return { kind: 'missed-again' };
+    if (this.#isEarly(next) && this.#earlyDeletions.allowsAt(clock.now()) > clock.now())
+      return { kind: 'too-often' };
+    const hold = next.deadline
+      ? findExpiryHold(next, this.#all(), this, clock.wallClock())
+      : findHold(next.pod, this.#all(), this, clock.wallClock());
+    // Without Vault, the replacement could not start.
+    return hold ?? (hasVault() ? undefined : { kind: 'no-vault' });
+  }
+
+  #lastCallOf(next: Candidate): Hold | undefined {
+    if (next.deadline && staysUntilLastCall(next, this.#all(), this.#deps.clock.wallClock()))
+      return { kind: 'last-call', at: next.deadline.lastCallAt };
+    return undefined;
+  }
+
+  #isEarly({ pod, deadline }: Candidate): boolean {
+    return (
+      deadline?.isRevoked === true && this.#deps.clock.wallClock() - pod.createdAt < MIN_AGE_MS
+    );
+  }
+
+  /** @throws KubeError; the signal's reason */
+  async #delete(next: Candidate, signal: AbortSignal): Promise<void> {
+    const { kube, clock, onReplace } = this.#deps;
+    const { pod, deadline } = next;
+    const { last: before, state } = this;
+    const at = clock.wallClock();
+    const isSteady = steadyTest(state, at);
+    // This comes first, because the watch can report the replacement before the answer arrives, or the answer can be lost.
+    this.last = {
+      uid: pod.uid,
+      at,
+      wasReady: pod.isReady,
+      steadyPods: this.#all().filter((one) => (one === pod ? one.isReady : isSteady(one))).length,
+      desiredPods: state?.desiredPods ?? 0,
+    };
+    try {
+      await deletePod(kube, pod, signal);
+    } catch (error) {
+      if (!asKubeError(error).retryable) this.last = before;
+      throw error;
+    }
+    if (this.#isEarly(next)) this.#earlyDeletions.take(clock.now());
+    onReplace(deadline ? 'expiring' : 'missed');
+    if (state) reportDeletion(this.#deps, pod, state.object, deadline);
+  }
+
+  #all(): Replica[] {
+    return [...this.#pods.values()];
+  }
+}
+
+/** The missed pods wait in one queue, and the others in one for each revision. */
+function queueOf({ missed, revision }: Replica): string {
+  return missed ? 'missed' : `revision ${revision}`;
+}
+
+function retryDelay({ kind }: Hold): number {
+  if (kind === 'in-progress') return 0;
+  return kind === 'last-call' ? SLOW_RETRY_MS : RETRY_MS;
+}
+
+/** A pod that has changed or is gone needs no report, because the watch brings its new state. */
+function ignoreChange(error: unknown): undefined {
+  if (!['conflict', 'notFound'].includes(asKubeError(error).kind)) throw error;
+}

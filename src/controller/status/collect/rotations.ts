@@ -1,0 +1,24 @@
+/** When the leases and certificates of workloads that ask for rollouts are rotated next, and when they would end. */
+import { lifeOf } from '../../rollouts/rollout-pod.ts';
+import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
+import { type PodFilter, type RotationList, timeText } from '../status.ts';
+import { workloadNameOf } from './workloads.ts';
+
+const MAX_WORKLOADS = 10;
+
+export function listRotations(all: readonly TrackedWorkload[], filter: PodFilter): RotationList {
+  const listed = all
+    .flatMap((workload) => {
+      const name = workloadNameOf(workload);
+      const lives = workload.pods.flatMap((pod) => (!pod.isTerminating && lifeOf(pod)) || []);
+      const [first] = lives.sort((a, b) => a.endsAt - b.endsAt);
+      return first && filter(name) ? { name, ...first } : [];
+    })
+    .sort((a, b) => a.endsAt - b.endsAt);
+  const workloads = listed.slice(0, MAX_WORKLOADS).map(({ name, rotateAt, endsAt }) => ({
+    ...name,
+    due: timeText(rotateAt),
+    ends: timeText(endsAt),
+  }));
+  return { count: listed.length, workloads };
+}
