@@ -138,6 +138,16 @@ test('a pod without a sidecar is told at its start which secret expires, and aga
   assert.equal(code, 1);
 });
 
+test('the doctor accepts a pod that asks only for rollouts of a real Secret', async () => {
+  await plane.request('POST', '/api/v1/namespaces/shop/pods', {
+    metadata: { name: 'consumer', annotations: { 'pod.boostport.com/vault-on-change': 'rollout' } },
+    spec: { containers: [{ name: 'app', image: 'app', envFrom: [{ secretRef: { name: 'db' } }] }] },
+  });
+  const { code, findings } = await examined(home, { args: ['pod', 'shop/consumer'] });
+  assertFinds(findings, /^ok pod\.annotations/);
+  assert.equal(code, 0);
+});
+
 for (const [how, isPushed] of [
   ['finds its app running', false],
   ['answers a push with done', true],

@@ -44,6 +44,8 @@ async function deploy(builder: PodBuilder): Promise<void> {
     { apiVersion, kind: 'ReplicaSet', name: 'web-7d4b9c6f5', controller: true },
   ];
   pod.spec.containers[0].envFrom = [{ secretRef: { name: 'db' } }];
+  const initEnd = pod.status.initContainerStatuses?.[0]?.state.terminated;
+  if (initEnd) initEnd.finishedAt = new Date();
   if (pod.status.phase === 'Running') pod.status.conditions = [{ type: 'Ready', status: 'True' }];
   await create({
     apiVersion,
