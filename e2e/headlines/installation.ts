@@ -21,6 +21,7 @@ import { CONTROLLERS } from '../support/controllers.ts';
 import { eventually } from '../support/eventually.ts';
 import { applyObjects, kubectl } from '../support/kubectl.ts';
 import { type Passage, passage, Reader } from '../support/reader.ts';
+import { CRASHING, REVOKED } from '../support/rotation/ending-leases.ts';
 import { leasePath } from '../support/rotation/rig.ts';
 import { LEASED } from '../support/rotation/under-load.ts';
 import { existingVault, guide, tagImages, uninstall } from '../support/shop.ts';
@@ -34,6 +35,9 @@ export const [FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn(
   passage({ page: 'README.md', heading: 'Install' }),
   'sh',
 );
+
+/** The apps in `shop` that are granted a database role. */
+export const DATABASE_APPS = [LEASED, CRASHING, REVOKED].map(({ name }) => name);
 
 export const DENY_ALL = {
   apiVersion: 'networking.k8s.io/v1',
@@ -86,7 +90,7 @@ export class Installation implements AsyncDisposable {
   async installPushedChart(): Promise<void> {
     const { admin } = this;
     const grants = [
-      { namespaces: ['shop'], read: [leasePath(LEASED.name)] },
+      { namespaces: ['shop'], read: DATABASE_APPS.map(leasePath) },
       { namespaces: ['real'], write: ['pki/issue/real.web'] },
     ];
     admin.writes('access.yaml', stringify({ registry: this.registry, grants }));

@@ -2,25 +2,31 @@
 
 import { after, before, describe, test } from 'node:test';
 import { diagnosed } from '../support/diagnostics.ts';
-import { RotationRig } from '../support/rotation/rig.ts';
-import { LEASED, rotatesRealSecret, rotatesUsers } from '../support/rotation/under-load.ts';
+import {
+  outlivesCrashingRelease,
+  replacesRevokedLease,
+} from '../support/rotation/ending-leases.ts';
+import { BRISK, RotationRig } from '../support/rotation/rig.ts';
+import { rotatesRealSecret, rotatesUsers } from '../support/rotation/under-load.ts';
+import { DATABASE_APPS } from './installation.ts';
 import type { Team } from './team.ts';
 
 export function rotation({ reader, installation }: Team): void {
   let rig: RotationRig;
   before(
     diagnosed(async () => {
-      rig = await RotationRig.attach(reader, installation.vault, [LEASED.name], {
-        leaseSeconds: 180,
-        startSeconds: 2,
-      });
+      rig = await RotationRig.attach(reader, installation.vault, DATABASE_APPS, BRISK);
     }),
   );
   after(() => rig[Symbol.asyncDispose]());
 
-  describe('two replicas fail no request', { concurrency: true }, () => {
-    test('while their database users are rotated, and leave no user', (t) =>
+  describe('two replicas', { concurrency: true }, () => {
+    test('fail no request while their database users are rotated, and leave no user', (t) =>
       rotatesUsers(t, rig, { rounds: 1 }));
-    test('while their real Secret changes', (t) => rotatesRealSecret(t, rig, { rounds: 1 }));
+    test('fail no request while their real Secret changes', (t) =>
+      rotatesRealSecret(t, rig, { rounds: 1 }));
+    test('fail no request for a lifetime of their users behind a crashing release', (t) =>
+      outlivesCrashingRelease(t, rig, 1));
+    test('can both log in again after a lease is revoked', () => replacesRevokedLease(rig));
   });
 }

@@ -7,7 +7,8 @@ import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 import { queryOnce } from './query.ts';
 
-const { PGHOST = '', PGPORT, LOGIN_FILE, START_SECONDS } = process.env;
+const { PGHOST = '', PGPORT, LOGIN_FILE, START_SECONDS, API_KEY } = process.env;
+if (API_KEY === 'typo') process.exit(1);
 
 async function answer(): Promise<string> {
   const { username, password } = LOGIN_FILE

@@ -2,15 +2,16 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
+import { CREATE_SHOP, type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
 import { eventually } from '../eventually.ts';
 import { imageOf } from '../images.ts';
 import { applyObjects, kubectl } from '../kubectl.ts';
 import { readyPods } from '../pods.ts';
-import type { Reader } from '../reader.ts';
-import { installBySetup, SHOP, UPGRADE } from '../shop.ts';
+import { passage, type Reader } from '../reader.ts';
+import { guide, installBySetup, SHOP, UPGRADE } from '../shop.ts';
 import { Load } from './load.ts';
 import { queryOnce } from './query.ts';
 import { LEASE_SECONDS, REFRESH_SECONDS, REPLICAS, START_SECONDS } from './settings.ts';
@@ -22,6 +23,12 @@ export interface App {
   readonly labels?: object;
   readonly env?: readonly object[];
   readonly envFrom?: readonly object[];
+  /** A Deployment by default. */
+  readonly kind?: 'StatefulSet';
+  /** More of the workload's `spec`. */
+  readonly spec?: object;
+  /** With `/`, it is ready only while it can log in. */
+  readonly readinessPath?: string;
 }
 
 export const leasePath = (name: string) => `database/creds/shop.${name}`;
@@ -35,6 +42,11 @@ export function appWithVariables(name: string, path: string, onChange: string): 
     'pod.boostport.com/vault-on-change': onChange,
   };
   return { name, annotations };
+}
+
+/** An app with rollouts, and a database user for each pod. */
+export function appWithLease(name: string): App {
+  return appWithVariables(name, leasePath(name), 'rollout');
 }
 
 /** An app with rollouts that uses the real Secret of its name. */
@@ -56,6 +68,9 @@ interface Pace {
   readonly startSeconds: number;
 }
 
+const SLOW: Pace = { leaseSeconds: LEASE_SECONDS, startSeconds: START_SECONDS };
+export const BRISK: Pace = { leaseSeconds: 180, startSeconds: 2 };
+
 export class RotationRig implements AsyncDisposable {
   readonly pace: Pace;
   readonly #reader: Reader;
@@ -74,17 +89,14 @@ export class RotationRig implements AsyncDisposable {
    * @param reader the administrator of this Vault
    * @param leased the names of the apps that get a database role
    */
-  static async start(reader: Reader, vault: OpenBao, leased: readonly string[]) {
+  static async start(reader: Reader, vault: OpenBao, leased: readonly string[], pace = SLOW) {
     await vault.request('POST', 'sys/mounts/database', { type: 'database' });
     const grants = [{ namespaces: ['shop'], read: leased.map(leasePath) }];
     reader.writes('access.yaml', JSON.stringify({ grants }));
     await kubectl('create', 'namespace', 'shop');
     await installBySetup(reader, '-f access.yaml');
     await reader.typed(`${UPGRADE} --set rollouts.minLifetime=1m`);
-    return await RotationRig.attach(reader, vault, leased, {
-      leaseSeconds: LEASE_SECONDS,
-      startSeconds: START_SECONDS,
-    });
+    return await RotationRig.attach(reader, vault, leased, pace);
   }
 
   /** Like `start`, for an installation that has the namespace `shop`, the database engine and the grants. */
@@ -112,6 +124,20 @@ export class RotationRig implements AsyncDisposable {
     return username;
   }
 
+  /** Gives the app's future users another max TTL than that of the pace. */
+  async setLifetime({ name }: App, seconds: number): Promise<void> {
+    await this.#vault.request('POST', `database/roles/shop.${name}`, { max_ttl: seconds });
+  }
+
+  async revokeOneLease({ name }: App): Promise<void> {
+    const path = leasePath(name);
+    const { data } = await this.#vault.request<{ data: { keys: string[] } }>(
+      'LIST',
+      `sys/leases/lookup/${path}`,
+    );
+    await this.#reader.typed(`vault lease revoke -sync ${path}/${data.keys[0]}`);
+  }
+
   dropUser(username: string): Promise<void> {
     return this.#postgres.run(`DROP USER "${username}";`);
   }
@@ -129,10 +155,14 @@ export class RotationRig implements AsyncDisposable {
     await this.#reader.typed(`helm install secrets ${writerValues(name)} --wait`);
   }
 
-  /** Deploys the app, and returns a load that all of its replicas have answered. */
-  async serve(app: App): Promise<Load> {
+  async deploy(app: App): Promise<void> {
     await applyObjects(...objectsOf(app, this.#postgres.port, this.pace));
     await readyPods('shop', `app=${app.name}`, REPLICAS);
+  }
+
+  /** Deploys the app, and returns a load that all of its replicas have answered. */
+  async serve(app: App): Promise<Load> {
+    await this.deploy(app);
     const address = await kubectl('get', SHOP, `svc/${app.name}`, '-o=jsonpath={.spec.clusterIP}');
     // kube-proxy learns of ready pods a little later, and the requests until then must not count.
     await using trial = new Load(address);
@@ -143,8 +173,14 @@ export class RotationRig implements AsyncDisposable {
   }
 
   /** Waits until the app's pods are gone. */
-  async remove({ name }: App): Promise<void> {
-    await kubectl('delete', SHOP, `deployment/${name}`, `service/${name}`, '--cascade=foreground');
+  async remove({ name, kind }: App): Promise<void> {
+    await kubectl(
+      'delete',
+      SHOP,
+      `${kind ?? 'deployment'}/${name}`,
+      `service/${name}`,
+      '--cascade=foreground',
+    );
   }
 
   [Symbol.asyncDispose]() {
@@ -152,24 +188,18 @@ export class RotationRig implements AsyncDisposable {
   }
 
   async #connectVault(leased: readonly string[]): Promise<void> {
-    const { port, superuser } = this.#postgres;
-    await this.#postgres.run(`CREATE ROLE shop; CREATE TABLE orders AS SELECT 1 AS id;
-      ALTER TABLE orders OWNER TO shop;`);
-    await this.#vault.request('POST', 'database/config/shop', {
-      plugin_name: 'postgresql-database-plugin',
-      allowed_roles: 'shop.*',
-      connection_url: `postgresql://{{username}}:{{password}}@${ADDRESSES.node}:${port}/postgres`,
-      ...superuser,
-    });
-    for (const name of leased) {
-      await this.#vault.request('POST', `database/roles/shop.${name}`, {
-        db_name: 'shop',
-        // A lease that is not extended ends before its rollout is due.
-        default_ttl: this.pace.leaseSeconds / 2,
-        max_ttl: this.pace.leaseSeconds,
-        creation_statements: `CREATE USER "{{name}}" PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' IN ROLE shop;`,
-      });
-    }
+    const { port, admin } = this.#postgres;
+    const { leaseSeconds } = this.pace;
+    await this.#postgres.run(CREATE_SHOP);
+    const commands = commandsIn(passage(guide('how-to/database', 'Connect Vault to the database')))
+      .replace('vault secrets enable database', '')
+      // A lease that is not extended ends before its rollout is due.
+      .replace('=1h max_ttl=24h', `=${leaseSeconds / 2} max_ttl=${leaseSeconds}`)
+      .replace(/^vault write database\/roles.*/ms, (role) =>
+        leased.map((name) => role.replaceAll('shop.web', `shop.${name}`)).join(''),
+      );
+    await this.#reader.typed(`PGHOST=${ADDRESSES.node} PGPORT=${port} PGDATABASE=postgres
+      PGUSER=${admin.username} PGPASSWORD=${admin.password}\n${commands}`);
   }
 }
 
@@ -181,7 +211,7 @@ function allAnswer({ answers }: Load) {
 }
 
 function objectsOf(
-  { name, annotations, labels, env = [], envFrom }: App,
+  { name, annotations, labels, env = [], envFrom, kind, spec, readinessPath = '/ready' }: App,
   port: number,
   pace: Pace,
 ): object[] {
@@ -199,7 +229,7 @@ function objectsOf(
     volumeMounts: [{ name: 'code', mountPath: '/code' }],
     // `restart` spreads its restarts over ten times the 30 s that this probe allows.
     startupProbe: { ...probe, failureThreshold: 15 },
-    readinessProbe: probe,
+    readinessProbe: { ...probe, httpGet: { ...probe.httpGet, path: readinessPath } },
     // A pod that is being deleted gets requests until kube-proxy has heard of it.
     lifecycle: { preStop: { sleep: { seconds: 5 } } },
   };
@@ -208,10 +238,10 @@ function objectsOf(
     metadata: { labels: { ...selector, ...labels }, annotations },
     spec: { containers: [container], volumes: [{ name: 'code', configMap: { name: 'app' } }] },
   };
-  const deployment = { replicas: REPLICAS, selector: { matchLabels: selector }, template };
+  const workload = { replicas: REPLICAS, selector: { matchLabels: selector }, template, ...spec };
   const service = { selector, ports: [{ port: 80, targetPort: 8080 }] };
   return [
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: deployment },
+    { apiVersion: 'apps/v1', kind: kind ?? 'Deployment', metadata, spec: workload },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: service },
   ];
 }

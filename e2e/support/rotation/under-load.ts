@@ -7,16 +7,10 @@ import { eventually } from '../eventually.ts';
 import { kubectl, kubectlJson } from '../kubectl.ts';
 import { SHOP } from '../shop.ts';
 import type { Load } from './load.ts';
-import {
-  type App,
-  appWithRealSecret,
-  appWithVariables,
-  leasePath,
-  type RotationRig,
-} from './rig.ts';
+import { type App, appWithLease, appWithRealSecret, type RotationRig } from './rig.ts';
 import { LEASE_SECONDS, REPLICAS } from './settings.ts';
 
-export const LEASED = appWithVariables('leased', leasePath('leased'), 'rollout');
+export const LEASED = appWithLease('leased');
 const COPIED = appWithRealSecret('copied');
 
 interface Plan {

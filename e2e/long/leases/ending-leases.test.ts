@@ -1,0 +1,130 @@
+/** Database users end while no rollout can replace them, on a real PostgreSQL and with the default interval. The tests run side by side. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, test } from 'node:test';
+import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { eventsIn } from '../../support/events.ts';
+import { kubectl } from '../../support/kubectl.ts';
+import { isOwnCluster } from '../../support/own-cluster.ts';
+import { isReady, podsOf } from '../../support/pods.ts';
+import { Reader } from '../../support/reader.ts';
+import { HELD_BACK, stuckOn } from '../../support/rollout-advice.ts';
+import {
+  CRASHING,
+  eventOf,
+  hasCrashed,
+  outlivesCrashingRelease,
+  outlivesUsers,
+  REVOKED,
+  recovers,
+  servesFor,
+  untilPods,
+} from '../../support/rotation/ending-leases.ts';
+import {
+  type App,
+  appWithLease,
+  BRISK,
+  leasePath,
+  RotationRig,
+} from '../../support/rotation/rig.ts';
+import { REPLICAS } from '../../support/rotation/settings.ts';
+import { environmentOf, existingVault, guide, SHOP, uninstall } from '../../support/shop.ts';
+
+const PAUSED = appWithLease('paused');
+const RECREATED: App = { ...appWithLease('recreated'), spec: { strategy: { type: 'Recreate' } } };
+const STATEFUL: App = { ...appWithLease('stateful'), kind: 'StatefulSet', readinessPath: '/' };
+const UNDONE = appWithLease('undone');
+const WEB = appWithLease('web');
+
+const reader = new Reader();
+afterEach(reportIfFailed);
+let vault: OpenBao;
+let rig: RotationRig;
+
+describe('two replicas with a database user each', {
+  concurrency: true,
+  skip: !isOwnCluster() && 'runs programs on the node',
+}, () => {
+  before(
+    diagnosed(async () => {
+      const apps = [CRASHING, PAUSED, RECREATED, REVOKED, STATEFUL, UNDONE, WEB];
+      vault = await existingVault(reader);
+      rig = await RotationRig.start(
+        reader,
+        vault,
+        apps.map(({ name }) => name),
+        BRISK,
+      );
+    }),
+  );
+  after(async () => {
+    await uninstall(reader);
+    await Promise.all([vault[Symbol.asyncDispose](), rig[Symbol.asyncDispose]()]);
+  });
+
+  test('recover from a restore of the database by the guide’s command', () =>
+    recovers(rig, WEB, async () => {
+      await dropUsers(WEB);
+      await reader.types(guide('how-to/database', 'If you restore the database'));
+    }));
+
+  test('recover from a revoked lease while their Deployment is paused', () =>
+    recovers(rig, REVOKED, async () => {
+      await pause(REVOKED);
+      await rig.revokeOneLease(REVOKED);
+    }));
+
+  test('recover from revoked leases in a StatefulSet whose readiness needs the database', () =>
+    recovers(rig, STATEFUL, async () => {
+      // The users go first, so that the leader can't act while a pod is still ready.
+      await dropUsers(STATEFUL);
+      await untilPods(STATEFUL, 'no pod is ready', (pods) => !pods.some(isReady));
+      await reader.typed(`vault lease revoke -sync -prefix ${leasePath(STATEFUL.name)}`);
+    }));
+
+  test('fail no request while their Deployment is paused', (t) =>
+    outlivesUsers(t, rig, PAUSED, 1, () => pause(PAUSED)));
+
+  test('fail no request with the strategy Recreate', (t) => outlivesUsers(t, rig, RECREATED, 1));
+
+  test('keep a wrong value undone when their users are rotated', async (t) => {
+    const [secret, key] = ['secret/apps/shop/api', 'pod.boostport.com/vault-env'];
+    const env = `${UNDONE.annotations[key]}\nAPI_KEY = ${secret}#key`;
+    // The undo must come before the rotation is due.
+    const lifetime = 2 * rig.pace.leaseSeconds;
+    await rig.setLifetime(UNDONE, lifetime);
+    await reader.typed(`vault kv put ${secret} key=good`);
+    await using load = await rig.serve({
+      ...UNDONE,
+      annotations: { ...UNDONE.annotations, [key]: env },
+    });
+    await reader.typed(`vault kv put ${secret} key=typo`);
+    await eventOf(UNDONE, stuckOn(2));
+    await kubectl('rollout', 'undo', SHOP, 'deployment/undone');
+    await eventOf(UNDONE, HELD_BACK);
+    await untilPods(UNDONE, 'the crashing pod is gone', (pods) => !pods.some(hasCrashed));
+    assert.equal(load.users().length, REPLICAS);
+
+    await servesFor(t, load, lifetime);
+    for (const pod of await podsOf('shop', 'app=undone')) {
+      assert.equal((await environmentOf(pod)).API_KEY, 'good');
+    }
+    // The first pods, the one with the wrong value, and the replacements. So none has come and gone in between.
+    const created = (await eventsIn('shop', 'reason=SuccessfulCreate')).filter((event) =>
+      event.includes(' undone-'),
+    );
+    assert.equal(created.length, REPLICAS + 1 + REPLICAS, created.join('\n'));
+    await rig.remove(UNDONE);
+  });
+
+  test('fail no request in three lifetimes behind a crashing release', (t) =>
+    outlivesCrashingRelease(t, rig, 3));
+});
+
+function pause({ name }: App): Promise<string> {
+  return kubectl('rollout', 'pause', SHOP, `deployment/${name}`);
+}
+
+async function dropUsers(app: App): Promise<void> {
+  for (const user of await rig.usersOf(app)) await rig.dropUser(user);
+}
