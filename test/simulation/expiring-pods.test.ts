@@ -111,6 +111,16 @@ const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
     },
     ofExpiring('other-release'),
   ],
+  'a release that OnDelete holds back, along with a rotation': [
+    { kind: 'StatefulSet', ...ON_DELETE },
+    (web) => web.setTemplate({ release: 'next', versionsAnnotation: 'lease' }),
+    ofExpiring('other-release'),
+  ],
+  'a StatefulSet that has a pod on a lost node': [
+    { kind: 'StatefulSet', replicas: 3 },
+    (web) => web.loseNodeOf(),
+    /describe pod web-1$/,
+  ],
   'a DaemonSet with a wrong value': [
     { kind: 'DaemonSet' },
     writeWrongValue,
@@ -134,6 +144,17 @@ const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
     PAUSED,
     setInWorld({ budgets: [NO_DISRUPTION] }),
     /PodDisruptionBudget web .* delete pod web-1$/,
+  ],
+  'a spent budget, and a new pod of a release that never starts': [
+    {},
+    async (web, world) => {
+      world.budgets = [NO_DISRUPTION];
+      web.hasNoNode = true;
+      web.deploy('next');
+      await world.passes(LIFE - 100 - 8 * 60 - 10);
+      web.evict(web.pods.at(-1));
+    },
+    /PodDisruptionBudget web/,
   ],
   'a missing guard': [
     { replicas: 1 },
@@ -168,6 +189,32 @@ test('a replacement that gets no node, no quota or no user costs one pod, whoeve
     }
     assert.deepEqual([world.deleted.length, world.problemOf(web)?.isStranded], [1, true]);
   }
+});
+
+test("if a broken release takes a deleted pod's room, the next pod makes room when its lease ends", async () => {
+  const { world, web, working } = await aLeasedWorkload();
+  web.room = 2;
+  web.deploy('broken');
+  await world.passes(LIFE - 100 + 30);
+  assert.equal(working().length, 1);
+});
+
+test('a lost pod keeps those with dead leases only if their StatefulSet would not recreate them', async () => {
+  for (const [podManagementPolicy, count] of Object.entries({ OrderedReady: 0, Parallel: 2 })) {
+    const spec = { podManagementPolicy };
+    const { world, web, kv } = await aLeasedWorkload({ kind: 'StatefulSet', replicas: 3, spec });
+    web.loseNodeOf();
+    kv.leases.clear();
+    await world.passes(400);
+    assert.equal(world.deleted.length, count, podManagementPolicy);
+  }
+});
+
+test('with a short lease, a new pod that is stuck is named before the end', async () => {
+  const { world, kv, assertStranded } = await aLeasedWorkload({ leaseSeconds: 300, ...PAUSED });
+  kv.isDatabaseDown = true;
+  await world.passes(180);
+  assertStranded(ofMissed('not-ready'));
 });
 
 test("a budget doesn't keep a pod whose lease is dead", async () => {

@@ -14,6 +14,7 @@ import {
   isUp,
   PATIENCE_MS,
   steadyTest,
+  type WorkloadState,
 } from './next-step.ts';
 import { JOB, type Replica } from './replica.ts';
 
@@ -66,7 +67,9 @@ export function findExpiryHold(
   now: number,
 ): Hold | undefined {
   const { pod: next, deadline } = expiring;
-  const { last, state } = history;
+  const { state } = history;
+  const isStale = isDead(deadline, now) && now - (history.last?.at ?? 0) >= PATIENCE_MS;
+  const last = isStale ? undefined : history.last;
   // A workload that has been scaled down since the last deletion owes no replacement.
   const isOwed =
     last && now - last.at < ESTABLISHED_MS && last.desiredPods <= (state?.desiredPods ?? 0);
@@ -75,8 +78,12 @@ export function findExpiryHold(
   // An earlier leader, or a rollout, may have deleted such a pod.
   if (!last && pods.some((pod) => isEnding(pod, now))) return { kind: 'in-progress' };
 
-  const awaited = findAwaited(expiring, pods, history, now);
-  if (awaited) return awaitPod(awaited, now);
+  const awaited =
+    findAwaited(expiring, pods, { last, state }, now) ??
+    findMissingMember(expiring, pods, state, now);
+  if (awaited && isEnding(awaited, now)) return { kind: 'in-progress' };
+  // A short lease would end before the usual patience does.
+  if (awaited) return awaitPod(awaited, now, deadline.endsAt - deadline.lastCallAt);
   const mayWait = isServing(expiring, now) && !isDead(deadline, now);
   return mayWait && state?.lacksPods ? { kind: 'no-replacement' } : undefined;
 }
@@ -92,13 +99,12 @@ function findAwaited(
   const others = pods.filter((pod) => pod !== next && !pod.endsAt);
   const isSteady = steadyTest(state, now);
   const isEqual = (pod: Replica) => deadline.equalRevisions.includes(pod.revision);
-  const isSecretDead = isDead(deadline, now);
   // A pod that fails says nothing about new pods if a later one works.
   const since = others
     .filter((pod) => isEqual(pod) && isSteady(pod))
     .reduce(
       (latest, { createdAt }) => Math.max(latest, createdAt),
-      Math.max(next.createdAt + 1, isSecretDead ? now - PATIENCE_MS : 0),
+      Math.max(next.createdAt + 1, isDead(deadline, now) ? now - PATIENCE_MS : 0),
     );
   const isTrial = (pod: Replica) => isEqual(pod) && pod.createdAt >= since;
   const isReplacement = (pod: Replica) => pod.uid === last?.replacedBy;
@@ -112,14 +118,29 @@ function findAwaited(
   return others.find((pod) => {
     if (isSteady(pod)) return false;
     if (isReplacement(pod) && !hasRecovered) return true;
-    // A StatefulSet may need its quorum, and recreates no pod until those before it are ready.
-    if (next.owner.kind === 'StatefulSet' && (!isSecretDead || byName(pod.name, next.name) < 0))
-      return true;
     if (pod.hasNode) return isTrial(pod);
     // A pending pod may only need the room of the next one, unless it is itself the replacement of a deleted pod.
     const mayBeReplacement = pod.revision === next.revision && pod.createdAt >= deadline.replaceAt;
     return isTrial(pod) && mayBeReplacement && !(hasRecovered && last.wasReady);
   });
+}
+
+/**
+ * A StatefulSet may need its quorum, and an ordered one recreates no pod until those before it are ready. A terminating
+ * pod counts too, because it has no replacement until it is gone, which never happens on a lost node.
+ */
+function findMissingMember(
+  expiring: ExpiringPod,
+  pods: readonly Replica[],
+  state: WorkloadState | undefined,
+  now: number,
+): Replica | undefined {
+  const { pod: next, deadline } = expiring;
+  if (next.owner.kind !== 'StatefulSet' || !isServing(expiring, now)) return undefined;
+  const isSteady = steadyTest(state, now);
+  const isNeeded = ({ name }: Replica) =>
+    !isDead(deadline, now) || (state?.isParallel === false && byName(name, next.name) < 0);
+  return pods.find((pod) => pod !== next && !isSteady(pod) && isNeeded(pod));
 }
 
 /** An app's only pod leaves a gap, and someone may still repair its rollout. So it stays for as long as is safe. */

@@ -16,6 +16,7 @@ import type {
   List,
   ObjectMeta,
   PodDisruptionBudget,
+  StatefulSet,
 } from '../../shared/wire/kubernetes.ts';
 import type { WorkloadState } from './next-step.ts';
 import { JOB, type Replica } from './replica.ts';
@@ -114,7 +115,7 @@ export async function isOnTaintedNode(kube: Kube, { daemon }: Replica): Promise<
 /** Has the fields of all kinds. */
 interface Workload {
   readonly metadata?: ObjectMeta;
-  readonly spec?: Partial<Deployment['spec'] & Job['spec']>;
+  readonly spec?: Partial<Deployment['spec'] & StatefulSet['spec'] & Job['spec']>;
   readonly status?: Partial<Deployment['status'] & DaemonSet['status'] & Job['status']>;
 }
 
@@ -145,6 +146,7 @@ export async function readWorkload(
     lacksPods: (status.replicas ?? status.currentNumberScheduled ?? 0) < desired,
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
     isLastAttempt: (status.failed ?? 0) >= retries,
+    isParallel: spec.podManagementPolicy === 'Parallel',
     canSurge:
       spec.strategy?.type === 'RollingUpdate' &&
       !spec.paused &&

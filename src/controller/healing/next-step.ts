@@ -18,6 +18,8 @@ export interface WorkloadState {
   readonly isLastAttempt: boolean;
   /** A restart of the workload starts a new pod before it stops an old one. */
   readonly canSurge: boolean;
+  /** It is a StatefulSet that creates a pod without waiting for those before it. */
+  readonly isParallel: boolean;
 }
 
 /** The last pod that this controller has deleted in a workload. */
@@ -36,7 +38,7 @@ export interface Deletion {
 
 export interface History {
   readonly last?: Deletion | undefined;
-  readonly state?: WorkloadState;
+  readonly state?: WorkloadState | undefined;
 }
 
 /** Why a pod is not deleted now. */
@@ -133,8 +135,12 @@ export function awaitLastDeletion(next: Replica, last: Deletion, now: number): H
   return undefined;
 }
 
-export function awaitPod({ name, isReady, endsAt, createdAt }: Replica, now: number): Hold {
-  const isLate = !(isReady && !endsAt) && now - createdAt >= PATIENCE_MS;
+export function awaitPod(
+  { name, isReady, endsAt, createdAt }: Replica,
+  now: number,
+  patienceMs = PATIENCE_MS,
+): Hold {
+  const isLate = !(isReady && !endsAt) && now - createdAt >= patienceMs;
   return isLate ? { kind: 'not-ready', pod: name } : { kind: 'in-progress' };
 }
 

@@ -50,6 +50,8 @@ interface ModelledPod {
   stateSince: number;
   restarts: number;
   refreshAt?: string | undefined;
+  /** When the pod was evicted from a lost node, where it never ends. */
+  lostAt?: number;
 }
 
 export interface ModelDeps {
@@ -190,6 +192,11 @@ export class ModelWorkload {
     if (this.spec.kind === 'Deployment' && !this.isOverQuota) this.addPod(pod.template);
   }
 
+  loseNodeOf(pod = this.pods[0] ?? assert.fail()): void {
+    pod.lostAt = this.#now();
+    this.#setState(pod, 'starting');
+  }
+
   /** All init containers run again. */
   reboot(): void {
     for (const pod of this.pods) {
@@ -228,7 +235,7 @@ export class ModelWorkload {
     const free = Math.max(0, (this.room ?? 0) - this.pods.length + pending.length);
     for (const pod of pending.slice(0, free))
       Object.assign(pod, { state: 'starting', startedAt: this.#now() });
-    for (const pod of this.pods) this.#runContainers(pod);
+    for (const pod of this.pods) if (pod.lostAt === undefined) this.#runContainers(pod);
     this.replacePods();
   }
 
@@ -302,6 +309,7 @@ export class ModelWorkload {
     return {
       metadata: {
         ...{ uid: `${namespace}/${name}`, namespace, name, creationTimestamp: iso(createdAt) },
+        deletionTimestamp: pod.lostAt && iso(pod.lostAt),
         labels: {
           [kind === 'Deployment' ? 'pod-template-hash' : 'controller-revision-hash']:
             kind === 'Pod' ? undefined : hash,

@@ -74,9 +74,14 @@ export function findDeadlines(
   const { progress } = status;
   const isQueued = progress.state === 'waiting' && progress.reason === 'turn';
   const isAboutToStart = progress.state === 'due' || (isQueued && status.changes.some(isRotation));
-  const lastProgressAt = pods
-    .filter(({ revision }) => revision === current?.hash && !current.hasFailed)
-    .reduce((latest, { createdAt }) => Math.max(latest, createdAt), templateChangedAt);
+  const newPods = pods.filter(({ revision }) => revision === current?.hash && !current.hasFailed);
+  // Until a new pod is ready, another one is only another attempt, as with a mistyped image. But a leader that has not
+  // seen the template change has only the pods to go by.
+  const showsProgress = newPods.some(isReady) || templateChangedAt === 0;
+  const lastProgressAt = (showsProgress ? newPods : []).reduce(
+    (latest, { createdAt }) => Math.max(latest, createdAt),
+    templateChangedAt,
+  );
 
   for (const pod of due) {
     const life = lifeOf(pod);

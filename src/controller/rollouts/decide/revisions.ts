@@ -118,8 +118,10 @@ function withCurrentLast(
     .filter((hash) => !previous.some((known) => known.hash === hash))
     .slice(-MAX_REVISIONS)
     .map((hash): Revision => {
-      // Pods with another annotation are being replaced by a rollout of ours, which has changed nothing else.
-      const digests = { template: '', release: hasAnnotation(hash) ? '' : release };
+      // Pods with another annotation are being replaced by a rollout of ours, which has changed nothing else. But a
+      // template that is kept from the pods may have gathered any number of changes.
+      const isWithheld = facts.blockedBy === 'on-delete' || facts.blockedBy === 'partition';
+      const digests = { template: '', release: hasAnnotation(hash) || isWithheld ? '' : release };
       return {
         hash,
         ...digests,

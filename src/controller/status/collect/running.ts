@@ -1,6 +1,7 @@
 /** The findings about running pods, as the status shows them. */
+import { commandsIn } from '../../../shared/base/advice.ts';
 import type { Findings } from '../../freshness/checker.ts';
-import type { Impact } from '../../freshness/problems.ts';
+import type { Impact, PodProblem } from '../../freshness/problems.ts';
 import { counted } from '../describe.ts';
 import { type Severity, type SurveyState, timeText } from '../status.ts';
 import type { ListedPod } from './causes.ts';
@@ -27,15 +28,25 @@ export function listRunning(findings: Findings | undefined, isLeader: boolean): 
   for (const { pod, problems } of findings.podsWithProblems) {
     const { namespace, name, role } = pod;
     const podName = { namespace, name, role };
-    for (const { reason, impact, names, message, remedy, time, isOverdue } of problems) {
+    for (const problem of problems) {
+      const { reason, impact, message, remedy, time, isOverdue } = problem;
       // An overdue renewal counts as a problem before the end, unless the app may take care of it.
       const isProblem = isOverdue && reason !== 'token-not-renewed';
       const severity = isProblem ? 'problem' : SEVERITY[impact];
-      const cause = { reason, severity, about: names, message, remedy };
+      const cause = { reason, severity, about: subjectOf(problem), message, remedy };
       (isOverdue ? expiring : stale).push({ pod: podName, cause, time });
     }
   }
   return { expiring, stale, survey: surveyOf(findings) };
+}
+
+/** The remedy of a stranded pod says what is in its way. Its commands name the pod, so they must not split a group. */
+function subjectOf({ names, remedy, isStranded }: PodProblem): string {
+  if (!isStranded) return names;
+  return commandsIn(remedy).reduce(
+    (text, command) => text.replace(command, ''),
+    `${names} ${String(remedy)}`,
+  );
 }
 
 function surveyOf({ checkedAt, notYetPolled, unchecked }: Findings): SurveyState {

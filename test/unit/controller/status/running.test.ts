@@ -9,6 +9,7 @@ import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
 import { listRunning } from '../../../../src/controller/status/collect/running.ts';
 import { headline, runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
 import type { Status } from '../../../../src/controller/status/status.ts';
+import { advise, runnable } from '../../../../src/shared/base/advice.ts';
 import type { ProblemReason } from '../../../../src/shared/wire/secret-problem.ts';
 import { messageFor } from '../../../support/messages.ts';
 import { aStatus, NOW } from '../../../support/status.ts';
@@ -63,4 +64,20 @@ test('running pods are listed by severity, each with its remedy and its time', (
   for (const [at, cause] of ['secret-renewal-failing', 'denied', 'variable-expires'].entries()) {
     assert.match(titles[at] ?? '', messageFor('VaultSecretStale', cause));
   }
+});
+
+test('pods that cannot be replaced share a group only if the same thing is in their way', () => {
+  const podsWithProblems = ['a budget', 'a release', 'a budget'].map((obstacle, index) => {
+    const name = `web-${index}`;
+    const remedy = advise`fix ${obstacle}, or run: ${runnable(`kubectl delete pod ${name}`)}`;
+    const cause = { reason: 'revoked', impact: 'broken', names: 'DB_USER', message: '' } as const;
+    const problems = [{ ...cause, remedy, time: at, isStranded: true }];
+    return { pod: { ...POD, ...STATE, name }, problems };
+  });
+  const findings = { podsWithProblems, unchecked: 0, notYetPolled: 0, checkedAt: at };
+  const { groups } = groupPods(listRunning(findings, true).stale);
+  assert.deepEqual(
+    groups.map(({ count }) => count),
+    [2, 1],
+  );
 });
