@@ -1,5 +1,6 @@
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import { refreshDelayMs } from '../pod/credential/renewal.ts';
+import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
 import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
@@ -50,7 +51,7 @@ export class EntryKeeper {
     this.problems = new EntryProblems(deps);
     this.#deps = deps;
     this.#entry = entry;
-    this.#sources = parseSources(entry);
+    this.#sources = parseSources(entry, ownFolderOf(deps.environment));
     const paths = this.#sources instanceof InitError ? [] : pathsIn(this.#sources);
     this.#secrets = entry.namespaces.map((one) => new KeptSecret(deps, one, entry, paths));
     this.#unwritten = new Set(this.#secrets);

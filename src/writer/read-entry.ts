@@ -11,7 +11,7 @@ import type { Content } from './kept-secret.ts';
 import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
-import { type Source, unusable } from './sources.ts';
+import { pathsIn, type Source, unusable } from './sources.ts';
 import { styleOf } from './value-style.ts';
 
 interface ReadDeps extends Omit<OutputDeps, 'plan'> {
@@ -55,7 +55,8 @@ export async function readEntry(
   for (const key of kept?.note.issued ?? []) set(key, kept?.data[key] ?? '', true);
   for (const [key, value] of Object.entries(entry.constants)) set(key, toBase64(value), false);
 
-  const isSpelledOut = (path: string) => sources.some(({ text }) => text.includes(path));
+  const isSpelledOut = (path: string) =>
+    pathsIn(sources).includes(path) || sources.some(({ text }) => text.includes(path));
   const note = {
     entry: digestOf(entry),
     keyCount: data.size,

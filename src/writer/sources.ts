@@ -1,5 +1,6 @@
 /** Parses the sources of an entry: the paths and templates in `from`, `keys` and `binaryKeys`. */
 import { LineError, parseLine } from '../pod/secrets/plan/grammar.ts';
+import { withFullPaths } from '../pod/secrets/plan/own-folder.ts';
 import { secretsRequestedBy } from '../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../pod/secrets/plan/planned-file.ts';
 import { splitCertificate } from '../pod/secrets/plan/split-certificate.ts';
@@ -16,14 +17,21 @@ export interface Source {
   readonly file: PlannedFile;
 }
 
-/** Returns the sources in the order in which they override each other, or the entry's first mistake. */
-export function parseSources(entry: Entry): readonly Source[] | InitError {
+/**
+ * Returns the sources in the order in which they override each other, or the entry's first mistake.
+ * @param folder what `./` stands for: the folder of the writer's own namespace
+ */
+export function parseSources(
+  entry: Entry,
+  folder: string | undefined,
+): readonly Source[] | InitError {
   const { from, keys, binaryKeys } = entry;
+  const context = { entry, folder };
   try {
     const sources = [
-      ...from.map((text) => parseSource(entry, undefined, text)),
-      ...Object.entries(keys).map(([key, text]) => parseSource(entry, key, text)),
-      ...Object.entries(binaryKeys).map(([key, text]) => parseSource(entry, key, text, 'base64')),
+      ...from.map((text) => parseSource(context, undefined, text)),
+      ...Object.entries(keys).map(([key, text]) => parseSource(context, key, text)),
+      ...Object.entries(binaryKeys).map(([key, text]) => parseSource(context, key, text, 'base64')),
     ];
     const problem = splitCertificate(sources.map(({ file }) => file));
     return problem === undefined ? sources : unusable(problem);
@@ -40,16 +48,23 @@ export function pathsIn(sources: readonly Source[]): string[] {
 }
 
 /** @param text the right side of a line of vault-secrets, or a template of any length */
-function parseSource(entry: Entry, key: string | undefined, text: string, option = ''): Source {
+function parseSource(
+  { entry, folder }: { readonly entry: Entry; readonly folder: string | undefined },
+  key: string | undefined,
+  text: string,
+  option = '',
+): Source {
   const name = key ?? 'from';
   const { format, noValue } = styleOf(entry);
   try {
     const isTemplate = text.includes('{{') && option === '';
     const line = isTemplate ? undefined : parseLine(`key [${option}] = ${text}`, '{{', []).source;
-    const source: PlannedFile['source'] =
+    const source = withFullPaths(
       line?.kind === 'secret'
         ? { ...line, format }
-        : { kind: 'template', template: { ...parseTemplate(text), noValue } };
+        : { kind: 'template', template: { ...parseTemplate(text), noValue } },
+      folder,
+    );
     const reference = { name, optional: false };
     return { key, text, file: { path: name, mode: undefined, source, reference } };
   } catch (error) {

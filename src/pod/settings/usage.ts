@@ -19,7 +19,7 @@ The login, one of:
 For the last two, which need VAULT_ADDR:
   VAULT_LOGIN_MOUNT    where the Kubernetes or JWT auth method is mounted (kubernetes)
   VAULT_LOGIN_TOKEN_FILE  the service account token (/var/run/secrets/kubernetes.io/serviceaccount/token)
-  VAULT_KV_FOLDER      VAULT_ROLE_ID_LOGIN: the folders' parent, or a path with {namespace}, for messages (none)
+  VAULT_KV_FOLDER      the folders' parent, or a path with {namespace}, for paths that begin with ./ (none)
 General settings (defaults in parentheses; "NAME:" means that a setting applies only with NAME):
   CREDENTIALS_PATH     directory for the credential files (/var/run/secrets/boostport.com)
   CREDENTIALS_MODE     the files' octal mode, at most 0664 and readable by the owner (0444)

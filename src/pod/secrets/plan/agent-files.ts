@@ -1,9 +1,9 @@
 /** Supports pods that are annotated for HashiCorp's Vault Agent Injector, by writing the files that it would write. */
-import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { type Environment, parseBoolean } from '../../../shared/base/user-text.ts';
 import { isFileName, type SecretFile } from './grammar.ts';
+import type { Volumes } from './volumes.ts';
 
 /**
  * Returns the folder under which the admission policy mounts the volumes that Vault Agent would have. Each volume is
@@ -20,10 +20,10 @@ export function agentRootOf(annotationsPath: string): string {
  */
 export function usesPlainFiles(
   annotationsPath: string,
-  environment: Environment,
+  { environment, volumes }: { readonly environment: Environment; readonly volumes: Volumes },
   keepRenewing: boolean,
 ): boolean {
-  const hasAgentAnnotations = existsSync(join(annotationsPath, 'vault.hashicorp.com'));
+  const hasAgentAnnotations = volumes.has(join(annotationsPath, 'vault.hashicorp.com'));
   const usesKubernetesAuth = Boolean(environment['VAULT_ROLE']) && !environment['VAULT_ROLE_ID'];
   return hasAgentAnnotations && (usesKubernetesAuth || !keepRenewing);
 }

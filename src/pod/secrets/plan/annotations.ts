@@ -3,7 +3,6 @@
  * the Vault Agent Injector.
  */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../../../shared/base/user-text.ts';
@@ -12,9 +11,17 @@ import type { Mistake } from '../../../shared/wire/mistakes.ts';
 import { agentFiles, agentRootOf } from './agent-files.ts';
 import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
+import type { Volumes } from './volumes.ts';
 
 /** Reports a problem in the pod's settings. `origin` names the environment variable or annotation that has it. */
 export type ReportProblem = (origin: string, problem: string, mistake?: Mistake) => void;
+
+/** What a plan is made from, and where its problems go. */
+export interface PlanDeps {
+  readonly environment: Environment;
+  readonly volumes: Volumes;
+  readonly report: ReportProblem;
+}
 
 /** Maps the names of annotations, without their prefix, to their values. */
 type Annotations = ReadonlyMap<string, string>;
@@ -32,11 +39,10 @@ export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
  */
 export function readAnnotations(
   folder: string,
-  environment: Environment,
-  report: ReportProblem,
+  { environment, volumes, report }: PlanDeps,
 ): Record<'files' | 'variables' | 'definitions', readonly SecretFile[]> {
-  const ownAnnotations = readAnnotationFolder(join(folder, 'pod.boostport.com'));
-  const agentAnnotations = readAnnotationFolder(join(folder, 'vault.hashicorp.com'));
+  const ownAnnotations = readAnnotationFolder(volumes, join(folder, 'pod.boostport.com'));
+  const agentAnnotations = readAnnotationFolder(volumes, join(folder, 'vault.hashicorp.com'));
   const hasOtherSecrets = environment['TEMPLATES_PATH'] || environment['SECRET_REFERENCES'];
   if (ownAnnotations.size + agentAnnotations.size === 0 && !hasOtherSecrets)
     report('ANNOTATIONS_PATH', 'names a folder without annotations');
@@ -52,15 +58,15 @@ export function readAnnotations(
   };
   const variables = parseOwnAnnotation('vault-env');
   const readTemplate = (path: string) =>
-    decodeUnicode(readFileSync(join(agentRootOf(folder), path)));
+    decodeUnicode(volumes.read(join(agentRootOf(folder), path)));
   const injectorFiles = agentFiles(agentAnnotations, readTemplate, report);
   const files = [...parseOwnAnnotation('vault-secrets'), ...injectorFiles];
   return { files, variables, definitions: parseOwnAnnotation('vault-as-secret') };
 }
 
-function readAnnotationFolder(folder: string): Annotations {
-  const names = existsSync(folder) ? readdirSync(folder) : [];
-  return new Map(names.map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+function readAnnotationFolder(volumes: Volumes, folder: string): Annotations {
+  const names = volumes.has(folder) ? volumes.list(folder) : [];
+  return new Map(names.map((name) => [name, volumes.read(join(folder, name)).toString()]));
 }
 
 function parseAnnotation(

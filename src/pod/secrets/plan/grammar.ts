@@ -9,6 +9,7 @@ import type { Mistake } from '../../../shared/wire/mistakes.ts';
 import { EXAMPLE_FOLDER } from '../../../shared/wire/namespace-folder.ts';
 import { isAllowedMode } from '../../settings/variables.ts';
 import {
+  isRelative,
   looksLikeKv,
   type RequestedSecret,
   requestProblem,
@@ -261,6 +262,7 @@ function parseSource(
 
 function parseArguments(path: string, words: readonly string[]): SecretRequest['args'] {
   if (words.length === 0) return undefined;
+  if (isRelative(path) && words.includes('=')) throw new LineError(FOLDED_MESSAGE);
   const pairs = words.map((word) => {
     const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
     if (name === undefined) {

@@ -1,4 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
@@ -11,15 +10,18 @@ import { parseTemplate, TemplateError } from '../template/template.ts';
 import { agentRootOf, usesPlainFiles } from './agent-files.ts';
 import {
   KUBELET_ENV_FILE,
+  type PlanDeps,
   RESERVED_FILES,
   type ReportProblem,
   readAnnotations,
 } from './annotations.ts';
 import { fileProblem, overlap, parseSecrets, type SecretFile } from './grammar.ts';
+import { ownFolderOf, withFullPaths } from './own-folder.ts';
 import { NO_REFERENCES, type PlannedReferences, planReferences } from './plan-references.ts';
 import type { PlannedFile } from './planned-file.ts';
 import { parseRestartableContainers, type RestartableContainer } from './restartable-containers.ts';
 import { splitCertificate } from './split-certificate.ts';
+import { MOUNTED_VOLUMES, type Volumes } from './volumes.ts';
 
 /** The validated secret settings of a pod: which files and variables to write, and what to do when they change. */
 export interface SecretPlan {
@@ -48,16 +50,19 @@ type PlanSettings = Pick<
 /**
  * Builds the plan from the environment variables, annotations and templates, and reports all their problems at once.
  */
-export function planSecrets(environment: Environment, settings: PlanSettings): SecretPlan {
+export function planSecrets(
+  environment: Environment,
+  settings: PlanSettings,
+  volumes = MOUNTED_VOLUMES,
+): SecretPlan {
   const problems: Problem[] = [];
   const report: ReportProblem = (variable, problem, mistake) =>
     void problems.push({ variable, problem, ...(mistake && { mistake }) });
+  const deps = { environment, volumes, report };
   const reader = new EnvironmentReader(environment);
   const annotationsPath = reader.text('ANNOTATIONS_PATH');
-  const annotated = annotationsPath
-    ? planAnnotated(annotationsPath, environment, report)
-    : undefined;
-  const files = planFiles(annotated?.files, environment, reader, report);
+  const annotated = annotationsPath ? planAnnotated(annotationsPath, deps) : undefined;
+  const files = planFiles(annotated?.files, reader, deps);
   const references = annotated?.references ?? NO_REFERENCES;
   const allFiles = [...files, ...references.files];
   const split = splitCertificate(allFiles);
@@ -75,7 +80,7 @@ export function planSecrets(environment: Environment, settings: PlanSettings): S
   // in a pod that asks for secrets, and other pods keep starting.
   reader.parsed('SECRETS_REFRESH', parseTimeout);
   const writesLikeVaultAgent =
-    annotationsPath && usesPlainFiles(annotationsPath, environment, hasSidecar(settings));
+    annotationsPath && usesPlainFiles(annotationsPath, deps, hasSidecar(settings));
   const notifyUrl = reader.parsed('NOTIFY_URL', parseLoopbackUrl);
   const restartableContainers = parseRestartableContainers(environment, report);
   const reportIfSet = (variables: readonly string[], conflict: string) => {
@@ -117,18 +122,17 @@ function parseLoopbackUrl(text: string): URL {
 /** Plans the lines of the annotations or of VAULT_SECRETS, followed by the templates in TEMPLATES_PATH. */
 function planFiles(
   annotated: PlannedFile[] | undefined,
-  environment: Environment,
   reader: EnvironmentReader,
-  report: ReportProblem,
+  deps: PlanDeps,
 ): PlannedFile[] {
+  const { environment, volumes, report } = deps;
   const delimiters = reader.text('TEMPLATE_DELIMITERS') ?? '{{ }}';
   const [left = '', right = '', ...rest] = delimiters.split(/\s+/);
   if (right === '' || rest.length > 0) {
     report('TEMPLATE_DELIMITERS', 'is not two strings with a space between them, such as [[ ]]');
     return [];
   }
-  const planned =
-    annotated ?? planLines(environment['VAULT_SECRETS'] ?? '', { left, right }, report);
+  const planned = annotated ?? planLines({ left, right }, deps);
   const linesSettingName = annotated ? 'vault-secrets' : 'VAULT_SECRETS';
   const templatesSettingName = annotated
     ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
@@ -140,22 +144,27 @@ function planFiles(
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
     : 'names an empty folder';
   if (folder === undefined) return planned;
-  for (const file of readTemplates(folder, reportTemplates, emptyMessage)) {
+  for (const file of readTemplates(volumes, folder, reportTemplates, emptyMessage)) {
     const isTaken = planned.some(({ path }) => overlap(path, file.path));
     const problem =
       fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesSettingName}, too`);
     if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
-    else planned.push(...planFile(file, reportTemplates, { left, right }));
+    else
+      planned.push(
+        ...planFile(file, environment, reportTemplates, { delimiters: { left, right } }),
+      );
   }
   return planned;
 }
 
-function planLines(text: string, delimiters: Delimiters, report: ReportProblem): PlannedFile[] {
-  const { files, problems } = parseSecrets(text, delimiters.left);
+function planLines(delimiters: Delimiters, { environment, report }: PlanDeps): PlannedFile[] {
+  const { files, problems } = parseSecrets(environment['VAULT_SECRETS'] ?? '', delimiters.left);
   for (const problem of problems) report('VAULT_SECRETS', problem);
   const reportLine = (message: string) => report('VAULT_SECRETS', message);
   // Each template in VAULT_SECRETS is one line long, so its "line 1" would be mistaken for line 1 of the variable.
-  return files.flatMap((file) => planFile(file, reportLine, delimiters, { isOneLine: true }));
+  return files.flatMap((file) =>
+    planFile(file, environment, reportLine, { delimiters, isOneLine: true }),
+  );
 }
 
 /**
@@ -164,31 +173,38 @@ function planLines(text: string, delimiters: Delimiters, report: ReportProblem):
  */
 function planAnnotated(
   folder: string,
-  environment: Environment,
-  report: ReportProblem,
+  deps: PlanDeps,
 ): { files: PlannedFile[]; references: PlannedReferences } {
-  const onError = (message: string) => report('the template', `for ${message}`);
-  const annotated = readAnnotations(folder, environment, report);
-  const files = annotated.files.flatMap((file) => planFile(file, onError));
-  const variables = annotated.variables.flatMap((file) => planFile(file, onError));
+  const { environment, report } = deps;
+  const plan = (file: SecretFile) => {
+    const origin = file.source.kind === 'template' ? 'the template' : 'the line';
+    return planFile(file, environment, (message) => report(origin, `for ${message}`));
+  };
+  const annotated = readAnnotations(folder, deps);
+  const files = annotated.files.flatMap(plan);
+  const variables = annotated.variables.flatMap(plan);
   const source = { kind: 'variables', variables } as const;
   if (variables.length > 0) files.push({ path: KUBELET_ENV_FILE, mode: 0o400, source });
-  const definitions = annotated.definitions.flatMap((file) => planFile(file, onError));
+  const definitions = annotated.definitions.flatMap(plan);
   return { files, references: planReferences(environment, definitions, report) };
 }
 
-/** Parses the file's template, if it has one. An invalid template is reported, and gives an empty list. */
+/** Parses the file's template, if it has one, and completes its paths. A mistake is reported, and gives an empty list. */
 function planFile(
-  file: SecretFile,
+  { path, mode, source }: SecretFile,
+  environment: Environment,
   onError: OnError,
-  delimiters?: Delimiters,
-  { isOneLine = false } = {},
+  {
+    delimiters,
+    isOneLine,
+  }: { readonly delimiters?: Delimiters; readonly isOneLine?: boolean } = {},
 ): PlannedFile[] {
-  const { path, mode, source } = file;
-  if (source.kind === 'secret') return [{ path, mode, source }];
   try {
-    const template = parseTemplate(source.text, delimiters);
-    return [{ path, mode, source: { kind: 'template', template } }];
+    const parsed =
+      source.kind === 'secret'
+        ? source
+        : { kind: source.kind, template: parseTemplate(source.text, delimiters) };
+    return [{ path, mode, source: withFullPaths(parsed, ownFolderOf(environment)) }];
   } catch (error) {
     const message = isOneLine && error instanceof TemplateError ? error.inLine : messageOf(error);
     onError(`${sanitize(path)}: ${message}`);
@@ -200,12 +216,17 @@ function planFile(
  * Reads the templates in a folder. It skips names that start with two dots, which the kubelet uses internally in a
  * ConfigMap volume.
  */
-function readTemplates(folder: string, onError: OnError, emptyMessage: string): SecretFile[] {
+function readTemplates(
+  volumes: Volumes,
+  folder: string,
+  onError: OnError,
+  emptyMessage: string,
+): SecretFile[] {
   try {
-    const names = readdirSync(folder).filter((name) => !name.startsWith('..'));
+    const names = volumes.list(folder).filter((name) => !name.startsWith('..'));
     if (names.length === 0) onError(emptyMessage);
     return names.map((path) => {
-      const text = decodeUnicode(readFileSync(join(folder, path)));
+      const text = decodeUnicode(volumes.read(join(folder, path)));
       return { path, mode: undefined, source: { kind: 'template', text } };
     });
   } catch (error) {

@@ -35,6 +35,22 @@ export function requestFor(typed: string): SecretRequest {
   return { path, query, args: undefined };
 }
 
+export function isRelative(path: string): boolean {
+  return path.startsWith('./');
+}
+
+export const NO_FOLDER =
+  "./ means the namespace's folder in Vault, and this pod has none: write the full path, or ask your platform team for namespace roles";
+
+/** Replaces the dot of a relative path with the namespace's folder. Returns undefined if that is needed, but unknown. */
+export function inFolder(
+  request: SecretRequest,
+  folder: string | undefined,
+): SecretRequest | undefined {
+  if (!isRelative(request.path)) return request;
+  return folder === undefined ? undefined : { ...request, path: folder + request.path.slice(1) };
+}
+
 /** Whether the request asks for one version of a KV secret. In Vault, `?version=0` means the latest version. */
 export function namesVersion({ query }: SecretRequest): boolean {
   return Number(new URLSearchParams(query).get('version')) > 0;
@@ -94,7 +110,14 @@ const PATH_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^[^/]*:/, 'has the prefix of another tool, such as vault: or <path:, so remove that'],
   [/^v1\/.+\//, 'starts with the v1/ of the HTTP API: remove it'],
   [/^["'`“‘]|["'`”’]$|\p{Cf}/u, 'has a stray quote or an invisible character: remove it'],
-  [/(?:^|\/)\.{0,2}(?:\/|$)/, `has an empty part, "." or "..": write it like ${EXAMPLE_FOLDER}db`],
+  [
+    /^\.\.\/|^\.\/(?:.*\/)?\.\.(?:\/|$)/s,
+    "can't leave the namespace's folder: write the full path, which needs a grant",
+  ],
+  [
+    /(?:^(?!\.\/)|\/)\.{0,2}(?:\/|$)/,
+    `has an empty part, "." or "..": write it like ${EXAMPLE_FOLDER}db`,
+  ],
 ];
 
 /**
@@ -104,6 +127,7 @@ export function requestProblem({ path, args }: SecretRequest): string | undefine
   const [, problem] = PATH_MISTAKES.find(([pattern]) => pattern.test(path)) ?? [];
   if (problem !== undefined) return `the path ${problem}`;
   if (args === undefined) return undefined;
+  if (isRelative(path)) return WOULD_OVERWRITE;
   const meansRead = Object.keys(args).some((name) => /^-*(?:version|field)$/.test(name));
   return looksLikeKv(path) || (meansRead && !looksLikeAction(path)) ? WOULD_OVERWRITE : undefined;
 }

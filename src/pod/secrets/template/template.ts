@@ -1,6 +1,13 @@
 import type { Fields as Json } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { requestFor, requestKey, requestProblem, type SecretRequest } from '../read/request.ts';
+import {
+  inFolder,
+  NO_FOLDER,
+  requestFor,
+  requestKey,
+  requestProblem,
+  type SecretRequest,
+} from '../read/request.ts';
 import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
@@ -28,6 +35,8 @@ export interface Template {
   readonly nodes: readonly Node[];
   /** The requests that every rendering makes. Those inside `if` or `range` are discovered only during rendering. */
   readonly requests: readonly SecretRequest[];
+  /** What `./` stands for in a path. */
+  readonly folder?: string | undefined;
   /** What to print for a null or a missing field, which is otherwise an error. */
   readonly noValue?: string | undefined;
 }
@@ -89,7 +98,7 @@ export function parseTemplate(
  * @throws TemplateError, and whatever `read` throws
  */
 export async function renderTemplate(
-  { source, nodes, noValue }: Template,
+  { source, nodes, folder, noValue }: Template,
   read: ReadSecret,
   environment: Environment = {},
   warn?: (request: SecretRequest, message: string) => void,
@@ -98,7 +107,8 @@ export async function renderTemplate(
   const secrets: [SecretRequest, SecretData][] = [];
   const callExternal = (name: string, args: readonly Value[]): Value => {
     if (name !== 'secret' && name !== 'pkiCert') return readEnvironment(name, args, environment);
-    const request = requestOf(args);
+    const request = inFolder(requestOf(args), folder);
+    if (request === undefined) throw new TemplateProblem(`is refused, because ${NO_FOLDER}`);
     const answer = answers.get(requestKey(request));
     if (answer !== undefined) return name === 'pkiCert' ? certificateOf(answer) : answer;
     if (answers.size < MAX_SECRETS) throw new SecretNeededError(request);
