@@ -31,6 +31,8 @@ export class Reader {
   readonly #substitutions: [example: RegExp, own: string][] = [];
   /** Types values.yaml in place of the two files of `setup`, as named-approles.md says to. */
   hasOneValuesFile = false;
+  /** A kubeconfig that this reader shares with no colleague. */
+  kubeconfig: string | undefined;
 
   /** @param colleague another reader, whose programs, variables and substitutions this one shares */
   constructor(colleague?: Reader) {
@@ -100,7 +102,8 @@ export class Reader {
       '-c',
       `PATH='${this.path('bin')}':$PATH\n${this.#substituted(adapted)}`,
     ];
-    const options = { cwd: this.#folder, env: this.#environment, timeout: PATIENCE_MS };
+    const env = { ...this.#environment, ...(this.kubeconfig && { KUBECONFIG: this.kubeconfig }) };
+    const options = { cwd: this.#folder, env, timeout: PATIENCE_MS };
     return (await execute('bash', args, options)).stdout;
   }
 
