@@ -131,7 +131,7 @@ async function writeFiles(
       using wait =
         pod.settings.waitForSecrets && token.uses === 0 ? new Wait(deps, login, token) : undefined;
       const writing = pod.secrets.write(
-        { vault, login: token, role, reportWait: login.reportWait },
+        { vault, login: token, role, issuer: login, reportWait: login.reportWait },
         pod.timeoutAt,
         wait?.after.bind(wait),
       );

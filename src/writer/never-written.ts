@@ -1,6 +1,6 @@
 /** What is plainly broken is never written, so that it can't replace a value that works. Each check throws an InitError. */
 import { fieldsOf, kvVersionOf, type SecretAnswer } from '../pod/secrets/read/answer.ts';
-import { isGenerated } from '../pod/secrets/read/lifetime.ts';
+import { isGenerated, isOwnToken } from '../pod/secrets/read/lifetime.ts';
 import { EngineChangedError } from '../pod/secrets/read/read-errors.ts';
 import type { OutputSource } from '../pod/secrets/write/outputs.ts';
 import { checkPrivateKey, UnfitKeyError } from '../shared/base/pem.ts';
@@ -13,7 +13,8 @@ import { unusable } from './sources.ts';
 export function requireLasting(answer: SecretAnswer): void {
   const { lifetime, request } = answer;
   const path = sanitize(request.path);
-  if (lifetime.kind === 'leased') {
+  // Each new writer replaces the token of the last one at once.
+  if (lifetime.kind === 'leased' && !isOwnToken(answer)) {
     throw unusable(
       `${path} has a lease, which would end with this pod: give the app the annotation vault-as-secret instead`,
     );

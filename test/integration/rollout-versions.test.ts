@@ -191,6 +191,13 @@ test("a revoked lease shows with setup's policy, though the report has no lease 
   assert.equal(await resultsWith(path), 'ok failed failed');
 });
 
+test("the pod's own token is reported as a lease, and not as a secret without versions", async () => {
+  const message = await messageOf('token = auth/token/lookup-self#id');
+  assert.match(message, / use=leases/);
+  const { leases, unfollowed } = parseVersions(message) ?? assert.fail();
+  assert.deepEqual([leases?.paths, unfollowed], [['auth/token/lookup-self'], []]);
+});
+
 test('a version is gone when it is deleted or destroyed, but not while its deletion is only planned', async () => {
   await post('secret/metadata/shared/key', { delete_version_after: '1h' });
   assert.partialDeepStrictEqual(await latestOf('key'), { version: 0, isDeleted: true });

@@ -23,7 +23,11 @@ import type {
 } from '../../shared/wire/kubernetes.ts';
 import { isRevisionHash } from '../../shared/wire/revision-record.ts';
 import { type DeliveredToken, parseToken } from '../../shared/wire/termination.ts';
-import { type ParsedVersionReport, parseVersions } from '../../shared/wire/versions.ts';
+import {
+  MAX_LEASE_SECONDS,
+  type ParsedVersionReport,
+  parseVersions,
+} from '../../shared/wire/versions.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
 import type { GrantedLease, GrantedVersion } from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
@@ -79,8 +83,6 @@ export interface RolloutPod {
 const CRASHING_AFTER_RESTARTS = 2;
 /** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
 const CRASH_LOOP_MS = 600_000;
-/** A pod can report any number, and the lease's end must be a valid date. */
-const LONGEST_LEASE_SECONDS = 100 * 365 * 24 * 3_600;
 
 const SECRET_NAME = /^[a-z0-9.-]{1,253}$/;
 
@@ -125,7 +127,7 @@ export function decodeRolloutPod(
   // A TTL of 0 means that the token never expires.
   const tokenSeconds = (!isKeptAlive && token?.ttlSeconds) || Infinity;
   const leases = versionReport?.leases;
-  const leaseSeconds = leases && Math.min(leases.seconds, tokenSeconds, LONGEST_LEASE_SECONDS);
+  const leaseSeconds = leases && Math.min(leases.seconds, tokenSeconds, MAX_LEASE_SECONDS);
   const lifetimeSeconds = Math.min(
     leaseSeconds ?? Infinity,
     certificateSeconds(versionReport, token),
@@ -152,7 +154,7 @@ export function decodeRolloutPod(
     realSecrets: realSecretsOf(facts, spec),
     hasOnlyRealSecrets,
     leaseLifetimeMs: leaseSeconds && leaseSeconds * 1_000,
-    lifetimeMs: lifetimeSeconds <= LONGEST_LEASE_SECONDS ? lifetimeSeconds * 1_000 : undefined,
+    lifetimeMs: lifetimeSeconds < MAX_LEASE_SECONDS ? lifetimeSeconds * 1_000 : undefined,
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(initEnd?.finishedAt) ?? 0, createdAt) : undefined,

@@ -14,6 +14,7 @@ import type { InitError } from '../../shared/wire/termination.ts';
 import type { VersionReport } from '../../shared/wire/versions.ts';
 import type { LocalProblem } from '../base/problems.ts';
 import type { RetryDeps } from '../base/retry.ts';
+import type { IssuingVault } from '../credential/credential-files.ts';
 import type { StateFileDeps } from '../credential/state-file.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -76,6 +77,8 @@ export interface VaultAccess {
   readonly role: string;
   /** The service account login, which is only used in messages. It is undefined for a pod with VAULT_ROLE_ID. */
   readonly serviceAccountLogin?: ServiceAccountLogin | undefined;
+  /** The address and the CA of the Vault that has issued the token. */
+  readonly issuer?: IssuingVault;
   /** Tells the controller that has pushed the credential why the pod doesn't have its secrets yet. */
   readonly reportWait?: ((diagnosis: Diagnosis) => void) | undefined;
 }

@@ -180,7 +180,7 @@ function warnAboutExpiry(deps: PodSecretsDeps, outputs: readonly Output[]): void
   // secrets expire, or reports why it cannot.
   if (settings.reportVersions) return;
   const expiring = outputs.flatMap(({ sources }) =>
-    sources.filter(({ answer }) => answer && answer.lifetime.kind !== 'lasting'),
+    sources.filter(({ answer }) => answer && answer.lifetime.ms < Infinity),
   );
   const paths = [...new Set(expiring.map(({ request }) => sanitize(request.path)))];
   if (paths.length === 0) return;

@@ -79,7 +79,10 @@ export function startSidecar(
       current.stop('spent');
       writeCredential(files, settings, login.credential, login);
       tokens.save(token, role, login.loggedInAt);
-      const written = await pod.secrets?.write({ vault, login: token, role }, timeoutAt);
+      const written = await pod.secrets?.write(
+        { vault, login: token, role, issuer: login },
+        timeoutAt,
+      );
       signal.throwIfAborted();
       current = keepTokenFresh(deps, login, token, written);
       const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';

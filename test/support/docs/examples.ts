@@ -2,7 +2,7 @@
 import { isScalar, parseAllDocuments, visit } from 'yaml';
 import { parseLines, parseSecrets } from '../../../src/pod/secrets/plan/grammar.ts';
 import { parseVariableLine } from '../../../src/pod/secrets/plan/variable-line.ts';
-import type { SecretRequest } from '../../../src/pod/secrets/read/request.ts';
+import { inFolder, type SecretRequest } from '../../../src/pod/secrets/read/request.ts';
 import { parseTemplate } from '../../../src/pod/secrets/template/template.ts';
 
 export interface Example {
@@ -99,9 +99,13 @@ export function accessFilesIn(page: string): string[] {
  * @param folder the path of the namespace's folder
  * @throws Error if the example is malformed
  */
-export function requestsOf({ kind, text, namespace }: Example, folder: string): SecretRequest[] {
+export function requestsOf(example: Example, folder: string): SecretRequest[] {
+  return parseExample(example).flatMap((request) => inFolder(request, folder) ?? []);
+}
+
+function parseExample({ kind, text, namespace }: Example): SecretRequest[] {
   if (kind === 'from-vault')
-    return [{ path: text.replace('from-vault.', `${folder}/`), query: '', args: undefined }];
+    return [{ path: text.replace('from-vault.', './'), query: '', args: undefined }];
   const expanded = text
     .replace(/\$\(POD_NAMESPACE\)|\bNAMESPACE\b/g, namespace)
     .replace(/\$\((?:POD|HOST)_\w+\)/g, 'web');

@@ -21,6 +21,8 @@ interface VirtualPodOptions {
   readonly environment: Environment;
   readonly files?: Files;
   readonly address?: string;
+  /** The CA that comes with the push. */
+  readonly ca?: string;
   readonly onExit?: () => void;
   /** Replaces the code for files and variables. */
   readonly planPodSecrets?: Machine['planPodSecrets'];
@@ -68,7 +70,7 @@ export function virtualPod(options: VirtualPodOptions) {
     credential: { kind: 'token', token: await (newToken?.(timeoutAt) ?? token.promise) },
     vault,
     address: 'https://vault:8200',
-    ca: () => undefined,
+    ca: () => options.ca,
     role: 'shop',
     accessors: {},
     loggedInAt: clock.now(),

@@ -140,7 +140,10 @@ export class ModelVault {
     }
     const period = maxToken === Infinity ? tokenTtl : 0;
     if (path === 'auth/token/lookup-self') {
-      return { data: { policies: [], ttl: this.#ttl(token), creation_ttl: tokenTtl, period } };
+      const id = (sent as Secret).reveal();
+      return {
+        data: { id, policies: ['default'], ttl: this.#ttl(token), creation_ttl: tokenTtl, period },
+      };
     }
     if (path === 'auth/token/renew-self') {
       const ttl = this.#renew(token, period || Number(body['increment'] ?? tokenTtl));

@@ -189,6 +189,8 @@ export class WriterPod {
       environment: {
         KEEP_RENEWING: 'true',
         SECRETS_REFRESH: '1m',
+        VAULT_KV_FOLDER: 'secret/apps',
+        POD_NAMESPACE: 'shop',
         ANNOTATIONS_PATH: volume,
         TEMPLATES_PATH: volume,
         CREDENTIALS_PATH: volume,

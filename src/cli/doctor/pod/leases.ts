@@ -4,7 +4,7 @@ import { terminationMessageOf } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { parseVersions } from '../../../shared/wire/versions.ts';
+import { OWN_TOKEN_PATH, parseVersions } from '../../../shared/wire/versions.ts';
 import { about, type Finding } from '../finding.ts';
 import type { FoundPod } from './pod-steps.ts';
 
@@ -17,7 +17,7 @@ export async function examinePodLeases(
   { pod, json }: Pick<FoundPod, 'pod' | 'json'>,
 ): Promise<Finding[]> {
   const report = parseVersions(terminationMessageOf(pod, json.status));
-  if (report?.leases === undefined) return [];
+  if (!report?.leases?.paths.some((path) => path !== OWN_TOKEN_PATH)) return [];
   const leases = grantedLeases(settings, pod, report);
   const unseen = 'a revoked lease would go unnoticed';
   for (const { listPath, digest } of leases) {

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type Fields, fields, isObject } from '../../../shared/base/json.ts';
+import { OWN_TOKEN_PATH } from '../../../shared/wire/versions.ts';
 import { type Engine, endpointOf, KV_ENGINE_TYPE } from './engine.ts';
 import type { SecretRequest } from './request.ts';
 
@@ -42,6 +43,7 @@ export function lifetimeOf(exchange: Exchange, now: number): Lifetime {
     };
   }
   if (id) return { kind: 'leased', ms: secondsToMs(duration) };
+  if (isOwnToken(exchange)) return { kind: 'leased', ms: NEVER };
   if (isUserData(exchange)) return LASTING;
   const data = fields(exchange.json['data']);
   const { ttl, expiration, expires_at, expires_at_seconds, certificate, signed_key } = data;
@@ -59,6 +61,10 @@ export function lifetimeOf(exchange: Exchange, now: number): Lifetime {
       : certificateExpiry(certificate ?? signed_key) - now,
   );
   return ms === NEVER ? LASTING : { kind: 'expiring', ms };
+}
+
+export function isOwnToken({ request }: Exchange): boolean {
+  return request.path === OWN_TOKEN_PATH;
 }
 
 /** Whether the answer is data that a user stored, in which a field such as `ttl` has no special meaning. */

@@ -30,7 +30,7 @@ const UNUSABLE_REASONS = {
     'returns plain text: use a path that returns fields, such as pki/cert/ca#certificate or ssh/config/ca#public_key',
   empty: 'was accepted by Vault, but returned no secret: correct the path',
   oneTimeCode:
-    'is a one-time code, which expires too soon for a file or a variable: let the app ask Vault for it (WRITE_TOKEN=true)',
+    'is a one-time code, which expires too soon for a file or a variable: let the app ask Vault for it, with the line token = auth/token/lookup-self#id',
 };
 
 /** Sends a single request for a secret, with its path unchanged, and converts the response into a SecretAnswer. */

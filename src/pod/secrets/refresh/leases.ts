@@ -9,7 +9,8 @@ import { lacksDefaultPolicy, lookupSelf, renewSelf } from '../../../shared/vault
 import { type RetryDeps, retryUntilDeadline } from '../../base/retry.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
 import { denialOf } from '../../credential/renewal.ts';
-import type { SecretAnswer } from '../read/answer.ts';
+import { fieldsOf, type SecretAnswer } from '../read/answer.ts';
+import { isOwnToken } from '../read/lifetime.ts';
 import { policyLine } from '../read/request.ts';
 import { boundedTimeout } from '../read/sender.ts';
 
@@ -91,6 +92,12 @@ export async function isLeaseRevoked(
 ): Promise<boolean> {
   const { vault, login } = access;
   if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
+  if (isOwnToken(answer)) {
+    const data = fieldsOf(answer);
+    const isRevoked = await isTokenRevoked(vault, { ...data, client_token: data['id'] });
+    if (isRevoked) await onDenial?.();
+    return isRevoked;
+  }
   const body = { lease_id: answer.json['lease_id'] };
   // A token with a limited number of uses must save them for reading secrets. `uses` is 0 if there is no limit.
   if (!body.lease_id || login.uses > 0) return false;

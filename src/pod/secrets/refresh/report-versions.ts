@@ -6,6 +6,7 @@
 import {
   type LeaseMark,
   leaseDigest,
+  MAX_LEASE_SECONDS,
   NO_VERSION,
   type SecretVersion,
   SHORTEST_LIFE_SECONDS,
@@ -69,13 +70,13 @@ export function reportVersions(
       versions.set(path, { ...older, isOptional: current.isOptional && other.isOptional });
     }
   }
-  const seconds = Math.max(0, Math.round((leasesEndAt - now) / 1_000));
+  const seconds = Math.min(Math.max(0, Math.round((leasesEndAt - now) / 1_000)), MAX_LEASE_SECONDS);
   return {
     vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
     // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
-    ...(leasesEndAt < Infinity && { leases: { paths: [...leasedPaths], seconds } }),
+    ...(leasedPaths.size > 0 && { leases: { paths: [...leasedPaths], seconds } }),
     ...(marks.size > 0 && { leaseMarks: [...marks.values()] }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {
       const paths = new Set(

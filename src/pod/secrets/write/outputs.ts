@@ -7,6 +7,7 @@ import { nearestName } from '../../../shared/base/nearest-name.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { diagnose } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
+import type { IssuingVault } from '../../credential/credential-files.ts';
 import { type SecretPlan, secretsRequestedBy } from '../plan/plan.ts';
 import type { PlannedFile } from '../plan/planned-file.ts';
 import { fieldsOf, kvVersionOf, type SecretAnswer } from '../read/answer.ts';
@@ -171,7 +172,8 @@ async function renderFile(
     const warn = (request: SecretRequest, message: string) =>
       reader.warnOnce(request.path, message);
     try {
-      const content = await renderTemplate(source.template, readJson, environment, warn);
+      const variables = withConnection(environment, reader.access.issuer);
+      const content = await renderTemplate(source.template, readJson, variables, warn);
       return [{ path, mode, content }];
     } catch (error) {
       const missing = error instanceof TemplateError ? error.missingField : undefined;
@@ -273,4 +275,9 @@ export function hasSameContent(first: Output, second: Output): boolean {
     second.files[index]?.path === path &&
     Buffer.from(content).equals(Buffer.from(second.files[index].content));
   return first.files.length === second.files.length && first.files.every(isSame);
+}
+
+/** An app that calls Vault needs these two, also if they have come from a push or from a file. */
+function withConnection(environment: Environment, issuer: IssuingVault | undefined): Environment {
+  return { VAULT_ADDR: issuer?.address, VAULT_CACERT_BYTES: issuer?.ca(), ...environment };
 }

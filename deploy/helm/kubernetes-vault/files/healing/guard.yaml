@@ -53,7 +53,7 @@ spec:
         variables.annotations[?'pod.boostport.com/vault-on-change'].orValue('') == 'rollout' &&
         oldObject.status.?initContainerStatuses.orValue([]).exists(c,
           c.name == variables.annotations[?'pod.boostport.com/vault-init-container'].orValue('') &&
-          c.?state.?terminated.?message.orValue('').matches('^delivered: token .* secret-ttl='))
+          c.?state.?terminated.?message.orValue('').matches('^delivered: token .* (secret-ttl=|use=leases)'))
     # A Job's pod is recreated too, but it must not have begun its work.
     - name: isRecreated
       expression: |-
