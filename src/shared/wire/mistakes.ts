@@ -80,7 +80,9 @@ const WORDINGS = {
     subject: `${name.replace(/^[a-z]+$/, '"$&"') || 'the pod'} needs ${path}`,
     predicate: ", which doesn't exist in Vault",
     plural: ", which don't exist in Vault",
-    remedy: 'create it',
+    remedy: NAMED_VERSION.test(path)
+      ? 'name a version that exists, or remove ?version= from the path'
+      : 'create it',
   }),
   'missing-field': lacksField('add it'),
   /** The field stands for a key of a Secret, whose name a chart may have fixed. */
@@ -157,6 +159,13 @@ export function isMissing({ kind }: Mistake): boolean {
   return kind.startsWith('missing-');
 }
 
+const NAMED_VERSION = /[?&]version=[1-9]/;
+
+/** A write makes a new version, which doesn't help a path that names an old one. */
+function canBeCreated(mistake: Mistake): boolean {
+  return isMissing(mistake) && !NAMED_VERSION.test(mistake.path ?? '');
+}
+
 interface Circumstances {
   /** The number of further mistakes, which are not listed. */
   readonly more?: number | undefined;
@@ -181,11 +190,11 @@ export function describeMistakes(
   });
   if (more > 0) clauses.push(`the init container's log has ${more} more`);
   const remedies = worded.map(({ mistake, remedy }) =>
-    !only && isMissing(mistake) ? 'create what is missing' : remedy,
+    !only && canBeCreated(mistake) ? 'create what is missing' : remedy,
   );
   const remedy = [...new Set(remedies)].filter(Boolean).join(', and ');
   const next = waits ? ', and the pod will start' : ', and then replace the pod or rerun its Job';
-  const outlook = waits !== undefined && mistakes.every(isMissing) ? next : '';
+  const outlook = waits !== undefined && mistakes.every(canBeCreated) ? next : '';
   return { message: clauses.join('; '), remedy: remedy && remedy + outlook };
 }
 

@@ -92,7 +92,7 @@ const MESSAGES: Readonly<Record<ProblemReason, (details: Details) => readonly [s
   ],
   missing: () => [
     'the secret is no longer in Vault, so the app keeps the last value',
-    'restore the secret, or remove it from the pod',
+    'write the secret again, or remove it from the pod. If its path has ?version=, name a newer version instead',
   ],
   rejected: () => [
     'Vault rejects the request for the secret, so the app keeps the last value',

@@ -1,0 +1,12 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeMistakes } from '../../../../src/shared/wire/mistakes.ts';
+
+test('a pod that names a lost version is not told that writing the secret will start it', () => {
+  const lost = { kind: 'missing-secret', path: 'secret/api?version=1' } as const;
+  for (const mistakes of [[lost], [lost, lost]]) {
+    const remedy = String(describeMistakes(mistakes, { waits: true }).remedy);
+    assert.match(remedy, /\?version=/);
+    assert.doesNotMatch(remedy, /create|will start/);
+  }
+});
