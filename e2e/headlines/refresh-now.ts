@@ -121,10 +121,10 @@ export function refreshNow(team: Team): void {
 
   test('the rest of the page leaves no pod with the old value', async () => {
     await web.serves('new-value');
-    // `status` exits with 1 while there is a problem.
-    await eventually('the status shows no problem', () =>
-      step('3. See who still has the old value').catch(() => undefined),
-    );
+    const users = await step('3. See who still has the old value');
+    assert.match(users, /Deployment\/web .* by a rollout .* 2$/m);
+    for (const name of [...Object.keys(pods), 'secrets-writer'])
+      assert.match(users, new RegExp(`/${name} .* in place `));
     await step('4. Delete the pods that remain');
     await web.serves('new-value');
   });

@@ -59,15 +59,23 @@ export function publicNames(): Set<string> {
 }
 
 function flags(): string[] {
-  return ['', 'check', 'doctor', 'doctor pod', 'inject', 'members', 'setup', 'status'].flatMap(
-    (command) => {
-      const args = [...command.split(' ').filter(Boolean), '--help'];
-      const inputs = { environment: {}, version: '', readFile: () => '' };
-      const result = parseCommandLine(args, inputs, addSubcommands);
-      const help = result.kind === 'exit' ? result.output : '';
-      return found(help, /^ {2}(?:-\w, )?(--[a-z-]+)/gm).map((flag) => `${command} ${flag}`.trim());
-    },
-  );
+  return [
+    '',
+    'check',
+    'doctor',
+    'doctor pod',
+    'inject',
+    'members',
+    'setup',
+    'status',
+    'uses',
+  ].flatMap((command) => {
+    const args = [...command.split(' ').filter(Boolean), '--help'];
+    const inputs = { environment: {}, version: '', readFile: () => '' };
+    const result = parseCommandLine(args, inputs, addSubcommands);
+    const help = result.kind === 'exit' ? result.output : '';
+    return found(help, /^ {2}(?:-\w, )?(--[a-z-]+)/gm).map((flag) => `${command} ${flag}`.trim());
+  });
 }
 
 /** The fields in calls such as `logger.info({ field: value }, 'message')`. */

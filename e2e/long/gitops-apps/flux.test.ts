@@ -164,7 +164,9 @@ describe('Flux', {
     await step('1. Write a new value, and destroy the old ones');
     await app.event(/^VaultVersionLost/);
     // `status` exits with 1 while there is a problem.
-    const status = () => step('3. See who still has the old value').catch(String);
+    const status = () => reader.typed('kubernetes-vault status').catch(String);
+    const users = () => step('3. See who still has the old value');
+    assert.match(await users(), /by a rollout .* 1$/m);
     const holder = (await app.pods()).find(isReady)?.metadata.name;
     assert.match(
       await status(),
@@ -176,6 +178,7 @@ describe('Flux', {
     );
     await step('4. Delete the pods that remain');
     await lasts(app, 'new-value', 1);
+    assert.match(await users(), /by a rollout .* 2$/m);
     assert.doesNotMatch(await status(), messageFor('VaultVersionLost', 'version-lost', app.secret));
     await release(app, {});
     await lasts(app, 'new-value');

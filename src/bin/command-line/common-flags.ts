@@ -1,4 +1,4 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 
 /** The program takes these flags wherever they stand. A subcommand repeats them for its help and its completion. */
 export function withKubeconfigFlags(command: Command): Command {
@@ -17,4 +17,11 @@ export const KUBERNETES_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 export function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
+}
+
+export function outputOption(): Option {
+  return new Option('-o, --output <format>', 'what to print (default: table)').choices([
+    'table',
+    'json',
+  ]);
 }

@@ -11,6 +11,7 @@ import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { manifestFiles } from '../../cli/inject/manifest-files.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
+import { runUses } from '../../cli/uses/run-uses.ts';
 import { systemClock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { patience } from '../../shared/base/patience.ts';
@@ -60,6 +61,7 @@ export async function runSubcommand(
     readFile: readSmallFile,
     isTerminal: Boolean(process.stdout.isTTY),
     connect: () => connect(clients, variables),
+    currentNamespace: () => currentNamespace(variables),
   };
   switch (command.kind) {
     case 'completion':
@@ -82,9 +84,10 @@ export async function runSubcommand(
           filesAt: (path) => manifestFiles(path, command.options.recursive ?? false),
           read: readManifest,
           versionInKubeconfig: () => versionInKubeconfig(variables, systemClock),
-          currentNamespace: () => currentNamespace(variables),
         },
       );
+    case 'uses':
+      return await runUses(command.options, deps);
     case 'setup':
       return await runSetup(command.options, deps);
     case 'status':

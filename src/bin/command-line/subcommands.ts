@@ -5,16 +5,24 @@ import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
 import type { SetupCommand } from '../../cli/setup/options/options.ts';
 import { USUAL_SELECTOR } from '../../cli/status/port-forwards.ts';
+import type { UsesCommand } from '../../cli/uses/run-uses.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
 import { parsePort } from '../../shared/config/schema/value-types.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import { addCheck } from './check-flags.ts';
-import { collect, KUBERNETES_NAME, parseNamespace, withKubeconfigFlags } from './common-flags.ts';
+import {
+  collect,
+  KUBERNETES_NAME,
+  outputOption,
+  parseNamespace,
+  withKubeconfigFlags,
+} from './common-flags.ts';
 import type { CompletionRequest } from './complete.ts';
 import { addConvert } from './convert-flags.ts';
 import { addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
+import { addUses } from './uses-flags.ts';
 
 type OutputFormat = 'table' | 'json';
 
@@ -25,6 +33,7 @@ export type Subcommand =
   | { readonly kind: 'setup'; readonly options: SetupCommand }
   | { readonly kind: 'check'; readonly options: CheckCommand }
   | { readonly kind: 'convert'; readonly options: ConvertCommand }
+  | { readonly kind: 'uses'; readonly options: UsesCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
   | { readonly kind: 'doctor'; readonly options: DoctorCommand }
   | { readonly kind: 'members'; readonly options: { readonly output: OutputFormat } }
@@ -38,13 +47,12 @@ export function addSubcommands(program: Command, choose: Choose): void {
   addSetup(program, (options) => choose({ kind: 'setup', options }));
   addCheck(program, (options) => choose({ kind: 'check', options }));
   addConvert(program, (options) => choose({ kind: 'convert', options }));
+  addUses(program, (options) => choose({ kind: 'uses', options }));
   for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])
     add(program, choose);
 }
 
 const CONFIG = ['--config <file>', "the controller's configuration file"] as const;
-const outputOption = () =>
-  new Option('-o, --output <format>', 'what to print (default: table)').choices(['table', 'json']);
 
 function addStatus(program: Command, choose: Choose): void {
   const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');

@@ -172,7 +172,7 @@ export function annotationsOf(pod: PodTemplate): StringMap {
   return pod.metadata?.annotations ?? {};
 }
 
-const KINDS_BY_API = {
+export const KINDS_BY_API = {
   'apis/apps/v1': ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
   'apis/batch/v1': ['CronJob', 'Job'],
   'api/v1': ['ReplicationController', 'Pod'],

@@ -1,6 +1,6 @@
 import type { SecretRequest } from '../read/request.ts';
 import type { Node, Operand, Pipe } from './parse.ts';
-import { requestsIn, type Template } from './template.ts';
+import { isSecretFunction, requestOf, requestsIn, type Template } from './template.ts';
 
 export interface NamedField {
   readonly request: SecretRequest;
@@ -43,6 +43,29 @@ function fieldsIn(nodes: readonly Node[], origins: Origins): NamedField[] {
     if (node.kind !== 'if') inBody.set('.', origin);
     return [...fields, ...fieldsIn(node.body, inBody), ...fieldsIn(node.otherwise, inBlock)];
   });
+}
+
+/** Lists the path of each call in any branch, without its arguments. A computed or invalid path gives undefined. */
+export function possibleRequests(nodes: readonly Node[]): (SecretRequest | undefined)[] {
+  return nodes.flatMap((node) => {
+    if (!('pipe' in node)) return [];
+    const inner = operandsOf(node.pipe).flatMap((one) => ('pipe' in one ? one.pipe : []));
+    const requests = [node.pipe, ...inner]
+      .flatMap(({ commands }) => commands)
+      .filter(([first]) => isSecretFunction(first))
+      .map(([, path]) => literalRequest(path));
+    return 'body' in node
+      ? [...requests, ...possibleRequests([...node.body, ...node.otherwise])]
+      : requests;
+  });
+}
+
+function literalRequest(path: Operand | undefined): SecretRequest | undefined {
+  try {
+    return path?.kind === 'value' ? requestOf([path.value]) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 function operandsOf({ commands }: Pipe): Operand[] {

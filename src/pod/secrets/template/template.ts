@@ -198,7 +198,7 @@ function readEnvironment(
 }
 
 /** Converts the arguments of `secret` or `pkiCert` into a request to Vault. */
-function requestOf(values: readonly Value[]): SecretRequest {
+export function requestOf(values: readonly Value[]): SecretRequest {
   const [target = '', ...pairs] = values.map((value) => {
     if (typeof value === 'string') return fromByteString(value).trim();
     throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
@@ -283,6 +283,6 @@ export function requestsIn(pipe: Pipe): SecretRequest[] {
   });
 }
 
-function isSecretFunction(operand: Operand | undefined): boolean {
+export function isSecretFunction(operand: Operand | undefined): boolean {
   return operand?.kind === 'function' && (operand.name === 'secret' || operand.name === 'pkiCert');
 }

@@ -1,0 +1,83 @@
+/** Lists what `uses` needs. The ClusterRole `view` allows all of it, because no Secret is among it. */
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { collectionAt, listAll } from '../../shared/kube/collections.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
+import type { ConfigMap, KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
+import { findWorkloads, KINDS_BY_API } from '../inject/workloads.ts';
+
+/** A pod that has not ended, or the pod template of a workload. */
+export interface App {
+  readonly owner: Owner;
+  readonly pod: Pod;
+  readonly isTemplate: boolean;
+}
+
+export interface Cluster {
+  readonly apps: readonly App[];
+  /** By `NAMESPACE/NAME`. */
+  readonly configMaps: ReadonlyMap<string, ConfigMap>;
+  /** The resources that the caller may not list. */
+  readonly forbidden: readonly string[];
+}
+
+/**
+ * @param namespace undefined for all namespaces
+ * @throws KubeError
+ */
+export async function readCluster(
+  client: KubeClient,
+  namespace: string | undefined,
+): Promise<Cluster> {
+  const forbidden: string[] = [];
+  async function list<T extends KubeObject>(api: string, kind: string): Promise<T[]> {
+    const resource = `${kind.toLowerCase()}s`;
+    const path = `/${api}/${namespace ? `namespaces/${namespace}/` : ''}${resource}`;
+    const decode = (one: T): T => ({
+      ...one,
+      kind,
+      metadata: { ...one.metadata, managedFields: [] },
+    });
+    try {
+      return await listAll(collectionAt<T>(client, path, decode));
+    } catch (error) {
+      if (asKubeError(error).kind !== 'forbidden') throw error;
+      forbidden.push(resource);
+      return [];
+    }
+  }
+  const [configMaps, ...lists] = await Promise.all([
+    list<ConfigMap>('api/v1', 'ConfigMap'),
+    ...Object.entries(KINDS_BY_API).flatMap(([api, kinds]) => kinds.map((kind) => list(api, kind))),
+  ]);
+  return {
+    apps: appsAmong(lists.flat()),
+    configMaps: new Map(
+      configMaps.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one]),
+    ),
+    forbidden: forbidden.sort(),
+  };
+}
+
+function appsAmong(objects: readonly KubeObject[]): App[] {
+  const workloads = objects.filter(({ kind }) => kind !== 'Pod');
+  const byUid = new Map(workloads.map((one) => [one.metadata?.uid, one]));
+  const controllerOf = (object: KubeObject | undefined) =>
+    object?.metadata?.ownerReferences?.find(({ controller }) => controller);
+  const ownerOf = (object: KubeObject): Owner => {
+    const parent = controllerOf(object);
+    // A Deployment or a CronJob is the grandparent of its pods.
+    const top = controllerOf(byUid.get(parent?.uid)) ?? parent;
+    const { namespace = '', name = '' } = object.metadata ?? {};
+    return { namespace, kind: top?.kind ?? object.kind ?? '', name: top?.name ?? name };
+  };
+  const pods = objects
+    .filter((one): one is Pod => one.kind === 'Pod')
+    .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
+  const topLevel = workloads.filter((one) => !byUid.has(controllerOf(one)?.uid));
+  const templates = findWorkloads(topLevel, () => '', []).workloads;
+  return [
+    ...pods.map((pod) => ({ owner: ownerOf(pod), pod, isTemplate: false })),
+    ...templates.map(({ object, pod }) => ({ owner: ownerOf(object), pod, isTemplate: true })),
+  ];
+}

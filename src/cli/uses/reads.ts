@@ -1,0 +1,192 @@
+/** Finds the paths that an app reads, by itself or through a real Secret, and how a change reaches it. */
+import { basename } from 'node:path/posix';
+import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
+import { inFolder, namesVersion, type SecretRequest } from '../../pod/secrets/read/request.ts';
+import { possibleRequests } from '../../pod/secrets/template/named-fields.ts';
+import { parseBoolean } from '../../shared/base/user-text.ts';
+import { allContainers } from '../../shared/kube/containers.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
+import type { Pod } from '../../shared/wire/kubernetes.ts';
+import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import type { Entry } from '../../writer/list.ts';
+import { parseSources, type Source } from '../../writer/sources.ts';
+import { restoreReferences } from '../inject/restore-references.ts';
+import { annotationsOf } from '../inject/workloads.ts';
+import type { App, Cluster } from './cluster.ts';
+import {
+  AGENT,
+  asksAgent,
+  hasSubPath,
+  type NamedSecret,
+  ourContainer,
+  planApp,
+  referencesOf,
+  secretsNamedBy,
+  settingOf,
+} from './plan-app.ts';
+
+export interface Read {
+  /** Undefined if a template computes the path. */
+  readonly request: SecretRequest | undefined;
+  readonly as: NamedSecret['as'] | 'writer';
+  /** The real Secret that is written or used, as `NAMESPACE/NAME`. */
+  readonly secret?: string;
+  readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'never';
+}
+
+interface ReadsDeps {
+  readonly cluster: Cluster;
+  readonly layoutOf: (app: App) => string;
+  readonly unresolved: (app: App, why: string) => void;
+}
+
+/** A source of a real Secret, which is named as `NAMESPACE/NAME`. */
+type Written = Source & { readonly secret: string };
+
+/** The key of a writer's entries in the ConfigMap of its templates. */
+const LIST_KEY = '.kubernetes-secrets.json';
+const ROLLED_OUT_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
+const LOGIN_ANNOTATIONS = annotationsAskingFor('login');
+
+/** Changes the pods: they get back the references to Secrets that the admission policy has rewritten. */
+export function findReads(deps: ReadsDeps): (readonly [App, Read[]])[] {
+  const apps = deps.cluster.apps.map((app) => ({ app, written: writtenBy(app, deps) }));
+  const realSecrets = Map.groupBy(
+    apps.flatMap(({ written }) => written ?? []),
+    ({ secret }) => secret,
+  );
+  return apps.map(({ app, written }) => [
+    app,
+    written?.flatMap(({ file, secret }) =>
+      readsIn(file, { as: 'writer', secret, change: 'in-place' }),
+    ) ?? readsOf(app, realSecrets, deps),
+  ]);
+}
+
+/** Returns undefined if the app is not a writer. */
+function writtenBy(app: App, { cluster, layoutOf, unresolved }: ReadsDeps): Written[] | undefined {
+  const { namespace } = app.owner;
+  const name = annotationsOf(app.pod)[ANNOTATION.templates] ?? '';
+  const list = cluster.configMaps.get(`${namespace}/${name}`)?.data?.[LIST_KEY];
+  if (list === undefined) return undefined;
+  try {
+    return JSON.parse(list).flatMap((entry: Entry): Written[] => {
+      const sources = parseSources(entry, namespaceFolder(layoutOf(app), namespace));
+      if (sources instanceof Error) {
+        unresolved(app, `the entry ${entry.name} has a mistake: ${sources.message}`);
+        return [];
+      }
+      return entry.namespaces.flatMap((target) =>
+        sources.map((source) => ({ ...source, secret: `${target}/${entry.name}` })),
+      );
+    });
+  } catch {
+    // One team's edited ConfigMap must not hide the users in all other namespaces.
+    unresolved(app, `the ConfigMap ${name} is not as the chart vault-secrets writes it`);
+    return [];
+  }
+}
+
+function readsOf(
+  app: App,
+  realSecrets: ReadonlyMap<string, readonly Written[]>,
+  { cluster, layoutOf, unresolved }: ReadsDeps,
+): Read[] {
+  const { pod, owner } = app;
+  const references = referencesOf(pod);
+  if (references) restoreReferences(pod, references);
+  const named = secretsNamedBy(pod);
+  const { files, problems } = planApp(app, named, layoutOf(app), cluster);
+  for (const { variable, problem } of problems) unresolved(app, `${variable} ${problem}`);
+  const direct = files.flatMap((file) => {
+    const as = formOf(file, pod, named);
+    return readsIn(file, { as, change: changeOf(app, as, false) });
+  });
+  if (problems.length === 0 && mayReadMore(pod, direct))
+    unresolved(
+      app,
+      'it has a Vault token or its own settings for Vault Agent, so it may read other paths',
+    );
+  const throughSecrets = named.flatMap(({ secret: name, keys, as }) =>
+    (realSecrets.get(`${owner.namespace}/${name}`) ?? [])
+      .filter(({ key }) => key === undefined || keys.length === 0 || keys.includes(key))
+      .flatMap(({ file, secret }) =>
+        readsIn(file, { as, secret, change: changeOf(app, as, true) }),
+      ),
+  );
+  return [...direct, ...throughSecrets];
+}
+
+function mayReadMore(pod: Pod, reads: readonly Read[]): boolean {
+  const keys = Object.keys(annotationsOf(pod));
+  const ours = ourContainer(pod);
+  const logsIn =
+    ours !== undefined || keys.some((key) => LOGIN_ANNOTATIONS.some((one) => one === key));
+  return (
+    (logsIn && reads.length === 0) ||
+    reads.some(({ request }) => request?.path.startsWith('auth/token/')) ||
+    Boolean(settingOf(ours, 'TOKEN_FILE') || parseBoolean(settingOf(ours, 'WRITE_TOKEN') ?? '')) ||
+    (asksAgent(pod) &&
+      keys.some((key) => /\/agent-(inject-token|configmap|cache-enable)$|-left-delim/.test(key)))
+  );
+}
+
+function readsIn({ source }: PlannedFile, how: Omit<Read, 'request'>): Read[] {
+  if (source.kind === 'volume') return source.files.flatMap((file) => readsIn(file, how));
+  if (source.kind === 'variables') return source.variables.flatMap((file) => readsIn(file, how));
+  const requests =
+    source.kind === 'secret'
+      ? [source.request]
+      : possibleRequests(source.template.nodes).map(
+          (one) => one && inFolder(one, source.template.folder),
+        );
+  return requests.map((request) => ({
+    ...how,
+    request,
+    change: request && namesVersion(request) ? 'never' : how.change,
+  }));
+}
+
+function formOf(
+  { path, source }: PlannedFile,
+  pod: Pod,
+  named: readonly NamedSecret[],
+): NamedSecret['as'] {
+  if (source.kind === 'variables') return 'variable';
+  if (source.kind === 'volume') return named[Number(source.name)]?.as ?? 'file';
+  const isOurs = (volume: string) =>
+    /^(kubernetes-vault|vault-secrets(-custom-\d+)?)$/.test(volume) ||
+    ourContainer(pod)?.volumeMounts?.some(({ name }) => name === volume);
+  // The names of a folder's files are known only to Vault, and a subPathExpr only to the kubelet.
+  const mayBeAt = (subPath: string | undefined) =>
+    !subPath || /(^|\/)$/.test(path) || path.split('/').includes(basename(subPath));
+  const isFrozen = allContainers(pod.spec)
+    .flatMap(({ volumeMounts }) => volumeMounts ?? [])
+    .some((mount) => hasSubPath(mount) && isOurs(mount.name) && mayBeAt(mount.subPath));
+  return isFrozen ? 'subPath' : 'file';
+}
+
+function changeOf(
+  { pod, owner }: App,
+  as: NamedSecret['as'],
+  isRealSecret: boolean,
+): Read['change'] {
+  const onChange = annotationsOf(pod)[ANNOTATION.onChange];
+  if (as === 'pull-secret') return 'in-place';
+  if (onChange === 'rollout' && ROLLED_OUT_KINDS.includes(owner.kind)) return 'rollout';
+  if (!(isRealSecret || hasSidecar(pod))) return 'new-pod';
+  if (!isRealSecret && onChange === 'restart') return 'restart';
+  return as === 'file' ? 'in-place' : 'new-pod';
+}
+
+/** For a template, this assumes the chart's default. */
+function hasSidecar(pod: Pod): boolean {
+  if (ourContainer(pod))
+    return allContainers(pod.spec).some((one) =>
+      parseBoolean(settingOf(one, 'KEEP_RENEWING') ?? ''),
+    );
+  const annotations = annotationsOf(pod);
+  if (asksAgent(pod)) return !parseBoolean(annotations[`${AGENT}agent-pre-populate-only`] ?? '');
+  const renew = annotations[ANNOTATION.renew];
+  return renew === undefined ? annotations[ANNOTATION.onChange] !== 'rollout' : renew === 'true';
+}

@@ -1,0 +1,96 @@
+/** Implements `kubernetes-vault uses`, which lists who uses a secret or a folder. It asks only the API server. */
+import { messageOf } from '../../shared/base/errors.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { type Cluster, readCluster } from './cluster.ts';
+import { findUsers, type User } from './users.ts';
+
+export interface UsesCommand {
+  readonly path: string;
+  readonly namespace?: string;
+  readonly allNamespaces?: boolean;
+  /** The layout of the namespaces' folders, such as `secret/apps`. */
+  readonly folder?: string;
+  readonly output?: 'table' | 'json';
+}
+
+interface UsesDeps {
+  readonly connect: () => KubeClient;
+  readonly currentNamespace: () => string;
+  readonly print: (text: string) => void;
+  readonly complain: (text: string) => void;
+}
+
+const CHANGES: Readonly<Record<User['change'], string>> = {
+  'in-place': 'in place',
+  rollout: 'by a rollout',
+  restart: 'by a restart',
+  'new-pod': 'in a new pod',
+  never: 'never: change ?version=',
+};
+
+/** Returns the exit code. */
+export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<number> {
+  const { path, folder, allNamespaces, output } = command;
+  let namespace: string | undefined;
+  let cluster: Cluster;
+  try {
+    namespace = allNamespaces ? undefined : (command.namespace ?? deps.currentNamespace());
+    cluster = await readCluster(deps.connect(), namespace);
+  } catch (error) {
+    deps.complain(`error: ${messageOf(error)}\n`);
+    return 1;
+  }
+  const { forbidden } = cluster;
+  const { users, unresolved } = findUsers(cluster, path, folder);
+  if (output === 'json') {
+    deps.print(`${JSON.stringify({ path, namespace, users, unresolved, forbidden }, null, 2)}\n`);
+  } else {
+    if (users.length > 0) deps.print(table(users));
+    else if (forbidden.length === 0) deps.print(`Found no user of ${sanitize(path)}.\n`);
+    for (const one of unresolved)
+      deps.print(
+        `Unresolved: ${sanitize(`${one.kind} ${one.namespace}/${one.name}`)}: ${sanitize(one.why)}\n`,
+      );
+    if (namespace)
+      deps.print(
+        `Not searched: other namespaces, and Secrets that their writers put into ${namespace}. Use -A for those.\n`,
+      );
+  }
+  if (forbidden.length === 0) return 0;
+  deps.complain(
+    `error: the list is incomplete, because you may not list ${forbidden.join(', ')} in ${namespace ?? 'all namespaces'}: name your own namespace with -n, or ask the cluster's administrator for the ClusterRole view\n`,
+  );
+  return 1;
+}
+
+function table(users: readonly User[]): string {
+  const header = [
+    'NAMESPACE',
+    'WORKLOAD',
+    'PATH',
+    'AS',
+    'A CHANGE ARRIVES',
+    'PODS',
+    'SINCE',
+    'VERSION',
+  ];
+  const rows = users.map((user) =>
+    [
+      user.namespace,
+      `${user.kind}/${user.name}`,
+      user.path,
+      user.secret ? `${user.as} (Secret ${user.secret})` : user.as,
+      CHANGES[user.change],
+      user.pods.length,
+      user.since,
+      user.version,
+    ].map((cell) => sanitize(String(cell ?? '-'))),
+  );
+  const widths = header.map((title, column) =>
+    rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), title.length),
+  );
+  const line = (row: readonly string[]) =>
+    row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ');
+  return [header, ...rows].map((row) => `${line(row).trimEnd()}\n`).join('');
+}

@@ -1,0 +1,131 @@
+/** Selects the reads of one path, and groups them by workload. */
+import { withoutDataSegment } from '../../pod/secrets/read/denial.ts';
+import { isRelative, namesVersion, type SecretRequest } from '../../pod/secrets/read/request.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
+import type { Pod } from '../../shared/wire/kubernetes.ts';
+import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
+import { parseVersions } from '../../shared/wire/versions.ts';
+import type { App, Cluster } from './cluster.ts';
+import { ourContainer, referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
+import { findReads, type Read } from './reads.ts';
+
+/** The pods of one workload that use one version of a secret in the same way. */
+export interface User extends Owner, Omit<Read, 'request'> {
+  readonly path: string;
+  readonly version: number | undefined;
+  readonly pods: readonly string[];
+  /** When the oldest of the pods started. */
+  readonly since: string | undefined;
+}
+
+export interface Found {
+  readonly users: readonly User[];
+  /** The workloads that may use the path too. */
+  readonly unresolved: readonly (Owner & { readonly why: string })[];
+}
+
+interface Match {
+  readonly app: App;
+  readonly use: Omit<User, 'pods' | 'since'>;
+}
+
+const UNKNOWN_FOLDER = 'UNKNOWN-FOLDER';
+const NO_FOLDER =
+  "no pod shows the namespace's folder in Vault: name it, as in --folder secret/apps";
+
+/** @param layout of the namespaces' folders, for apps that don't show theirs */
+export function findUsers(cluster: Cluster, wanted: string, layout: string | undefined): Found {
+  const gaps = new Map<string, Found['unresolved'][number]>();
+  const unresolved = ({ owner }: App, why: string): never[] => {
+    gaps.set(JSON.stringify([owner, why]), { ...owner, why });
+    return [];
+  };
+  const layoutOf = layoutsOf(cluster.apps, layout);
+  const match = (app: App, { request, ...how }: Read): Match[] => {
+    if (request === undefined) return unresolved(app, 'a template computes a path');
+    const { path } = request;
+    const target = isRelative(wanted)
+      ? namespaceFolder(layoutOf(app), app.owner.namespace) + wanted.slice(1)
+      : wanted;
+    if ([path, target].some((one) => one.startsWith(UNKNOWN_FOLDER)))
+      return unresolved(app, NO_FOLDER);
+    if (path.includes(UNKNOWN_VALUE))
+      return unresolved(
+        app,
+        `the path ${path.replaceAll(UNKNOWN_VALUE, '*')} depends on a variable`,
+      );
+    if (!isWithin(path, target)) return [];
+    return [
+      {
+        app,
+        use: { ...app.owner, path, ...how, version: versionOf(request, app.pod, how.secret) },
+      },
+    ];
+  };
+  const matches = findReads({ cluster, layoutOf, unresolved }).flatMap(([app, reads]) =>
+    reads.flatMap((read) => match(app, read)),
+  );
+  return { users: grouped(matches).sort(byOwner), unresolved: [...gaps.values()].sort(byOwner) };
+}
+
+/** Without a layout of its own or from the caller, an app takes the one on which its namespace, or else all pods, agree. */
+function layoutsOf(apps: readonly App[], given: string | undefined): (app: App) => string {
+  const shownBy = ({ pod }: App) =>
+    parseLayout(settingOf(ourContainer(pod), 'VAULT_KV_FOLDER') ?? referencesOf(pod)?.folder ?? '');
+  const agreedBy = (some: readonly App[]) => {
+    const layouts = new Set(
+      some.flatMap((app) => shownBy(app) ?? []).map((one) => namespaceFolder(one, '{namespace}')),
+    );
+    return layouts.size === 1 ? [...layouts][0] : undefined;
+  };
+  const namespaces = Map.groupBy(apps, ({ owner }) => owner.namespace);
+  const near = new Map([...namespaces].map(([name, some]) => [name, agreedBy(some)]));
+  const everywhere = agreedBy(apps) ?? UNKNOWN_FOLDER;
+  return (app) => shownBy(app) ?? given ?? near.get(app.owner.namespace) ?? everywhere;
+}
+
+/** Only Vault knows where a mount ends, so each path counts with and without its first `data/`. */
+function spellings(path: string): string[] {
+  const bare = path.replace(/\/$/, '');
+  return [bare, withoutDataSegment(bare).replace(/^([^/]+)\/data$/, '$1')];
+}
+
+function isWithin(path: string, folder: string): boolean {
+  return spellings(path).some((one) =>
+    spellings(folder).some((outer) => `${one}/`.startsWith(`${outer}/`)),
+  );
+}
+
+function versionOf(
+  request: SecretRequest,
+  { status }: Pod,
+  realSecret: string | undefined,
+): number | undefined {
+  if (namesVersion(request)) return Number(new URLSearchParams(request.query).get('version'));
+  if (realSecret !== undefined) return undefined;
+  return status?.initContainerStatuses
+    ?.flatMap(({ state }) => parseVersions(state?.terminated?.message ?? '')?.versions ?? [])
+    .find(({ mount, name }) => [mount + name, `${mount}data/${name}`].includes(request.path))
+    ?.version;
+}
+
+/** A template gets a row only for a use that none of its pods has. */
+function grouped(matches: readonly Match[]): User[] {
+  // A template shows neither a recorded version nor for certain a sidecar, but it does show a pin.
+  const asWritten = ({ use: { change, version, ...rest } }: Match) =>
+    JSON.stringify([rest, change === 'never' && version]);
+  const inPods = new Set(matches.filter(({ app }) => !app.isTemplate).map(asWritten));
+  const shown = matches.filter((one) => !(one.app.isTemplate && inPods.has(asWritten(one))));
+  return [...Map.groupBy(shown, ({ use }) => JSON.stringify(use)).values()].flatMap((group) => {
+    const pods = [...new Set(group.flatMap(({ app }) => (app.isTemplate ? [] : app.pod)))];
+    const [since] = pods
+      .flatMap(({ status, metadata }) => status?.startTime ?? metadata?.creationTimestamp ?? [])
+      .sort();
+    const names = pods.flatMap(({ metadata }) => metadata?.name ?? []);
+    return group[0] ? { ...group[0].use, pods: names, since } : [];
+  });
+}
+
+function byOwner(a: Owner, b: Owner): number {
+  return a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name);
+}

@@ -1,0 +1,207 @@
+/** `uses` on pods that the real admission policy has changed, with the rights of an app's team. */
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { AGENT_LABEL } from '../../src/cli/inject/policy.ts';
+import type { Found } from '../../src/cli/uses/users.ts';
+import { encodeVersions } from '../../src/shared/wire/versions.ts';
+import { helmOn } from '../support/chart/chart-cluster.ts';
+import { CHART, helmSucceeds } from '../support/chart/helm.ts';
+import type { KubeObject } from '../support/chart/rendered-chart.ts';
+import { execute } from '../support/execute.ts';
+import { APP, agentPod, ourPod, podAskingFor, withApp, workload } from '../support/inject/pods.ts';
+import { shared } from '../support/installation/shared.ts';
+import { startControlPlane } from '../support/real/control-plane.ts';
+import { teamMember } from '../support/real/team-member.ts';
+import { admissionOn } from './injection/admission.ts';
+
+const PROGRAM = join(import.meta.dirname, '../../dist/kubernetes-vault.mjs');
+const API = 'kv/shop/prod/api';
+const [env, secrets] = ['KEY = ./api#key', 'key = kv/data/shop/prod/api#key'];
+const STARTED = '2026-01-02T03:04:05Z';
+
+const plane = await shared(startControlPlane());
+const { admin, inEffect } = admissionOn(plane);
+for (const name of ['shop', 'idle', 'kubernetes-vault'])
+  await plane.request('POST', '/api/v1/namespaces', {
+    metadata: { name, labels: { [AGENT_LABEL]: 'enabled' } },
+  });
+const [editor, viewer] = [
+  await teamMember(plane, 'shop', 'edit'),
+  await teamMember(plane, 'idle', 'view'),
+];
+await helmOn(plane).install('logins');
+await helmSucceeds(
+  'install',
+  'secrets',
+  join(CHART, '../vault-secrets'),
+  `--kubeconfig=${admin.KUBECONFIG}`,
+  '--namespace=shop',
+  '--set=image=init,secrets.api.keys.key=./api#key,secrets.api.keys.other=./other#key',
+);
+await inEffect('shop');
+
+function create(name: string, object: KubeObject, more: object = {}): Promise<KubeObject> {
+  const { apiVersion, kind } = object;
+  const metadata = { namespace: 'shop', ...object.metadata, name, ...more };
+  const api = apiVersion === 'v1' ? 'api/v1' : `apis/${apiVersion}`;
+  return plane.request('POST', `/${api}/namespaces/${metadata.namespace}/${kind.toLowerCase()}s`, {
+    ...object,
+    metadata,
+  });
+}
+const ownedBy = ({ apiVersion, kind, metadata: { name, uid } }: KubeObject) => ({
+  ownerReferences: [{ apiVersion, kind, name, uid, controller: true }],
+});
+const setStatus = (name: string, status: object) =>
+  plane.request('PATCH', `/api/v1/namespaces/shop/pods/${name}/status`, { status });
+const naming = (name: string, key: string) =>
+  podAskingFor({}, withApp({ env: [{ name: 'KEY', valueFrom: { secretKeyRef: { name, key } } }] }));
+const mounting = (name: string, source: object, mount: object = {}) => ({
+  volumes: [{ name, ...source }],
+  ...withApp({ volumeMounts: [{ name, mountPath: '/mounted', ...mount }] }),
+});
+
+const OBJECTS = {
+  branches: {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    data: {
+      conf: '{{ if env "A" }}{{ range (secret "./other").Data }}{{ or . (secret "./api").Data.data.key }}{{ end }}{{ end }}',
+    },
+  },
+  variable: podAskingFor({ env }),
+  file: podAskingFor({ secrets }),
+  pinned: podAskingFor({ secrets: 'key = ./api?version=1#key' }),
+  once: podAskingFor({ secrets, renew: 'false' }),
+  restart: podAskingFor({ env, 'on-change': 'restart' }),
+  subpath: podAskingFor(
+    { secrets },
+    mounting('kubernetes-vault', { emptyDir: { medium: 'Memory' } }, { subPath: 'key' }),
+  ),
+  real: naming('api', 'key'),
+  cron: workload('CronJob', podAskingFor({ env })),
+  template: podAskingFor({ templates: 'branches' }),
+  reference: naming('from-vault.api', 'key'),
+  defined: podAskingFor(
+    { 'as-secret': 'mine/ = ./api' },
+    mounting('mine', { secret: { secretName: 'mine' } }),
+  ),
+  injector: agentPod({ 'agent-inject-secret-db': API }),
+  'injector-file': workload(
+    'Job',
+    agentPod(
+      { 'agent-inject-template-file-db': '/mounted/conf', 'agent-pre-populate-only': 'true' },
+      mounting('conf', { configMap: { name: 'branches' } }),
+    ),
+  ),
+  declared: ourPod(
+    { 'init-container': 'own' },
+    {
+      initContainers: [
+        {
+          ...APP,
+          name: 'own',
+          env: [
+            { name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
+            { name: 'VAULT_SECRETS', value: 'key = kv/$(NS)/prod/api#key' },
+          ],
+        },
+      ],
+    },
+  ),
+  computed: podAskingFor({ secrets: 'key = {{ (secret (env "A")).Data.key }}' }),
+  lost: podAskingFor({ templates: 'missing' }),
+  token: ourPod(),
+  'other-key': naming('api', 'other'),
+  'other-path': podAskingFor({ env: 'KEY = ./api2#key' }),
+  ended: podAskingFor({ env }),
+};
+await Promise.all(Object.entries(OBJECTS).map(([name, object]) => create(name, object)));
+await setStatus('ended', { phase: 'Succeeded' });
+await create('cron', workload('CronJob', OBJECTS.reference), { namespace: 'idle' });
+const web = podAskingFor({ env, 'on-change': 'rollout' });
+const deployment = await create('web', workload('Deployment', web));
+const replicaSet = await create('web-a', workload('ReplicaSet', web), ownedBy(deployment));
+for (const [index, version] of [1, 1, 2].entries()) {
+  const versions = [
+    { mount: 'kv/', name: 'shop/prod/api', version, createdAt: 1, isOptional: false },
+  ];
+  const message = encodeVersions(
+    { versions, unfollowed: [], vaultNamespace: '', replaceAfterSeconds: undefined },
+    1_000,
+  );
+  await create(`web-${index}`, web, ownedBy(replicaSet));
+  await setStatus(`web-${index}`, {
+    startTime: STARTED,
+    initContainerStatuses: [
+      { name: 'kubernetes-vault', state: { terminated: { exitCode: 0, message } } },
+    ],
+  });
+}
+
+async function uses(user: typeof admin, ...args: readonly string[]): Promise<string> {
+  return (await execute(process.execPath, [PROGRAM, 'uses', ...args], { env: user })).stdout;
+}
+
+test('with edit, it finds each kind of user, and says what it cannot resolve', async () => {
+  const { users, unresolved }: Found = JSON.parse(
+    await uses(editor, API, '-n', 'shop', '-o', 'json'),
+  );
+  assert.deepEqual(
+    users.map(({ kind, name, as, change, pods, version, secret }) =>
+      [kind, name, as, change, pods.length, version ?? secret].join(' ').trim(),
+    ),
+    [
+      'CronJob cron variable new-pod 0',
+      'Pod declared file new-pod 1',
+      'Pod defined file in-place 1',
+      'Pod file file in-place 1',
+      'Pod injector file in-place 1',
+      'Job injector-file file new-pod 0',
+      'Pod once file new-pod 1',
+      'Pod pinned file never 1 1',
+      'Pod real variable new-pod 1 shop/api',
+      'Pod reference variable new-pod 1',
+      'Pod restart variable restart 1',
+      'Deployment secrets-writer writer in-place 0 shop/api',
+      'Pod subpath subPath new-pod 1',
+      'Pod template file in-place 1',
+      'Pod variable variable new-pod 1',
+      'Deployment web variable rollout 2 1',
+      'Deployment web variable rollout 1 2',
+    ],
+  );
+  assert.deepEqual(
+    unresolved.map(({ name }) => name),
+    ['computed', 'lost', 'token'],
+  );
+});
+
+test('a folder covers its secrets in all namespaces, whose pods share the layout', async () => {
+  const table = await uses(admin, 'kv/data/', '-A');
+  assert.match(table, /^idle +CronJob\/cron +kv\/idle\/prod\/api /m);
+  assert.match(
+    table,
+    new RegExp(`Deployment/web +${API} +variable +by a rollout +2 +${STARTED} +1\n`),
+  );
+});
+
+test('with view and no pods, it asks for the folder, and takes it', async () => {
+  assert.match(
+    await uses(viewer, 'kv/idle', '-n', 'idle'),
+    /Unresolved: CronJob idle\/cron: .*--folder/,
+  );
+  assert.match(
+    await uses(viewer, './api', '-n', 'idle', '--folder=secret/apps'),
+    /cron +secret\/apps\/idle\/api /,
+  );
+});
+
+test('neither a missing right nor a path with a field looks like a secret without users', async () => {
+  await assert.rejects(uses(editor, API, '-A'), {
+    stdout: '',
+    stderr: /may not list .*pods.* in all namespaces/,
+  });
+  await assert.rejects(uses(editor, `${API}#key`), { stdout: '', stderr: /without #/ });
+});
