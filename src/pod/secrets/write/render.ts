@@ -51,7 +51,7 @@ export function renderSecret(
   if (!path.endsWith('/'))
     return [{ path, mode, content: formatFields(path, fields, only !== undefined) }];
   return Object.entries(fields).map(([name, value]) => {
-    if (!isFileName(name)) throw fieldError(name, 'cannot be the name of a file');
+    if (!isFileName(name)) throw nameError(name, 'file');
     return { path: `${path}${name}`, mode, content: formatField(name, value) };
   });
 }
@@ -104,7 +104,7 @@ const CODE_LOADING_VARIABLE =
 
 /** Renders a `.env` line that a shell and Node's `--env-file` read in the same way. */
 function environmentLine(name: string, text: string, isSelectedByOnly: boolean): string {
-  if (!/^[A-Za-z_]\w*$/.test(name)) throw fieldError(name, 'cannot be the name of a variable');
+  if (!/^[A-Za-z_]\w*$/.test(name)) throw nameError(name, 'variable');
   if (!isSelectedByOnly && CODE_LOADING_VARIABLE.test(name)) {
     throw fieldError(name, 'can make the app run other code: choose the fields with [only=A,B]');
   }
@@ -145,6 +145,11 @@ function decodeBase64(text: string, field: string): Buffer {
   const isTruncated = compact.replace(/=+$/, '').length % 4 === 1;
   if (isTruncated || !/^[\w+/-]*={0,2}$/.test(compact)) throw fieldError(field, 'is not base64');
   return Buffer.from(compact, 'base64');
+}
+
+function nameError(field: string, of: 'file' | 'variable'): UnusableSecretError {
+  const remedy = 'rename it in Vault, or choose the other fields with [only=A,B]';
+  return fieldError(field, `cannot be the name of a ${of}: ${remedy}`);
 }
 
 function fieldError(field: string, problem: string): UnusableSecretError {

@@ -136,3 +136,12 @@ test('a chain becomes PEM, and any other list of PEM blocks stays JSON', () => {
     'd/keys': JSON.stringify(list),
   });
 });
+
+test('a field with an unusable name is refused with the option that leaves it out', () => {
+  assert.throws(() => render('a.env = a/b', { 'api-key': 'k', A: 'a' }), /api-key .*\[only=/);
+  assert.deepEqual(render('a.env [only=A] = a/b', { 'api-key': 'k', A: 'a' }), {
+    'a.env': 'A=a\n',
+  });
+  assert.throws(() => render('d/ = a/b', { 'x/y': 'k', A: 'a' }), /x\/y .*\[only=/);
+  assert.deepEqual(render('d/ [only=A] = a/b', { 'x/y': 'k', A: 'a' }), { 'd/A': 'a' });
+});
