@@ -67,12 +67,26 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
     const workloads = counted(status.revisions.failing, 'workload has', 'workloads have');
     return { severity: 'warning', text: `No ${pod} is stuck, but ${workloads} a failing revision` };
   }
+  const matchesNothing = isFiltered && listsNothing(status);
+  const summary = matchesNothing ? 'Nothing matches the filter' : `No ${pod} is stuck`;
   const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
   if (unwell.length > 0) {
     const which = counted(unwell.length, 'controller needs', 'controllers need');
-    return { severity: 'warning', text: `No ${pod} is stuck, but ${which} attention` };
+    return { severity: 'warning', text: `${summary}, but ${which} attention` };
   }
-  return { severity: 'ok', text: `No ${pod} is stuck` };
+  if (matchesNothing) return { severity: 'notice', text: `${summary}. ${WHAT_FILTERS_SEARCH}` };
+  return { severity: 'ok', text: summary };
+}
+
+const WHAT_FILTERS_SEARCH =
+  "It searches the names and roles of pods with a problem or a recent delivery. For a secret's path, run kubernetes-vault uses PATH";
+
+function listsNothing(status: Status): boolean {
+  const { waiting, expiring, stale, writers, rollouts, revisions, rotations } = status;
+  const lists = [waiting, expiring, stale, writers, rollouts, revisions, rotations];
+  return (
+    !lists.some((list) => list?.count) && status.deliveries.length + status.failures.length === 0
+  );
 }
 
 function waitingVerdict({ problems, groups }: PodGroups, pod: string): Verdict {

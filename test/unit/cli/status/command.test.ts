@@ -138,3 +138,11 @@ test('a controller that stops hangs up on silent peers and sidecars', async () =
   await until('both have hung up', () => silent.open() === 0);
   await Promise.all(asked);
 });
+
+test('a filter that matches nothing gets no tick', () => {
+  const filtered = (status: Status) => renderStatus(status, { isFiltered: true, colours: false });
+  assert.match(filtered(aStatus('a')), /^… Nothing matches.*kubernetes-vault uses PATH\n/);
+  const controllers = [unreachable('b', 'refused')];
+  assert.match(filtered(aStatus('a', 'a', { controllers })), /^! Nothing matches.*1 controller/);
+  assert.match(filtered(aStatus('a', 'a', { deliveries: [aDelivery('web', 10)] })), /^✓/);
+});
