@@ -3,23 +3,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { messageFor } from '../../test/support/messages.ts';
+import { DNS_POD_PORT } from '../cluster/layout.ts';
 import { environmentOf, guide } from '../support/shop.ts';
 import { DENY_ALL } from './installation.ts';
 import type { Team } from './team.ts';
 
 export function firstApp(team: Team): void {
-  const { reader, folder } = team;
-  const type = (heading: string) => reader.types(guide('start/first-app', heading));
+  const { developer, folder } = team;
+  const type = (heading: string) => developer.types(guide('start/first-app', heading));
 
   test('an app gets a variable and a file, and a chart its Secret', async () => {
     await team.apply(DENY_ALL);
-    await reader.types(
+    // The developer may not look this port up, and the guide says to ask for it.
+    developer.substitutes(/dns=53/g, `dns=${DNS_POD_PORT}`);
+    await developer.types(
       guide('how-to/network-policies', 'If the namespace denies outgoing traffic'),
     );
     assert.match(await type('The first app'), /DB_PASSWORD: +7 characters/);
     assert.match(await type('Add a file'), /^api-key$/m);
     assert.match(await type('Give a chart its Secret'), /^password\nusername$/m);
-    await reader.typed('helm uninstall reports -n shop');
+    await developer.typed('helm uninstall reports -n shop');
   });
 
   test('a changed secret rolls out', async () => {
@@ -32,6 +35,11 @@ export function firstApp(team: Team): void {
     await team.event(
       'stuck',
       messageFor('VaultSecretFailed', 'missing-secret', 'VaultSecretFailed', `${folder}/mail`),
+    );
+    developer.substitutes(/web-6c9f-x2x7k/g, 'stuck');
+    assert.match(
+      await developer.types(guide('how-to/stuck-in-init', 'Find the cause')),
+      /VaultSecretFailed/,
     );
     await team.put('mail', { token: 'example' });
     await team.started('stuck');

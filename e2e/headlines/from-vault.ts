@@ -12,11 +12,11 @@ import { warningOf } from '../support/shop.ts';
 import type { Team } from './team.ts';
 
 export function fromVault(team: Team): void {
-  const { reader, namespace } = team;
+  const { developer, namespace } = team;
 
   test('PostgreSQL takes its password and TLS key behind its NetworkPolicy, a hook Job logs in, and no Secret holds them', async () => {
     const password = 'a $(password) with "quotes"';
-    await installPostgres(reader, password);
+    await installPostgres(developer, password);
     assert.match(await team.kubectl('logs', 'job/db-login', '-c', 'login'), /processed: 1\/1/);
     assert.match(
       await team.kubectl('logs', 'db-0', '-c', 'kubernetes-vault'),
@@ -47,15 +47,15 @@ export function fromVault(team: Team): void {
       'VaultSecretFailed',
       new RegExp(`from-vault.api needs .*apps/${namespace}/api`),
     );
-    await reader.typed('vault kv put secret/apps/shop/api key=first');
+    await developer.typed('vault kv put secret/apps/shop/api key=first');
     await team.kubectl('rollout', 'status', 'deployment/web', '--timeout=2m');
     assert.deepEqual(await valuesIn(waiting), ['first', 'first', 'first']);
     const [started] = await podsOf(namespace, 'app=web');
     assert.equal(started?.status.initContainerStatuses?.[0]?.restartCount, 0);
 
-    await reader.typed('vault kv put secret/apps/shop/api key=second');
+    await developer.typed('vault kv put secret/apps/shop/api key=second');
     await eventually('the folder follows', async () => (await valuesIn(waiting))[1] === 'second');
-    await reader.typed('vault kv delete secret/apps/shop/api');
+    await developer.typed('vault kv delete secret/apps/shop/api');
     await warningOf(waiting, 'VaultSecretStale', messageFor('VaultSecretStale', 'missing'));
     await kill(namespace, waiting.metadata.name, 'web', 'SIGKILL');
     const restarted = await eventually('the app has restarted', () =>

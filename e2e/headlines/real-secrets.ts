@@ -14,7 +14,7 @@ const PAGE = 'reference/real-secrets';
 const VALUES = 'deploy/helm/vault-secrets -n shop -f secrets.yaml';
 
 export function realSecrets(team: Team): void {
-  const { reader, namespace, folder } = team;
+  const { reader, developer, namespace, folder } = team;
   before(() =>
     reader.typed(`vault write pki/root/generate/internal common_name=test key_type=ec
       vault write pki/roles/shop.web allow_any_name=true key_type=ec ttl=30s
@@ -37,8 +37,9 @@ export function realSecrets(team: Team): void {
       helm upgrade secrets ${VALUES} -f more.yaml --set refresh=30s --wait`);
     assert.equal(await team.valueIn('orders', 'url'), `postgresql://${namespace}:a%2Fb@db`);
     assert.equal(await team.valueIn('pull', '.dockerconfigjson', 'kube-system'), '{"auths":{}}');
+    developer.substitutes(/ -A /g, ` -n ${namespace} `);
     assert.match(
-      await reader.types(guide(PAGE, 'List the Secrets')),
+      await developer.types(guide(PAGE, 'List the Secrets')),
       new RegExp(
         `^${namespace} +orders +${namespace}/secrets +secret/data/apps/${namespace}/db, ?${folder}/java$`,
         'm',
@@ -54,7 +55,7 @@ export function realSecrets(team: Team): void {
 
   test("a chart's lookup finds the Secret, also in an upgrade", async () => {
     const upgrade = `helm upgrade --install copy '${join(import.meta.dirname, '../charts/lookup')}' -n shop`;
-    await reader.typed(`${upgrade}\n${upgrade}`);
+    await developer.typed(`${upgrade}\n${upgrade}`);
     assert.equal(await team.valueIn('copy', 'PASSWORD'), "it's a secret");
   });
 
@@ -79,7 +80,7 @@ export function realSecrets(team: Team): void {
     );
     assert.match(await reader.typed('kubernetes-vault status || true'), /Secret orders/);
     assert.match(
-      await team.kubectl('logs', 'deployment/secrets-writer'),
+      await developer.typed('kubectl -n shop logs deployment/secrets-writer'),
       new RegExp(`apps/${namespace}/java`),
     );
   });

@@ -25,7 +25,7 @@ const APP = {
 };
 
 export function wrongValue(team: Team): void {
-  const { reader, namespace } = team;
+  const { reader, developer, namespace } = team;
   before(
     diagnosed(async () => {
       // The guide returns to version 2.
@@ -51,7 +51,11 @@ export function wrongValue(team: Team): void {
   });
 
   test('the guide’s command repairs it', async () => {
-    await reader.types(guide('how-to/wrong-value', 'Correct the value'));
+    assert.match(
+      await developer.types(guide('how-to/wrong-value', 'Find the wrong version')),
+      /VaultRolloutStuck/,
+    );
+    await developer.types(guide('how-to/wrong-value', 'Correct the value'));
     await allServe(team, 'first', 3);
     await team.event('web', /VaultRolloutStarted.*version 4/);
   });

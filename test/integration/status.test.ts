@@ -154,9 +154,14 @@ test('the command finds controllers whose label `app` has been changed', async (
 });
 
 test('if there is nothing to ask, the command says what to do', async () => {
+  const none = kubectlWith();
+  assert.match(
+    (await run(['--namespace=kv'], none)).printed,
+    /no running pod with the label app=kubernetes-vault: .*--namespace/,
+  );
   for (const [variables, expected] of [
     [{ PATH: '/nowhere' }, /kubectl is not on the PATH. Install it/],
-    [kubectlWith(), /no running pod with the label app=kubernetes-vault: .*--namespace/],
+    [none, /may not list pods in all namespaces.*--namespace/],
     [kubectlWith('a', 'b'), /choose one with\n +--namespace kv --selector \S+=a\n/],
   ] as const) {
     const { code, printed } = await run([], variables);

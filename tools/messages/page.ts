@@ -8,7 +8,8 @@ These are the Events as users see them. \`make generate\` writes this file by ru
 It is the one test of wording, so read its diff. Other tests assert names and commands, and look a cause up here with
 \`messageFor\` from \`test/support/messages.ts\`.
 
-A warning is one or two plain sentences: what is wrong, and then what to do.
+A warning is one or two plain sentences: what is wrong, and then what to do. If that takes more than \`edit\` in the namespace,
+a further sentence says whom to ask. Where it is missing, add the remedy's phrase to \`src/shared/base/whom-to-ask.ts\`.
 `;
 
 /** @throws Error if a message is too long */

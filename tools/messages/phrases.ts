@@ -1,12 +1,14 @@
 /** Tells a message's own words from the data of its sample. */
+import { ASK_NAMESPACE_ADMIN, WHOM_TO_ASK } from '../../src/shared/base/whom-to-ask.ts';
 
 /** Quotations, and words that are paths, numbers, variables or the names in the samples. */
 const DATA =
   /“.*?”|".*?"|\(.*?\)|\S*(?:[\d/_=]|\w[.-]\w|[A-Z]{2})\S*|\b(?:shop|web|registry|Deployment|StatefulSet)\b/;
 
-/** Splits a message into what has happened, and what to do. */
+/** Splits a message into what has happened, and what to do. Only an Event says whom to ask, so that is left out. */
 export function partsOf(message: string): { problem: string; remedy: string } {
-  const [problem = '', ...rest] = message.split(/[.?] (?=[A-Z])/);
+  const own = message.replace(` ${WHOM_TO_ASK}`, '').replace(` ${ASK_NAMESPACE_ADMIN}`, '');
+  const [problem = '', ...rest] = own.split(/[.?] (?=[A-Z])/);
   return { problem, remedy: rest.join('. ') };
 }
 

@@ -12,14 +12,14 @@
 - name: osProblems
   expression: |-
     variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-    : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
+    : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
 # Where the request doesn't fit the settings, or the rest of the pod.
 - name: conflicts
   expression: |-
     variables.osProblems +
     (variables.loginMethod != 'approle' || variables.roleId != '' ? []
       : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
-        ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
     variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
     variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
       .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +

@@ -92,7 +92,7 @@
 # This is about the first of those Secrets, so it may be read only if there is one.
 - name: whyUnserved
   expression: |-
-    !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+    !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'ask your platform team to set injection.fromVault in the chart, or define the Secret in vault-as-secret'
     : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
       ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
     : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
@@ -137,7 +137,7 @@
 - name: whyNoLogin
   expression: |-
     'role' in variables.ourAnnotations && size(variables.login) == 0
-      ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
+      ? 'vault-role is not switched on in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
     : size(variables.namespaceRoles) > 0 && variables.canInject
       ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
     : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
@@ -165,7 +165,7 @@
     !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
     : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
       (variables.rollsOutOnChange && !variables.rollouts
-        ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart: the pod keeps its first secrets'] : []) +
+        ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps its first secrets'] : []) +
       (variables.refresh == '' ? []
         : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
         : variables.refresh != variables.ourAnnotations.refresh

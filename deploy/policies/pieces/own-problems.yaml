@@ -16,7 +16,7 @@
 - name: loginProblems
   expression: |-
     variables.loginMethod == 'role' && size(variables.login) == 0
-      ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
+      ? ['vault-role is not switched on in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
     : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
     : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
       ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []

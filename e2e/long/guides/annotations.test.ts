@@ -101,7 +101,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       [
         'no-id',
         { approle: 'other' },
-        /has no role_id in the namespace shop: add it to roleIds .* pod.boostport.com\/vault-role-id/,
+        /has no role_id in the namespace shop: .*add it to roleIds .* pod.boostport.com\/vault-role-id/,
       ],
       [
         'no-rule',

@@ -6,6 +6,7 @@ import { nearestName } from '../../shared/base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
+import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 import type { Subcommand } from './subcommands.ts';
 
@@ -58,8 +59,24 @@ export function parseCommandLine(
   }
   const source = findConfig(config, inputs);
   if (typeof source !== 'string') return { ...chosen, ...cluster, ...source };
+  if (kind === 'doctor' && config === undefined && !chosen.options.pre)
+    return refusal(`${whereDoctorRuns(chosen.options.pod, choice)}\nOn this machine, ${source}`);
   // Someone who types only the program's name is probably not trying to run a controller.
   return refusal(args.length === 0 ? `${source}\n\n${commandList(program)}` : source);
+}
+
+function whereDoctorRuns(
+  pod: { readonly namespace: string; readonly name: string } | undefined,
+  choice: KubeconfigChoice,
+): string {
+  const kubectl = `kubectl${choiceFlags(choice)}`;
+  const [doctor, events] = pod
+    ? [`doctor pod ${pod.namespace}/${pod.name}`, `-n ${pod.namespace} describe pod ${pod.name}`]
+    : ['doctor', 'events --types=Warning'];
+  return `the doctor runs in a controller, which takes the right to create pods/exec in the controllers' namespace. Run this, or ask your platform team to:
+  ${kubectl} -n kubernetes-vault exec deploy/kubernetes-vault -- kubernetes-vault ${doctor}
+Without that right, read the Events, which name most causes:
+  ${kubectl} ${events}`;
 }
 
 function commandList(program: Command): string {

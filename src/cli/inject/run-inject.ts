@@ -5,6 +5,7 @@
 
 import { messageOf } from '../../shared/base/errors.ts';
 import type { Fields } from '../../shared/base/json.ts';
+import { WHOM_TO_ASK } from '../../shared/base/whom-to-ask.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
@@ -340,7 +341,7 @@ async function loadClusterPolicies({ connect }: InjectDeps): Promise<Policies> {
     if (policies.native.length > 0) return policies;
   } catch (error) {
     const problem = `cannot read the policy from the cluster (${messageOf(error)})`;
-    throw new InputError(`${problem}. ${POLICY_FILE_ADVICE}`);
+    throw new InputError(`${problem}. ${WHOM_TO_ASK} ${POLICY_FILE_ADVICE}`);
   }
   const advice = isTooOldFor('storedPolicies', version)
     ? POLICY_FILE_ADVICE

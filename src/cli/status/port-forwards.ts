@@ -3,6 +3,7 @@ import type { Clock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { fieldsIn } from '../../shared/base/json.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
+import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { List, Pod } from '../../shared/wire/kubernetes.ts';
 import { type StatusSource, statusAt } from './cluster.ts';
 
@@ -33,6 +34,7 @@ const CONNECT_MS = 20_000;
 export const USUAL_SELECTOR = 'app=kubernetes-vault';
 /** The chart adds this label if its values, or its alias as a subchart, have changed the usual one. */
 const SPARE_SELECTOR = 'boostport.com/app=kubernetes-vault';
+const FORBIDDEN = /forbidden/i;
 const RELEASE_LABEL = 'app.kubernetes.io/instance';
 
 /** Keeps a `kubectl port-forward` to each controller. kubectl knows every way to log in and to tunnel. */
@@ -43,6 +45,7 @@ export class PortForwards implements Disposable {
   readonly #forwards = new Map<string, Forward>();
   readonly #end = new AbortController();
   #namespace: string | undefined;
+  #mayListAll = true;
   #updated: Promise<void> = Promise.resolve();
   #updateAt = -Infinity;
 
@@ -92,11 +95,18 @@ export class PortForwards implements Disposable {
     const { signal } = this.#end;
     const list = (...scope: string[]) =>
       kubectl(['get', 'pods', ...this.#flags, ...scope, ...query, '--output=json'], signal);
-    const json = await (this.#namespace === undefined
-      ? list('--all-namespaces').catch((error: Error) =>
-          /forbidden/i.test(error.message) ? list() : Promise.reject(error),
-        )
-      : list(`--namespace=${this.#namespace}`));
+    const listOwn = (error: Error) => {
+      if (!FORBIDDEN.test(error.message)) throw error;
+      this.#mayListAll = false;
+      return list();
+    };
+    const listed =
+      this.#namespace === undefined
+        ? list('--all-namespaces').catch(listOwn)
+        : list(`--namespace=${this.#namespace}`);
+    const json = await listed.catch((error: Error) => {
+      throw FORBIDDEN.test(error.message) ? this.#mayNotList() : error;
+    });
     const { items }: List<Pod> = fieldsIn(json);
     return (items ?? []).map(controllerPod);
   }
@@ -108,10 +118,27 @@ export class PortForwards implements Disposable {
       pods = await this.#listPods(SPARE_SELECTOR);
     const installations = [...new Set(pods.map(({ installation }) => installation))];
     if (installations.length === 1) return pods;
+    if (pods.length === 0 && this.#namespace === undefined && !this.#mayListAll)
+      throw this.#mayNotList();
     throw new Error(
       pods.length === 0
         ? `found no running pod with the label ${selector}: check that the controllers are running, or name them with --namespace and --selector`
         : ['found several installations; choose one with', ...installations].join('\n  '),
+    );
+  }
+
+  #mayNotList(): Error {
+    return this.#missingRight(
+      this.#namespace === undefined
+        ? 'list pods in all namespaces to find the controllers (if you may in theirs, name it with --namespace)'
+        : `list pods in the namespace ${this.#namespace}`,
+    );
+  }
+
+  #missingRight(action: string): Error {
+    return new Error(
+      `you may not ${action}. status needs the rights to list pods and to create pods/portforward in the controllers' namespace, so ask your platform team. ` +
+        `To see your own namespace's problems without them, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
     );
   }
 
@@ -137,6 +164,8 @@ export class PortForwards implements Disposable {
     }).finally(cancel);
     const read = async (filter: string) => {
       const local = await url;
+      if (local === undefined && FORBIDDEN.test(complaint))
+        throw this.#missingRight('forward a port');
       if (local === undefined) throw new Error(`cannot forward a port: ${complaint}`);
       return await statusAt(local, filter, clock).catch((error: unknown) => {
         // A tunnel can stall while kubectl lives on. The next update replaces it.

@@ -1,4 +1,5 @@
 import { commandsIn, type Remedy } from './advice.ts';
+import { whomToAsk } from './whom-to-ask.ts';
 
 /** What is wrong, and what to do about it. Each is one sentence, without its capital and its full stop. */
 export interface Explanation {
@@ -9,9 +10,11 @@ export interface Explanation {
 /** Returns the text of a warning, as an Event shows it. */
 export function inSentences({ message, remedy }: Explanation): string {
   const advice = String(remedy);
-  // A full stop after a command would be copied with it.
+  // Anything after a command would be copied with it.
   const isComplete = ['?', ...commandsIn(remedy)].some((end) => advice.endsWith(end));
-  return `${asHeadline(message)}. ${capitalized(advice)}${isComplete ? '' : '.'}`;
+  const [steps, helper] = [capitalized(advice), whomToAsk(advice)];
+  const rest = isComplete ? [helper, steps] : [`${steps}.`, helper];
+  return [`${asHeadline(message)}.`, ...rest].filter(Boolean).join(' ');
 }
 
 /** Paths and names are case-sensitive, so only a plain word gets a capital. */

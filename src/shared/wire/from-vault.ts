@@ -2,4 +2,5 @@
 export const FROM_VAULT_PREFIX = 'from-vault.';
 
 /** What a message advises wherever a secret can't come from Vault directly. */
-export const A_REAL_SECRET = 'a real Secret (docs/how-to/real-secrets.md)';
+export const A_REAL_SECRET =
+  'a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)';

@@ -1,5 +1,5 @@
 /**
- * Finds fields in the sentences of released programs and policies, which send none. No other file searches our own
+ * Finds fields in the sentences of released programs and policies, which send none. No other file searches their
  * messages. The patterns are frozen copies of what was released, so they do not follow a change of wording. Where
  * today's code still writes such a sentence, a test holds it to the pattern.
  */

@@ -301,9 +301,9 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: use a real Secret (docs/how-to/real-secrets.md)')).flatten() +
+              ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (docs/how-to/real-secrets.md)') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -553,14 +553,14 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: conflicts
       expression: |-
         variables.osProblems +
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
-            ': add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+            ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
         variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
@@ -573,7 +573,7 @@ spec:
     - name: loginProblems
       expression: |-
         variables.loginMethod == 'role' && size(variables.login) == 0
-          ? ['vault-role is not switched on in this cluster: remove it, or set injection.login.mount in the chart']
+          ? ['vault-role is not switched on in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
         : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
         : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
           ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []

@@ -345,7 +345,7 @@ spec:
     - name: osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
 
     # WHAT THE POD ASKS FOR with the annotations of the Vault Agent Injector, here without their prefix.
     - name: injector_agent
@@ -617,14 +617,14 @@ spec:
     - name: injector_osProblems
       expression: |-
         variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
-        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (docs/how-to/real-secrets.md)']
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
     # Where the request doesn't fit the settings, or the rest of the pod.
     - name: injector_conflicts
       expression: |-
         variables.injector_osProblems +
         (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
-            ': add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
+            ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
         variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
         variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
@@ -772,7 +772,7 @@ spec:
     # This is about the first of those Secrets, so it may be read only if there is one.
     - name: whyUnserved
       expression: |-
-        !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'set injection.fromVault in the chart, or define the Secret in vault-as-secret'
+        !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'ask your platform team to set injection.fromVault in the chart, or define the Secret in vault-as-secret'
         : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
           ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
         : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
@@ -817,7 +817,7 @@ spec:
     - name: whyNoLogin
       expression: |-
         'role' in variables.ourAnnotations && size(variables.login) == 0
-          ? 'vault-role is not switched on in this cluster: set injection.login.mount in the chart, or use vault-approle'
+          ? 'vault-role is not switched on in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
         : size(variables.namespaceRoles) > 0 && variables.canInject
           ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
         : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
@@ -845,7 +845,7 @@ spec:
         !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
         : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
           (variables.rollsOutOnChange && !variables.rollouts
-            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart: the pod keeps its first secrets'] : []) +
+            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps its first secrets'] : []) +
           (variables.refresh == '' ? []
             : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
             : variables.refresh != variables.ourAnnotations.refresh
