@@ -46,10 +46,10 @@ function podsWith(secret: string): Readonly<Record<string, KubeObject>> {
 }
 
 export function refreshNow(team: Team): void {
-  const { reader, namespace } = team;
+  const { reader, developer, namespace } = team;
   const web = new TeamApp(reader, namespace);
   const pods = podsWith(web.secret);
-  const step = (heading: string) => reader.types(guide('how-to/leaked-secret', heading));
+  const step = (heading: string) => developer.types(guide('how-to/leaked-secret', heading));
   before(
     diagnosed(async () => {
       await web.put('first');
