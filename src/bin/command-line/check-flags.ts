@@ -1,6 +1,7 @@
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
-import { CONTROLLER_NAMESPACE } from '../../cli/check/uses.ts';
+import { CONTROLLER_NAMESPACE, DEFAULT_LAYOUT } from '../../cli/check/uses.ts';
+import { parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { collect, parseNamespace } from './common-flags.ts';
 
 const VALUE_FLAGS = {
@@ -48,7 +49,7 @@ const IGNORED = {
 export function addCheck(program: Command, choose: (options: CheckCommand) => void): void {
   const check = program
     .command('check')
-    .description('say whether Secrets from Vault serve a Helm chart, or it needs real ones')
+    .description('find what would keep the pods of a chart or of manifests from their secrets')
     .argument('<release>', "the release's name, or - for manifests on standard input")
     .argument('[chart]', 'the chart, as for helm install')
     .requiredOption('-n, --namespace <name>', "the release's namespace (required)", parseNamespace)
@@ -61,6 +62,23 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
       '--controller-namespace <name>',
       `where kubernetes-vault runs (default: ${CONTROLLER_NAMESPACE})`,
       parseNamespace,
+    )
+    .option(
+      '--folder <path>',
+      `the namespaces' folders in Vault, such as secret/teams/{namespace} (default: ${DEFAULT_LAYOUT})`,
+      parseFolder,
+    )
+    .option(
+      '--env <name=value>',
+      "a variable of the installation's injection.env; can be repeated",
+      addVariable,
+    )
+    .option('--vault', 'also read the KV secrets, with VAULT_ADDR and your own token')
+    .addOption(
+      new Option(
+        '--show <name>',
+        'print this file or variable, with its secrets; implies --vault',
+      ).implies({ vault: true }),
     );
   const valueFlags = addHelmFlags(check, VALUE_FLAGS);
   const chartFlags = addHelmFlags(check, CHART_FLAGS);
@@ -72,10 +90,23 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     .action((name: string, given: string | undefined, options: CheckCommand) => {
       const chart =
         given ?? (name === '-' ? name : check.error("error: missing required argument 'chart'"));
-      const { namespace, kubeVersion, accept, controllerNamespace } = options;
-      const target = { namespace, kubeVersion, controllerNamespace };
-      choose({ name, chart, ...target, accept, valueFlags, chartFlags });
+      const { namespace, kubeVersion, accept, controllerNamespace, folder, env, vault, show } =
+        options;
+      const target = { namespace, kubeVersion, controllerNamespace, folder, env };
+      choose({ name, chart, ...target, accept, vault, show, valueFlags, chartFlags });
     });
+}
+
+function parseFolder(text: string): string {
+  const layout = parseLayout(text);
+  if (layout !== undefined) return layout;
+  throw new InvalidArgumentError('Write a path such as secret/apps or secret/teams/{namespace}.');
+}
+
+function addVariable(text: string, before: CheckCommand['env']): CheckCommand['env'] {
+  const [name, value] = text.split(/=(.*)/s);
+  if (!name || value === undefined) throw new InvalidArgumentError('Write NAME=VALUE.');
+  return { ...before, [name]: value };
 }
 
 /** Returns the arguments for Helm. The list is filled while the command line is parsed. */
@@ -109,12 +140,12 @@ function withoutFurtherFlags(words: readonly string[], passed: string[]): string
 }
 
 const NOTES = `
-It needs Helm 3.13 or later, and no cluster. Put from-vault.NAME into the values first.
+It needs no cluster. For a chart, it needs Helm 3.13 or later.
 It also takes the other flags of helm install, such as --wait and --username.
 
 Examples:
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db
-  kustomize build . | kubernetes-vault check - -n shop
+  kustomize build . | kubernetes-vault check - -n shop --vault
 
-Exit codes: 0 every Secret from Vault is served or accepted; 1 one is not, or may not be; 2 the command line is wrong, or Helm cannot render the chart`;
+Exit codes: 0 nothing is wrong; 1 there is a mistake or an alarm; 2 the command line is wrong, Helm cannot render the chart, or Vault cannot be read`;

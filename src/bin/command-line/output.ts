@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
 
 /** Writes to the standard output, and ends the program if the text is lost. */
-export function print(text: string): void {
+export function print(text: string | Buffer): void {
   const { stdout } = process;
   const { fd } = stdout;
   if (stdout instanceof Socket) {

@@ -2,8 +2,9 @@
 import { stringify } from 'yaml';
 import { A_REAL_SECRET, FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
+import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { namesSecret, placesIn } from './places.ts';
-import { isLeftAlone, type Target } from './uses.ts';
+import { DEFAULT_LAYOUT, isLeftAlone, type Target } from './uses.ts';
 import type { Verdict } from './verdicts.ts';
 
 const TYPES = [
@@ -16,7 +17,7 @@ export function adviceFor(
   objects: readonly KubeObject[],
   target: Target,
 ): string {
-  const { namespace } = target;
+  const { namespace, folder = DEFAULT_LAYOUT } = target;
   // The chart vault-secrets can't run where pods are not served, and reads the folder of its own namespace.
   const home = isLeftAlone(target) ? 'platform' : namespace;
   const named = placesIn(objects)
@@ -33,7 +34,9 @@ export function adviceFor(
       ...new Set(uses.length > 0 ? uses.map((use) => use.namespace) : [namespace]),
     ];
     const entry = {
-      from: isDefined ? 'THE PATH IN vault-as-secret' : `secret/apps/${home}/${inVault}`,
+      from: isDefined
+        ? 'THE PATH IN vault-as-secret'
+        : `${namespaceFolder(folder, home)}/${inVault}`,
       type: TYPES.find(([pattern]) => uses.some(({ path }) => pattern.test(path)))?.[1],
       namespaces: namespaces.join() === home ? undefined : namespaces,
     };

@@ -7,19 +7,22 @@ import { secretAt } from './lookups.ts';
 import type { Rendering } from './render.ts';
 import type { Target } from './uses.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
+import { type CheckedWorkload, checkWorkloads } from './workloads.ts';
 
 export interface ReportOptions extends Target {
   /** The names whose alarms the user knows to be false. */
   readonly accept?: readonly string[] | undefined;
 }
 
+const MAX_FINDING_LENGTH = 1_000;
 const NOTHING =
-  'Nothing to check: no Secret from Vault is named. To use one, give the chart a name such as from-vault.db.';
+  'Nothing to check: no pod asks for secrets. Add an annotation such as vault-env, or give the chart a name such as from-vault.db.';
 
 /** @throws InputError */
 export function report(
   rendering: Rendering,
   options: ReportOptions,
+  workloads: readonly CheckedWorkload[] = checkWorkloads(rendering.objects, options),
 ): { text: string; isServed: boolean } {
   const { accept = [] } = options;
   const verdicts = judgeNames(rendering, options);
@@ -39,11 +42,19 @@ export function report(
     return [title, ...reasons.map((reason) => `  ${reason}`)];
   });
   const paragraphs = [
-    lines.join('\n') || NOTHING,
+    [...lines, ...new Set(workloads.flatMap(findingsOf))].join('\n') || NOTHING,
     ...notesOn(rendering, verdicts, options),
     ...(real.length > 0 ? [adviceFor(real, rendering.objects, options)] : []),
   ];
-  return { text: `${paragraphs.join('\n\n')}\n`, isServed: alarms.length === 0 };
+  const isServed = alarms.length === 0 && workloads.every(({ mistakes }) => mistakes.length === 0);
+  return { text: `${paragraphs.join('\n\n')}\n`, isServed };
+}
+
+function findingsOf({ title, isListed, mistakes, notes }: CheckedWorkload): string[] {
+  const findings = [...new Set([...mistakes, ...notes.map((note) => `note: ${note}`)])];
+  if (findings.length === 0 && !isListed) return [];
+  const heading = `${title}: ${mistakes.length > 0 ? 'has mistakes' : 'no mistake found'}`;
+  return [[heading, ...findings.map((one) => sanitize(one, [], MAX_FINDING_LENGTH))].join('\n  ')];
 }
 
 function notesOn(
@@ -52,7 +63,7 @@ function notesOn(
   { accept = [], kubeVersion }: ReportOptions,
 ): string[] {
   const notes: string[] = [];
-  if (lookups === undefined) {
+  if (lookups === undefined && verdicts.length > 0) {
     notes.push(
       "Note: manifests don't show whether a chart reads a Secret with lookup. If they come from a chart, check the chart too.",
     );

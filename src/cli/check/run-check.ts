@@ -1,18 +1,22 @@
-/** Implements `kubernetes-vault check`: says for each of a chart's Secrets from Vault whether it is served. */
+/** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
 import { text as readText } from 'node:stream/consumers';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import type { Environment } from '../../shared/base/user-text.ts';
 import { InputError } from '../inject/input-error.ts';
 import { parseManifest } from '../inject/manifests.ts';
 import { isStandardInput } from './pipes.ts';
 import { type Release, type Rendering, render } from './render.ts';
 import { type ReportOptions, report } from './report.ts';
+import { type TriedWorkload, tryVault, type VaultDeps } from './try-vault.ts';
+import { checkWorkloads } from './workloads.ts';
 
-export interface CheckCommand extends Release, ReportOptions {}
+export interface CheckCommand extends Release, ReportOptions {
+  readonly vault?: boolean | undefined;
+  /** The file or variable to print. */
+  readonly show?: string | undefined;
+}
 
-interface CheckDeps {
-  readonly variables: Environment;
-  readonly print: (text: string) => void;
+interface CheckDeps extends VaultDeps {
+  readonly print: (text: string | Buffer) => void;
   readonly complain: (text: string) => void;
 }
 
@@ -22,8 +26,14 @@ export async function runCheck(command: CheckCommand, deps: CheckDeps): Promise<
   const isPiped = isStandardInput(command.chart);
   try {
     const rendering = await (isPiped ? readManifests(command) : render(command, deps.variables));
-    const { text, isServed } = report(rendering, command);
-    deps.print(text);
+    const workloads = checkWorkloads(rendering.objects, command);
+    const tried = command.vault ? await tryVault(workloads, deps) : undefined;
+    const { text, isServed } = report(rendering, command, tried ?? workloads);
+    if (command.show === undefined) deps.print(text);
+    else {
+      deps.complain(text);
+      deps.print(contentOf(command.show, tried ?? []));
+    }
     return isServed ? EXIT.served : EXIT.notServed;
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
@@ -35,6 +45,18 @@ export async function runCheck(command: CheckCommand, deps: CheckDeps): Promise<
     deps.complain(`error: ${subject} not checked\n${lines.join('')}`);
     return EXIT.badInput;
   }
+}
+
+/** @throws InputError */
+function contentOf(name: string, workloads: readonly TriedWorkload[]): Buffer {
+  const [first, ...others] = workloads
+    .flatMap(({ rendered }) => rendered.filter(({ path }) => path === name))
+    .map(({ content }) => Buffer.from(content));
+  if (first === undefined) throw new InputError(`--show: no file or variable ${name} was rendered`);
+  if (others.every((other) => other.equals(first))) return first;
+  throw new InputError(
+    `--show: several files are named ${name}, and differ: check one workload alone`,
+  );
 }
 
 /** @throws InputError */

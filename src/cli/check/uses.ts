@@ -41,8 +41,13 @@ export interface Target {
   readonly namespace: string;
   readonly kubeVersion?: string | undefined;
   readonly controllerNamespace?: string | undefined;
+  /** The layout of the namespaces' folders in Vault. */
+  readonly folder?: string | undefined;
+  /** The installation's `injection.env`. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
+export const DEFAULT_LAYOUT = 'secret/apps';
 export const CONTROLLER_NAMESPACE = 'kubernetes-vault';
 
 const VARIABLE = /\.env\[\]\.valueFrom\.secretKeyRef\.name$/;

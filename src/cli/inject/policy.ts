@@ -140,6 +140,23 @@ export interface PolicyVariables {
   };
   /** `inject` refuses a pod with our own annotations if it has `warnings`. `remarks` are only printed. */
   readonly warning: { readonly warnings: readonly string[]; readonly remarks?: readonly string[] };
+
+  // `check` reads the remaining kinds, and only from the policies of its own version.
+
+  readonly ownNative: PolicyVariables['native'] & {
+    readonly hasAnnotatedSecrets: boolean;
+    readonly loginMethod: string;
+    readonly referenceProblems: readonly string[];
+    readonly projectedAnnotations: readonly string[];
+    readonly podFields: Readonly<Record<string, string>>;
+    readonly initEnv: Readonly<Record<string, string>>;
+  };
+  readonly ownWarning: Readonly<
+    Record<
+      'misplacedAnnotations' | 'misspelt' | 'unknownAnnotations' | 'ignoredRequest' | 'remarks',
+      readonly string[]
+    >
+  >;
 }
 
 /**

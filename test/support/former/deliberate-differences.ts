@@ -39,6 +39,13 @@ export const DELIBERATE: readonly DeliberateDifference[] = [
   },
   {
     subjects: ['check'],
+    input: /\.(secretKeyRef|secret\.items)\b(?!.*\$\{)/,
+    outcome: /^0, and now 1: .* a reference to a Secret has the (key|path) ""/,
+    reason: 'the input could never have worked',
+    because: 'The init container refuses a reference without a key or a path.',
+  },
+  {
+    subjects: ['check'],
     input: /\.(containers|volumeMounts|volumes)(\[\](\.name)?)? = /,
     outcome: /^0, and now 1: from-vault\.db: reaches no pod/,
     reason: 'a wrong result was corrected',

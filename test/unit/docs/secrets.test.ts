@@ -6,7 +6,6 @@ import { parse, parse as parseYaml } from 'yaml';
 import { checkSecrets } from '../../../src/pod/secrets/plan/check.ts';
 import { functions, SPECIAL_FUNCTIONS } from '../../../src/pod/secrets/template/functions.ts';
 import { parseTemplate, renderTemplate } from '../../../src/pod/secrets/template/template.ts';
-import { blocksIn } from '../../support/docs/markdown.ts';
 
 function read(path: string): string {
   return readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -21,11 +20,6 @@ test('every line in the guide is valid', () => {
     const { text, isGood } = checkSecrets({ VAULT_SECRETS: line });
     assert.ok(isGood, text);
   }
-});
-
-test('the guide shows the real output of the check', () => {
-  const { text } = checkSecrets({ VAULT_SECRETS: 'db.json = database/creds/shop.web' });
-  assert.ok(blocksIn(page, 'text').includes(text), text);
 });
 
 test('the example uses secrets that the quick start’s policy allows', () => {

@@ -138,7 +138,7 @@ export async function renderTemplate(
   }
 }
 
-const KV_V1_WARNING =
+export const KV_V1_WARNING =
   'a template finds no field at .Data.NAME and goes on without it: in KV version 2, write .Data.data.NAME';
 
 /** The `.Data` of an answer. It records which fields the template looks up. */

@@ -194,7 +194,7 @@ test('the check agrees with the admission policy', async () => {
       Object.entries({
         env: `${numbered(count, 'V%').join(', ')} = a/b`,
         secrets: `# a comment\n\n${numbered(count, 'f% = a/b').join('\n')}`,
-        'as-secret': numbered(count, 's/k% = a/b#c').join('\n'),
+        'as-secret': ['s/a = a/b#c', ...numbered(count - 1, 's/k% = a/b#c')].join('\n'),
       }).map(([key, lines]) =>
         app(
           variable(key === 'as-secret' ? 's' : name),

@@ -1,0 +1,153 @@
+/** Finds the mistakes in each workload's annotations, lines and templates. Whatever may still work is only a note. */
+import { secretsRequestedBy } from '../../pod/secrets/plan/plan.ts';
+import { withoutDataSegment } from '../../pod/secrets/read/denial.ts';
+import { text } from '../../shared/base/json.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
+import { formatGrant, mergeGrants } from '../../shared/wire/grant.ts';
+import { EXAMPLE_FOLDER, namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import { InputError } from '../inject/input-error.ts';
+import type { ManifestObject } from '../inject/shapes.ts';
+import { findTemplateError } from '../inject/template-check.ts';
+import { annotationsOf, findWorkloads, type Workload } from '../inject/workloads.ts';
+import { admit } from './admission.ts';
+import { isTestHook } from './mentions.ts';
+import { type PodPlan, planPod } from './pod-plan.ts';
+import { DEFAULT_LAYOUT, isLeftAlone, type Target } from './uses.ts';
+
+export interface CheckedWorkload extends PodPlan {
+  readonly title: string;
+  /** The namespace's folder in Vault. */
+  readonly folder: string;
+  /** The variables of our container. */
+  readonly environment: Environment;
+  /** Whether the report names the workload even without findings. The verdicts already cover a pod with only references. */
+  readonly isListed: boolean;
+}
+
+/** Stands for what only a running pod knows, such as its name. */
+export const UNKNOWN = 'UNKNOWN-UNTIL-THE-POD-RUNS';
+
+export function checkWorkloads(
+  given: readonly ManifestObject[],
+  target: Target,
+): CheckedWorkload[] {
+  // The search changes the objects, so it gets copies. A chart's objects are there once for each rendering.
+  const distinct = new Set(given.map((object) => JSON.stringify(object)));
+  const objects = [...distinct].map((json): ManifestObject => JSON.parse(json));
+  return findWorkloads(objects, () => target.namespace, []).workloads.map((workload) => {
+    const { title, namespace, pod } = workload;
+    const folder = namespaceFolder(target.folder ?? DEFAULT_LAYOUT, namespace);
+    const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
+    const empty = { title, folder, isListed, environment: {}, files: [], mistakes: [], notes: [] };
+    try {
+      return { ...empty, ...checkWorkload(workload, folder, objects, target) };
+    } catch (error) {
+      if (!(error instanceof InputError)) throw error;
+      return { ...empty, notes: isListed ? [`not checked, because ${error.message}`] : [] };
+    }
+  });
+}
+
+function checkWorkload(
+  workload: Workload,
+  folder: string,
+  objects: readonly ManifestObject[],
+  target: Target,
+): PodPlan & Pick<CheckedWorkload, 'environment'> {
+  const { pod, namespace } = workload;
+  const { ownNative: policy, ownWarning: warnings } = admit(
+    workload,
+    target.folder ?? DEFAULT_LAYOUT,
+  );
+  const annotations = annotationsOf(pod);
+  const environment = {
+    ...Object.fromEntries(Object.keys(policy.podFields).map((name) => [name, UNKNOWN])),
+    POD_NAMESPACE: namespace,
+    POD_SERVICE_ACCOUNT: text(pod.spec?.serviceAccountName) ?? 'default',
+    ...target.env,
+    ...Object.fromEntries(
+      Object.entries(policy.asksUs ? policy.initEnv : {}).filter(([, value]) => value),
+    ),
+  };
+  const plan = planPod({ workload, environment, folder }, policy, objects);
+
+  // An ignored annotation does no harm if the pod is served anyway, unless the annotation has lines.
+  const ignored = [...warnings.misplacedAnnotations, ...warnings.unknownAnnotations];
+  const isHarmless =
+    (policy.asksUs || ANNOTATION.initContainer in annotations) &&
+    !warnings.misspelt.some((key) => text(annotations[key])?.includes('='));
+  // The verdict on a Secret from Vault explains what is wrong with a reference.
+  const refusals = policy.asksUs
+    ? policy.problems.filter((one) => !policy.referenceProblems.includes(one))
+    : [];
+  const mistakes = [...(isHarmless ? [] : ignored), ...refusals, ...plan.mistakes].map((one) =>
+    one.replace(EXAMPLE_FOLDER, () => `${folder}/`),
+  );
+  const notes = [
+    ...(isHarmless ? ignored : []),
+    ...(mistakes.length === 0 ? warnings.ignoredRequest : []),
+    ...warnings.remarks,
+    ...plan.notes,
+    ...templateNotes(plan.files),
+    ...(policy.loginMethod === 'namespace' ? grantNotes(plan, namespace, folder) : []),
+    ...(policy.hasAnnotatedSecrets && isLeftAlone({ ...target, namespace })
+      ? [`pods in ${namespace} are not served`]
+      : []),
+  ];
+  const doubt = mistakes.length > 0 && doubtAbout(workload, environment);
+  if (!doubt) return { ...plan, environment, mistakes, notes };
+  const excuse = `that doesn't fail the check, because ${doubt}`;
+  return { ...plan, environment, mistakes: [], notes: [...mistakes, excuse, ...notes] };
+}
+
+/** Says why the app may work in spite of what looks like a mistake. */
+function doubtAbout(
+  { object, pod, setAside }: Workload,
+  environment: Environment,
+): string | undefined {
+  if (isTestHook(object)) return 'this is a test hook';
+  const ours = Object.entries(annotationsOf(pod)).filter(([key]) =>
+    key.startsWith('pod.boostport.com/'),
+  );
+  const json = JSON.stringify([
+    ours,
+    environment['SECRET_REFERENCES'],
+    pod.spec?.volumes?.map((one) => one.secret ?? one.projected),
+  ]);
+  if (setAside.problems.length > 0 || /\$\{\w/.test(json))
+    return 'another tool may still fill in a placeholder';
+  // $(NAMESPACE) is taken for a misspelt $(POD_NAMESPACE).
+  const unknown = json
+    .match(/(?<=\$\()\w+(?=\))/g)
+    ?.find((name) => !(name in environment || `POD_${name}` in environment));
+  return unknown && `your installation may set ${unknown}: if so, add --env ${unknown}=VALUE`;
+}
+
+/** Such an error may be in a branch that never runs. */
+function templateNotes(files: PodPlan['files']): string[] {
+  return files.flatMap(({ path, source }) => {
+    if (source.kind === 'variables') return templateNotes(source.variables);
+    const error = source.kind === 'template' && findTemplateError(source.template.source);
+    return error ? `the template for ${path} fails if it reaches ${error}` : [];
+  });
+}
+
+export function isInFolder(path: string, folder: string): boolean {
+  return [path, withoutDataSegment(path)].some((one) => one.startsWith(`${folder}/`));
+}
+
+function grantNotes({ files }: PodPlan, namespace: string, folder: string): string[] {
+  const grant = mergeGrants(
+    files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
+      if (isInFolder(path, folder) || path.includes(UNKNOWN)) return [];
+      const access = { [args ? 'write' : 'read']: [withoutDataSegment(path)] };
+      return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
+    }),
+  );
+  return grant
+    ? [
+        `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has: ${formatGrant(grant)}`,
+      ]
+    : [];
+}

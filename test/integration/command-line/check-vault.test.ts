@@ -1,0 +1,101 @@
+/** `check --vault` on a real Vault, with a developer's narrow token. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test } from 'node:test';
+import { webWith, writerWith } from '../../support/check.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { builtProgram } from '../../support/installation/programs.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { realReader } from '../../support/secrets/real-reader.ts';
+
+const secrets = await shared(secretsVault());
+await secrets.put('apps/shop/db', {
+  password: 'hunter2',
+  odd: "hunter'\n\0",
+  next: 'pki/cert/hunter',
+});
+await secrets.put('apps/shop/hunter2', { a: 'hunter3' });
+const developer = await realReader(secrets.vault, {
+  allowed: ['secret/data/apps/shop/*', 'pki/*'],
+});
+const home = new ScratchFolder('home');
+home.write('.vault-token', developer.reader.access.login.token.reveal());
+
+/** Runs the command, and asserts that it sends only KV reads and lookups of engines. */
+async function check(items: readonly object[], flag = '--vault', variables = {}) {
+  const sent: string[] = [];
+  await using proxy = createServer(({ method, url, headers }, response) => {
+    sent.push(`${method} ${url}`);
+    request(secrets.vault.addr + url, { headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
+    ).end();
+  }).listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  const { port } = proxy.address() as AddressInfo;
+  const env = { HOME: home.path, VAULT_ADDR: `http://127.0.0.1:${port}`, ...variables };
+  const args = [builtProgram('kubernetes-vault'), 'check', '-', '-n', 'shop', flag];
+  const printed = await new Promise<string>((resolve) => {
+    execFile(process.execPath, args, { env }, (error, stdout, stderr) =>
+      resolve(`${error?.code ?? 0} ${stdout}|${stderr}`),
+    ).stdin?.end(JSON.stringify({ kind: 'List', items }));
+  });
+  for (const one of sent)
+    assert.match(one, /^GET \/v1\/(secret\/data|sys\/internal\/ui\/mounts)\//);
+  return printed;
+}
+
+const withDb = (body: string) => `{{ with secret "./db" }}${body}{{ end }}`;
+
+test('it finds what only Vault can tell, and prints no value', async () => {
+  const cases = [
+    ['A = ./nothing#a', /A needs secret\/apps\/shop\/nothing, which doesn't exist/],
+    ['B = ./db#pasword', /B: .*pasword/],
+    ['C = ./db#odd', /the value of C has binary data/],
+    [`D = ${withDb('{{ .Data.password }}')}`, /for D, .*\.Data\.data/],
+    [`E = ${withDb('{{ secret .Data.data.next }}')}`, /E was not tried.*not in a KV engine/],
+    [
+      `F = ${withDb('{{ secret (print "./x" .Data.data.password) }}')}`,
+      /F: Vault has no usable secret/,
+    ],
+    [
+      `G = ${withDb('{{ (secret (print "./" .Data.data.password)).Data.data.b }}')}`,
+      /G: a secret lacks the field b/,
+    ],
+    ['H = pki/issue/web#certificate common_name=a.test', /H was not tried.*takes a write/],
+    ['I = database/creds/web#password', /I was not tried.*may not read/],
+    ['J = secret/apps/bank/db#a', /J was not tried.*may not read/],
+    ['K = ./$(POD_NAME)#a', /K was not tried.*running pod/],
+    [`L = ${withDb('{{ if .Data.password }}a{{ end }}')}`, /\n {2}a template finds no field/],
+  ] as const;
+  const reference = {
+    name: 'R',
+    valueFrom: { secretKeyRef: { name: 'from-vault.db', key: 'user' } },
+  };
+  const printed = await check([
+    webWith({ env: cases.map(([line]) => line).join('\n') }, { env: [reference] }),
+    ...writerWith({
+      valuesLike: 'vault-secrets-operator',
+      keys: { a: withDb('{{ .Data.data.a }}') },
+    }),
+  ]);
+  for (const [, expected] of cases) assert.match(printed, expected);
+  assert.match(printed, /^1 .*user.*db\/a has <no value>/s);
+  assert.doesNotMatch(printed, /hunter/);
+});
+
+const web = webWith({ secrets: 'a = ./db#password\nb = ./db\nc [optional] = ./nothing' });
+
+test('--show prints only the file that it names', async () => {
+  assert.equal(await check([web], '--show=a'), '0 hunter2|Deployment shop/web: no mistake found\n');
+});
+
+test('an expired login does not pass', async () => {
+  assert.match(
+    await check([web], '--vault', { VAULT_TOKEN: 'old' }),
+    /^2 .*log in to Vault again/s,
+  );
+});
