@@ -6,6 +6,7 @@ import { fromVault } from './headlines/from-vault.ts';
 import { healing, missPods } from './headlines/healing.ts';
 import { Installation } from './headlines/installation.ts';
 import { isolation } from './headlines/isolation.ts';
+import { promotion } from './headlines/promotion.ts';
 import { realSecrets } from './headlines/real-secrets.ts';
 import { refreshNow } from './headlines/refresh-now.ts';
 import { leaderLoss, wrongValue } from './headlines/rollouts.ts';
@@ -69,6 +70,7 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
     scenario('real Secrets', 'real', realSecrets);
     scenario('a wrong value', 'typo', wrongValue);
     scenario('from-vault', 'charts', fromVault);
+    scenario('one manifest for two namespaces', 'staging', promotion);
     scenario('a stale secret', 'stale', staleSecret);
     scenario('isolation between namespaces', 'early-eu', (team) => isolation(team, early));
   });
