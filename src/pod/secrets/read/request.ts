@@ -40,7 +40,7 @@ export function isRelative(path: string): boolean {
 }
 
 export const NO_FOLDER =
-  "./ means the namespace's folder in Vault, and this pod has none: write the full path, or ask your platform team for namespace roles";
+  "./ means the namespace's folder in Vault, and this pod has none: write the full path";
 
 /** Replaces the dot of a relative path with the namespace's folder. Returns undefined if that is needed, but unknown. */
 export function inFolder(

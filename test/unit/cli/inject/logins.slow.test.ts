@@ -56,6 +56,7 @@ test('vault-role logs in by itself, and has a port only as a sidecar', async () 
   const { env, token, init } = await loginOf(PODS.role);
   assert.deepEqual(env, {
     VAULT_ROLE: 'Web',
+    VAULT_KV_FOLDER: 'secret/apps',
     VAULT_LOGIN_MOUNT: 'kubernetes',
     VAULT_LOGIN_TOKEN_FILE: '/var/run/kubernetes-vault/login/token',
   });

@@ -496,7 +496,7 @@ spec:
           'VAULT_ROLE': variables.loginMethod == 'role' ? string(variables.role) : '',
           'VAULT_ROLE_ID_LOGIN': variables.loginMethod == 'namespace' ? 'role-id' : '',
           'VAULT_APPROLE_MOUNT': variables.loginMethod == 'namespace' ? string(variables.namespaceRoles.mount) : '',
-          'VAULT_KV_FOLDER': string(variables.namespaceRoles[?'folder'].orValue('')),
+          'VAULT_KV_FOLDER': variables.loginMethod == 'approle' ? '' : string(variables.namespaceRoles[?'folder'].orValue('')),
           'VAULT_LOGIN_MOUNT': string(variables.account[?'mount'].orValue('')),
           'VAULT_LOGIN_TOKEN_FILE': size(variables.account) == 0 ? '' : '/var/run/kubernetes-vault/login/token',
           'VAULT_CACERT': variables.caConfigMap == '' ? '' : '/var/run/kubernetes-vault/ca/' + variables.caKey,
