@@ -136,7 +136,12 @@ export function readSettings(
   };
   const settings: Settings = { ...general, revision: readRevision(reader, general) };
   checkStatePath(reader, settings, directories);
-  reader.warnAboutUnknown(['VAULT_SECRETS', 'TEMPLATES_PATH', 'VAULT_PROXY_ADDR']);
+  reader.warnAboutUnknown([
+    'VAULT_SECRETS',
+    'TEMPLATES_PATH',
+    'VAULT_PROXY_ADDR',
+    'VAULT_KV_FOLDER',
+  ]);
   const { problems, warnings } = reader;
   if (problems.length === 0) warnings.push(...securityWarnings(settings));
   return { settings, problems, warnings };

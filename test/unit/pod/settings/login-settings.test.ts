@@ -69,3 +69,9 @@ test('variables that contradict the login are refused by name', () => {
     );
   }
 });
+
+test('VAULT_KV_FOLDER causes no warning with an existing role, where ./ needs it', () => {
+  const login = { ...NAMESPACE, VAULT_ROLE_ID_LOGIN: '', VAULT_ROLE: 'web' };
+  const { warnings } = read({ ...login, VAULT_KV_FOLDER: 'secret/apps' });
+  assert.doesNotMatch(warnings.join(), /VAULT_KV_FOLDER/);
+});
