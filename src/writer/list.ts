@@ -4,6 +4,9 @@ import { basename } from 'node:path';
 import type { ConfigMap } from '../shared/wire/kubernetes.ts';
 import { type Api, accepted } from './api.ts';
 
+/** The list's key in the ConfigMap of the writer's templates. */
+export const LIST_KEY = '.kubernetes-secrets.json';
+
 /** A list as the writer has read it from its file, which is named after its key in the chart's ConfigMap. */
 interface List {
   readonly file: string;

@@ -1,13 +1,12 @@
 /** Does the kubelet's part in memory, and lets the pod's own code plan its secrets. */
-import { planSecrets } from '../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
-import { volumesOf } from '../../pod/secrets/plan/volumes.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { InitError } from '../../shared/wire/termination.ts';
-import type { Entry } from '../../writer/list.ts';
+import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { parseSources } from '../../writer/sources.ts';
+import { filesInConfigMap, planInMemory } from '../inject/plan-in-memory.ts';
 import type { ManifestObject } from '../inject/shapes.ts';
 import { annotationsOf, type Workload } from '../inject/workloads.ts';
 import type { Admission } from './admission.ts';
@@ -25,15 +24,6 @@ interface PodInput {
   readonly folder: string;
 }
 
-const WRITERS_LIST = '.kubernetes-secrets.json';
-const SETTINGS = {
-  mode: 'token',
-  keepRenewing: true,
-  statePath: undefined,
-  credentialsPath: '',
-  tokenFile: undefined,
-} as const;
-
 export function planPod(
   { workload: { pod, namespace }, environment, folder }: PodInput,
   { projectedAnnotations }: Admission['ownNative'],
@@ -49,31 +39,26 @@ export function planPod(
       metadata?.name === name &&
       (metadata?.namespace ?? namespace) === namespace,
   );
-  const list = text(fields(configMap?.['data'])[WRITERS_LIST]);
+  const list = text(fields(configMap?.['data'])[LIST_KEY]);
   if (list !== undefined) return planWriter(list, folder);
 
-  const templates = (part: string, encoding: BufferEncoding) =>
-    Object.entries(fields(configMap?.[part])).map(
-      ([key, value]) =>
-        [`${TEMPLATES_PATH}/${key}`, Buffer.from(text(value) ?? '', encoding)] as const,
-    );
   const mounted = new Map<string, string | Buffer>([
     ...projectedAnnotations.map(
       (key) => [`${ANNOTATIONS_PATH}/${key}`, String(annotations[key])] as const,
     ),
-    ...templates('data', 'utf8'),
-    ...templates('binaryData', 'base64'),
+    ...filesInConfigMap(configMap).map(
+      ([key, content]) => [`${TEMPLATES_PATH}/${key}`, content] as const,
+    ),
   ]);
   // The probes are left out, because a placeholder may still stand for a port.
-  const { files, problems } = planSecrets(
+  const { files, problems } = planInMemory(
     {
       ...environment,
       TEMPLATES_PATH: configMap && TEMPLATES_PATH,
       RESTART_CONTAINERS: undefined,
       RESTART_PROBES: undefined,
     },
-    SETTINGS,
-    volumesOf(mounted),
+    mounted,
   );
   return {
     files,
@@ -104,7 +89,7 @@ function planWriter(list: string, folder: string): PodPlan {
         files.push(...sources.map(({ file }) => ({ ...file, path: `${entry.name}/${file.path}` })));
     }
   } catch {
-    mistakes.push(`${WRITERS_LIST} is not a list of entries: let the chart vault-secrets write it`);
+    mistakes.push(`${LIST_KEY} is not a list of entries: let the chart vault-secrets write it`);
   }
   return { files, mistakes, notes: [] };
 }

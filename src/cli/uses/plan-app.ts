@@ -4,19 +4,19 @@
  */
 import { join } from 'node:path/posix';
 import { agentRootOf } from '../../pod/secrets/plan/agent-files.ts';
-import { planSecrets, type SecretPlan } from '../../pod/secrets/plan/plan.ts';
+import type { SecretPlan } from '../../pod/secrets/plan/plan.ts';
 import {
   isSecretName,
   parseReferences,
   type References,
 } from '../../pod/secrets/plan/references.ts';
-import { volumesOf } from '../../pod/secrets/plan/volumes.ts';
 import { type Environment, parseBoolean } from '../../shared/base/user-text.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import { filesInConfigMap, planInMemory } from '../inject/plan-in-memory.ts';
 import { annotationsOf } from '../inject/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 
@@ -25,13 +25,6 @@ export const UNKNOWN_VALUE = 'UNKNOWN-VALUE';
 export const AGENT = 'vault.hashicorp.com/';
 const ANNOTATIONS_PATH = '/uses/annotations';
 const TEMPLATES_PATH = '/uses/templates';
-const SETTINGS = {
-  mode: 'token',
-  keepRenewing: true,
-  statePath: undefined,
-  credentialsPath: '',
-  tokenFile: undefined,
-} as const;
 
 /** A place where a pod names a Secret, which may be real or from Vault. */
 export interface NamedSecret {
@@ -119,7 +112,7 @@ export function planApp(
       ...(ANNOTATION.templates in annotationsOf(app.pod) && { TEMPLATES_PATH }),
     }),
   };
-  return planSecrets(environment, SETTINGS, volumesOf(filesOf(app, cluster)));
+  return planInMemory(environment, filesOf(app, cluster));
 }
 
 /** The variables of our container, expanded as by the kubelet. */
@@ -147,13 +140,7 @@ function environmentOf({ pod, owner, isTemplate }: App): Environment {
 /** The annotations, and the ConfigMaps that may hold templates. */
 function filesOf({ pod, owner }: App, { configMaps }: Cluster): Map<string, string | Buffer> {
   const files = new Map<string, string | Buffer>();
-  const keysOf = (name = ''): (readonly [string, string | Buffer])[] => {
-    const { data = {}, binaryData = {} } = configMaps.get(`${owner.namespace}/${name}`) ?? {};
-    const binary = Object.entries(binaryData).map(
-      ([key, text]) => [key, Buffer.from(text, 'base64')] as const,
-    );
-    return [...Object.entries(data), ...binary];
-  };
+  const keysOf = (name = '') => filesInConfigMap(configMaps.get(`${owner.namespace}/${name}`));
   const mount = (root: string, container: Container | undefined) => {
     for (const { name, mountPath, subPath = '' } of container?.volumeMounts ?? []) {
       const source = pod.spec?.volumes?.find((volume) => volume.name === name)?.configMap;

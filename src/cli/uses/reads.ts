@@ -8,7 +8,7 @@ import { allContainers } from '../../shared/kube/containers.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import type { Entry } from '../../writer/list.ts';
+import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { parseSources, type Source } from '../../writer/sources.ts';
 import { restoreReferences } from '../inject/restore-references.ts';
 import { annotationsOf } from '../inject/workloads.ts';
@@ -43,8 +43,6 @@ interface ReadsDeps {
 /** A source of a real Secret, which is named as `NAMESPACE/NAME`. */
 type Written = Source & { readonly secret: string };
 
-/** The key of a writer's entries in the ConfigMap of its templates. */
-const LIST_KEY = '.kubernetes-secrets.json';
 const ROLLED_OUT_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout'];
 const LOGIN_ANNOTATIONS = annotationsAskingFor('login');
 
