@@ -80,6 +80,9 @@ const OBJECTS = {
     mounting('kubernetes-vault', { emptyDir: { medium: 'Memory' } }, { subPath: 'key' }),
   ),
   real: naming('api', 'key'),
+  puller: { apiVersion: 'v1', kind: 'ServiceAccount', imagePullSecrets: [{ name: 'api' }] },
+  pull: workload('CronJob', podAskingFor({}, { serviceAccountName: 'puller' })),
+  'env-from': podAskingFor({}, withApp({ envFrom: [{ secretRef: { name: 'api' } }] })),
   cron: workload('CronJob', podAskingFor({ env })),
   template: podAskingFor({ templates: 'branches' }),
   reference: naming('from-vault.api', 'key'),
@@ -146,7 +149,7 @@ async function uses(user: typeof admin, ...args: readonly string[]): Promise<str
 
 test('with edit, it finds each kind of user, and says what it cannot resolve', async () => {
   const { users, unresolved }: Found = JSON.parse(
-    await uses(editor, API, '-n', 'shop', '-o', 'json'),
+    await uses(editor, 'kv/metadata/shop/prod/api', '-n', 'shop', '-o', 'json'),
   );
   assert.deepEqual(
     users.map(({ kind, name, as, change, pods, version, secret }) =>
@@ -156,11 +159,13 @@ test('with edit, it finds each kind of user, and says what it cannot resolve', a
       'CronJob cron variable new-pod 0',
       'Pod declared file new-pod 1',
       'Pod defined file in-place 1',
+      'Pod env-from variable new-pod 1 shop/api',
       'Pod file file in-place 1',
       'Pod injector file in-place 1',
       'Job injector-file file new-pod 0',
       'Pod once file new-pod 1',
       'Pod pinned file never 1 1',
+      'CronJob pull pull-secret in-place 0 shop/api',
       'Pod real variable new-pod 1 shop/api',
       'Pod reference variable new-pod 1',
       'Pod restart variable restart 1',

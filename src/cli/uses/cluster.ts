@@ -13,6 +13,8 @@ export interface App {
   readonly isTemplate: boolean;
 }
 
+type ServiceAccount = KubeObject & Pick<NonNullable<Pod['spec']>, 'imagePullSecrets'>;
+
 export interface Cluster {
   readonly apps: readonly App[];
   /** By `NAMESPACE/NAME`. */
@@ -46,20 +48,32 @@ export async function readCluster(
       return [];
     }
   }
-  const [configMaps, ...lists] = await Promise.all([
+  const [configMaps, accounts, ...lists] = await Promise.all([
     list<ConfigMap>('api/v1', 'ConfigMap'),
+    list<ServiceAccount>('api/v1', 'ServiceAccount'),
     ...Object.entries(KINDS_BY_API).flatMap(([api, kinds]) => kinds.map((kind) => list(api, kind))),
   ]);
   return {
-    apps: appsAmong(lists.flat()),
-    configMaps: new Map(
-      configMaps.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one]),
-    ),
+    apps: appsAmong(lists.flat(), byName(accounts)),
+    configMaps: byName(configMaps),
     forbidden: forbidden.sort(),
   };
 }
 
-function appsAmong(objects: readonly KubeObject[]): App[] {
+function byName<T extends KubeObject>(objects: readonly T[]): Map<string, T> {
+  return new Map(objects.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one]));
+}
+
+/** Kubernetes gives a new pod the pull secrets of its service account, unless the pod has its own. */
+function withPullSecrets(pod: Pod, account: ServiceAccount | undefined): Pod {
+  if (pod.spec?.imagePullSecrets?.length || !account?.imagePullSecrets) return pod;
+  return { ...pod, spec: { ...pod.spec, imagePullSecrets: account.imagePullSecrets } };
+}
+
+function appsAmong(
+  objects: readonly KubeObject[],
+  accounts: ReadonlyMap<string, ServiceAccount>,
+): App[] {
   const workloads = objects.filter(({ kind }) => kind !== 'Pod');
   const byUid = new Map(workloads.map((one) => [one.metadata?.uid, one]));
   const controllerOf = (object: KubeObject | undefined) =>
@@ -78,6 +92,12 @@ function appsAmong(objects: readonly KubeObject[]): App[] {
   const templates = findWorkloads(topLevel, () => '', []).workloads;
   return [
     ...pods.map((pod) => ({ owner: ownerOf(pod), pod, isTemplate: false })),
-    ...templates.map(({ object, pod }) => ({ owner: ownerOf(object), pod, isTemplate: true })),
+    ...templates.map(({ object, pod }) => {
+      const owner = ownerOf(object);
+      const account = accounts.get(
+        `${owner.namespace}/${pod.spec?.serviceAccountName || 'default'}`,
+      );
+      return { owner, pod: withPullSecrets(pod, account), isTemplate: true };
+    }),
   ];
 }

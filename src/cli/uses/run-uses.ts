@@ -54,7 +54,7 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
       );
     if (namespace)
       deps.print(
-        `Not searched: other namespaces, and Secrets that their writers put into ${namespace}. Use -A for those.\n`,
+        `Not searched: other namespaces, and Secrets that their writers put into ${namespace}. Use -A for those, or ask your platform team to.\n`,
       );
   }
   if (forbidden.length === 0) return 0;

@@ -84,10 +84,14 @@ function layoutsOf(apps: readonly App[], given: string | undefined): (app: App) 
   return (app) => shownBy(app) ?? given ?? near.get(app.owner.namespace) ?? everywhere;
 }
 
-/** Only Vault knows where a mount ends, so each path counts with and without its first `data/`. */
+/** Only Vault knows where a mount ends, so each path counts with and without its first `data/` or `metadata/`. */
 function spellings(path: string): string[] {
   const bare = path.replace(/\/$/, '');
-  return [bare, withoutDataSegment(bare).replace(/^([^/]+)\/data$/, '$1')];
+  return [
+    bare,
+    bare.replace(/\/metadata\//, '/'),
+    withoutDataSegment(bare).replace(/^([^/]+)\/data$/, '$1'),
+  ];
 }
 
 function isWithin(path: string, folder: string): boolean {
