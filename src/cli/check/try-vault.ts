@@ -15,7 +15,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { Secret } from '../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { routesOf } from '../../shared/vault/client/http-agents.ts';
-import { createVaultClient } from '../../shared/vault/client/vault-client.ts';
+import { ask, createVaultClient } from '../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { readVaultAddress } from '../../shared/wire/vault-address.ts';
@@ -45,9 +45,36 @@ export async function tryVault(
 ): Promise<TriedWorkload[]> {
   using atEnd = new DisposableStack();
   const access = atEnd.adopt(connect(deps), ({ vault }) => vault.close());
+  await requireLogin(access);
   const tried: TriedWorkload[] = [];
   for (const workload of workloads) tried.push(await tryWorkload(workload, access, deps.clock));
   return tried;
+}
+
+/**
+ * Without this, a bad token or address would look like paths that the caller may not read, which are only notes.
+ * Unlike `lookup-self`, the list of engines needs no policy.
+ */
+async function requireLogin({ vault, login: { token } }: SecretReader['access']): Promise<void> {
+  try {
+    await ask(vault, {
+      name: 'list the engines',
+      method: 'GET',
+      path: 'sys/internal/ui/mounts',
+      token,
+    });
+  } catch (error) {
+    if (!isVaultError(error)) throw error;
+    if (error.kind === 'denied')
+      throw new InputError(
+        'Vault refuses your token: log in to Vault again, and unset or replace VAULT_TOKEN',
+      );
+    const remedy =
+      error.kind === 'unavailable' || error.kind === 'throttled'
+        ? 'try again later, or leave out --vault'
+        : 'check VAULT_ADDR, VAULT_CACERT and the other variables in docs/reference/check.md';
+    throw new InputError(`${error.detail}\n${remedy}`);
+  }
 }
 
 function connect({ variables, readFile, clock }: VaultDeps): SecretReader['access'] {
@@ -58,11 +85,15 @@ function connect({ variables, readFile, clock }: VaultDeps): SecretReader['acces
     if ('wrong' in address) throw new Error(`VAULT_ADDR ${address.wrong}`);
     const home = variables['HOME'] ?? variables['USERPROFILE'] ?? '';
     const token = new Secret((variable('TOKEN') ?? readFile(join(home, '.vault-token'))).trim());
-    const caFile = variable('CACERT');
+    if (token.reveal() === '') throw new Error('your token is empty');
+    const [ca, chain, key] = ['CACERT', 'CLIENT_CERT', 'CLIENT_KEY']
+      .map(variable)
+      .map((file) => file && readFile(file));
     const options = {
       address: address.text,
       namespace: variable('NAMESPACE'),
-      ca: caFile && readFile(caFile),
+      ca: ca ?? variable('CACERT_BYTES'),
+      clientCertificate: chain && key ? { chain, key: new Secret(key) } : undefined,
       serverName: variable('TLS_SERVER_NAME'),
       routes: routesOf(variables),
     };
@@ -96,7 +127,7 @@ async function tryWorkload(
   const isLiteral = (request: SecretRequest) => literal.has(requestKey(request));
   const silent = () => {};
   const warn = (_: unknown, message: string) =>
-    void (message === KV_V1_WARNING ? mistakes : notes).push(message);
+    void (message.endsWith(KV_V1_WARNING) ? mistakes : notes).push(message);
   const log = { debug: silent, info: silent, warn, error: silent };
   const reader = new SecretReader({ clock, random: systemRandom, log }, access);
   const outputs = await renderOutputs({ plan: { files }, reader, environment }, (requested) =>
@@ -107,6 +138,11 @@ async function tryWorkload(
     const { field } = error?.diagnosis.mistakes?.[0] ?? {};
     if (error instanceof NotTriedError)
       notes.push(`${name} was not tried, because ${error.message}`);
+    else if (
+      field === 'data' &&
+      sources.every((one) => one.inTemplate && one.answer?.engine?.kvVersion === 1)
+    )
+      mistakes.push(`${name}: in KV version 1, write .Data.NAME instead of .Data.data.NAME`);
     else if (field && isComputed)
       mistakes.push(`${name}: a secret lacks the field ${field}: add it, or correct the template`);
     else if (error?.message.split(/[ ",:]/).includes(name)) mistakes.push(error.message);
@@ -129,10 +165,11 @@ async function loadFromKv(
   const denial = () =>
     isInFolder(request.path, folder)
       ? new InputError(
-          `your token may not read ${path}: log in to Vault again, or ask your platform team for access to ${folder}`,
+          `your token may not read ${path}: ask your platform team for access to ${folder}, or name another layout with --folder`,
         )
       : new NotTriedError(`your token may not read ${path}`);
   if (request.args !== undefined) throw new NotTriedError(`${path} takes a write`);
+  if (request.path.startsWith('auth/')) throw new NotTriedError(`${path} is not in a KV engine`);
   if (request.path.includes(UNKNOWN))
     throw new NotTriedError('its path depends on the running pod');
   try {

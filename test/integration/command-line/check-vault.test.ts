@@ -9,6 +9,7 @@ import { webWith, writerWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
+import { startOpenBao } from '../../support/real/openbao.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { realReader } from '../../support/secrets/real-reader.ts';
 
@@ -19,8 +20,9 @@ await secrets.put('apps/shop/db', {
   next: 'pki/cert/hunter',
 });
 await secrets.put('apps/shop/hunter2', { a: 'hunter3' });
+await secrets.vault.request('POST', 'old/db', { a: 'hunter4' });
 const developer = await realReader(secrets.vault, {
-  allowed: ['secret/data/apps/shop/*', 'pki/*'],
+  allowed: ['secret/data/apps/shop/*', 'pki/*', 'old/*'],
 });
 const home = new ScratchFolder('home');
 home.write('.vault-token', developer.reader.access.login.token.reveal());
@@ -44,7 +46,7 @@ async function check(items: readonly object[], flag = '--vault', variables = {})
     ).stdin?.end(JSON.stringify({ kind: 'List', items }));
   });
   for (const one of sent)
-    assert.match(one, /^GET \/v1\/(secret\/data|sys\/internal\/ui\/mounts)\//);
+    assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/internal\/ui\/mounts)\b/);
   return printed;
 }
 
@@ -69,7 +71,9 @@ test('it finds what only Vault can tell, and prints no value', async () => {
     ['I = database/creds/web#password', /I was not tried.*may not read/],
     ['J = secret/apps/bank/db#a', /J was not tried.*may not read/],
     ['K = ./$(POD_NAME)#a', /K was not tried.*running pod/],
-    [`L = ${withDb('{{ if .Data.password }}a{{ end }}')}`, /\n {2}a template finds no field/],
+    [`L = ${withDb('{{ if .Data.password }}a{{ end }}')}`, /\n {2}L: a template finds no field/],
+    ['M = {{ (secret "old/db").Data.data.a }}', /M: in KV version 1, write/],
+    ['N = auth/token/lookup-self#id', /N was not tried.*not in a KV engine/],
   ] as const;
   const reference = {
     name: 'R',
@@ -93,9 +97,25 @@ test('--show prints only the file that it names', async () => {
   assert.equal(await check([web], '--show=a'), '0 hunter2|Deployment shop/web: no mistake found\n');
 });
 
-test('an expired login does not pass', async () => {
-  assert.match(
-    await check([web], '--vault', { VAULT_TOKEN: 'old' }),
-    /^2 .*log in to Vault again/s,
-  );
+const elsewhere = webWith({ env: 'A = database/creds/web#password' });
+
+test('a bad login or address does not pass, even if no path is in the own folder', async () => {
+  for (const [variables, expected] of [
+    [{ VAULT_TOKEN: 'old' }, /^2 .*log in to Vault again/s],
+    [{ VAULT_TOKEN: ' ' }, /^2 .*token is empty/s],
+    [{ VAULT_ADDR: `${secrets.vault.addr}/wrong` }, /^2 .*check VAULT_ADDR/s],
+  ] as const)
+    assert.match(await check([elsewhere], '--vault', variables), expected);
+});
+
+test('it reaches a Vault that requires a client certificate', async () => {
+  await using vault = await startOpenBao({ tls: true });
+  const variables = {
+    VAULT_ADDR: vault.strict.addr,
+    VAULT_TOKEN: vault.rootToken,
+    VAULT_CACERT_BYTES: vault.caPem,
+    VAULT_CLIENT_CERT: vault.strict.clientCert,
+    VAULT_CLIENT_KEY: vault.strict.clientKey,
+  };
+  assert.match(await check([elsewhere], '--vault', variables), /^0 /);
 });

@@ -4,6 +4,7 @@
  */
 
 import { nearestName } from '../../../shared/base/nearest-name.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { diagnose } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
@@ -170,7 +171,7 @@ async function renderFile(
       read({ request, optional: false, inTemplate: true });
     const readJson = async (request: SecretRequest) => (await readAnswer(request))?.json ?? {};
     const warn = (request: SecretRequest, message: string) =>
-      reader.warnOnce(request.path, message);
+      reader.warnOnce(request.path, `${sanitize(reference?.name ?? path)}: ${message}`);
     try {
       const variables = withConnection(environment, reader.access.issuer);
       const content = await renderTemplate(source.template, readJson, variables, warn);
