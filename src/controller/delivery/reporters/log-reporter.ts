@@ -34,7 +34,8 @@ function logPodReport(
     case 'waiting':
       return warn(logger, { ...fields, reason: report.reason.kind }, explain(report, setup));
     case 'minted':
-      return logger.info(fields, 'minted a wrapped secret_id');
+      // Vault's audit log names a pod only by its address, unless `vault.secretIdMetadata` is set.
+      return logger.info({ ...fields, ips: report.pod.ips }, 'minted a wrapped secret_id');
     case 'mint-failed':
       return logger.debug({ ...fields, words: report.detail }, 'failed to mint a secret_id');
     case 'pushed':

@@ -110,3 +110,10 @@ test('S16 mints use only valid role names, whatever the annotations contain', as
     { numRuns: 1_000 },
   );
 });
+
+test("the log line of a mint has the pod's address, by which Vault's audit log knows the pod", async () => {
+  const pod = aPod();
+  const rig = await leading([pod]);
+  await rig.mints(pod);
+  assert.match(String(logged(...rig.reports('minted'))[0]?.['ips']), /^\d+\.\d+\.\d+\.\d+$/);
+});
