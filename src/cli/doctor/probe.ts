@@ -8,7 +8,7 @@ import type { PushTarget } from '../../controller/delivery/eligibility.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import { type FailedConnection, failedConnection } from '../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
-import { followNode, lookUpOthersFirst } from '../../shared/base/other-node.ts';
+import { addressOptions, followNode } from '../../shared/base/other-node.ts';
 import { readHead } from '../../shared/base/read-head.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { LateError, timeoutAt } from '../../shared/base/timeouts.ts';
@@ -48,7 +48,7 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
   const headers = { accept: 'application/json', ...given.headers };
   const options = clientTls({
     agent: false,
-    lookup: lookUpOthersFirst,
+    ...addressOptions(),
     ...given,
     headers,
     rejectUnauthorized: false,

@@ -5,7 +5,7 @@
  */
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import type { Agent, ClientRequest } from 'node:http';
-import type { LookupFunction } from 'node:net';
+import { getDefaultAutoSelectFamilyAttemptTimeout, type LookupFunction } from 'node:net';
 import type { Clock } from './clock.ts';
 import { closeIdle } from './connection-limit.ts';
 
@@ -14,6 +14,18 @@ const MAX_REMEMBERED = 32;
 
 /** The IP addresses that were left, the latest last. All clients share them, because some live for one request only. */
 let left: readonly string[] = [];
+
+/** Node gives up on each address but the last after 250 ms, which is too soon for a server on another continent. */
+const MIN_ATTEMPT_MS = 1_000;
+
+/** The options of a connection to a name that may have several addresses. */
+export function addressOptions(): {
+  lookup: LookupFunction;
+  autoSelectFamilyAttemptTimeout: number;
+} {
+  const attemptMs = Math.max(MIN_ATTEMPT_MS, getDefaultAutoSelectFamilyAttemptTimeout());
+  return { lookup: lookUpOthersFirst, autoSelectFamilyAttemptTimeout: attemptMs };
+}
 
 /** Node connects to the first address that accepts, as a sealed Vault does. This puts the addresses that were left last. */
 export const lookUpOthersFirst: LookupFunction = (hostname, options, done) => {
@@ -62,17 +74,21 @@ export function followNode(request: ClientRequest, pool?: Agent): () => void {
     const remember = () => {
       address = socket.remoteAddress;
     };
-    if (socket.connecting) socket.once('connect', remember);
-    else remember();
+    if (!socket.connecting) return remember();
+    // Otherwise, a silent address would delay every new connection.
+    socket.once('connect', remember).on('connectionAttemptTimeout', leave);
   });
   return () => {
     request.shouldKeepAlive = false;
     // A node that has turned bad may have more connections in the pool. One that was bad from the start has none, and
     // closing the others would only give the load balancer more chances to choose it.
     if (hasServed && pool !== undefined) closeIdle(pool);
-    if (address === undefined) return;
-    left = [...left.filter((one) => one !== address), address].slice(-MAX_REMEMBERED);
+    if (address !== undefined) leave(address);
   };
+}
+
+function leave(address: string): void {
+  left = [...left.filter((one) => one !== address), address].slice(-MAX_REMEMBERED);
 }
 
 /** The kernel still accepts connections for a node that hangs, but the TLS handshake does not end. */

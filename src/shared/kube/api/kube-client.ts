@@ -6,7 +6,7 @@ import type { Clock } from '../../base/clock.ts';
 import { closeIdle } from '../../base/connection-limit.ts';
 import { failedConnection } from '../../base/connection-problem.ts';
 import { fieldsIn, isObject } from '../../base/json.ts';
-import { followNode, lookUpOthersFirst } from '../../base/other-node.ts';
+import { addressOptions, followNode } from '../../base/other-node.ts';
 import type { Patience } from '../../base/patience.ts';
 import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { readHead } from '../../base/read-head.ts';
@@ -80,7 +80,6 @@ const POOL = {
   keepAlive: true,
   timeout: IDLE_SOCKET_MS,
   maxFreeSockets: 4,
-  lookup: lookUpOthersFirst,
 };
 /**
  * Refusals that every API server would give. Any other may come from one bad server: even 401 and 403, if it has just
@@ -215,7 +214,8 @@ class Connections {
     const protocol = url.protocol === 'https:' ? https : http;
     const route = `${url.protocol} ${proxy?.url.reveal()}`;
     const agent =
-      this.#agents.get(route) ?? new protocol.Agent({ ...POOL, ...throughProxy(proxy) });
+      this.#agents.get(route) ??
+      new protocol.Agent({ ...POOL, ...addressOptions(), ...throughProxy(proxy) });
     this.#agents.set(route, agent);
     const timeout = proxy && PROXY_DEADLINE_MS;
     const options = clientTls({ method, headers, signal, agent, timeout, ...tls });

@@ -10,7 +10,7 @@ import {
   setDefaultCACertificates,
 } from 'node:tls';
 import { closeIdle } from '../../base/connection-limit.ts';
-import { lookUpOthersFirst } from '../../base/other-node.ts';
+import { addressOptions } from '../../base/other-node.ts';
 import { type KeyPair, parseCertificates } from '../../base/pem.ts';
 import {
   PROXY_DEADLINE_MS,
@@ -82,7 +82,7 @@ export function vaultAgents(options: AgentOptions, tls = (): VaultTls => options
       pools.set(key, agent);
       return {
         agent,
-        lookup: lookUpOthersFirst,
+        ...addressOptions(),
         servername: serverNameOf(serverName ?? url.hostname),
         ...(proxy === undefined ? {} : { timeout: PROXY_DEADLINE_MS }),
       };

@@ -1,6 +1,8 @@
 /** Several nodes of Vault behind one address, of which one is bad. */
 
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { type Socket, setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
 import { patience } from '../../../../src/shared/base/patience.ts';
@@ -241,3 +243,20 @@ for (const [headers, retryAfterMs] of [
     await assert.rejects(vault.send(MINT), { kind: 'throttled', retryAfterMs });
   });
 }
+
+test('a node that is 300 ms away is not passed over for a sealed one', async (t) => {
+  await using far = await answeringServer(() => SERVED);
+  await using sealed = await answeringServer(() => SEALED);
+  const address = await nameWithAddresses(t, [far.origin, sealed.origin]);
+  setDefaultAutoSelectFamilyAttemptTimeout(250);
+  // Loopback has no latency, so the process is kept from seeing its connection for that long.
+  const stall = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  const delay = (message: unknown) =>
+    (message as { socket: Socket }).socket.on('connectionAttempt', (ip) => {
+      if (ip !== '127.0.0.1') process.nextTick(stall);
+    });
+  subscribe('net.client.socket', delay);
+  t.after(() => unsubscribe('net.client.socket', delay));
+  await createVaultClient({ address }, virtualClock()).send(MINT);
+  assert.equal(far.requests.length, 1);
+});
