@@ -416,6 +416,7 @@ tests:
     input_series:
       - { series: 'kubernetesvault_pods_with_stale_secrets{instance="a",reason="writer-missing",impact="at-risk"}', values: '2x12 stale' }
       - { series: 'kubernetesvault_pods_with_stale_secrets{instance="b",reason="writer-missing",impact="at-risk"}', values: '_x15 2x15 stale' }
+      - { series: 'kubernetesvault_writers_missing{cluster="other",writer_release="not/here"}', values: 1x30 }
       - { series: 'kubernetesvault_writers_missing{instance="b",writer_release="shop/secrets"}', values: '_x15 1x15 stale' }
       - { series: 'kubernetesvault_writers_missing{instance="b",writer_release="billing/tls"}', values: '_x15 1x15 stale' }
     alert_rule_test:
@@ -450,3 +451,22 @@ tests:
                 `kubernetes-vault status` and the Events of
                 the workloads say why, and what to do.
       - { eval_time: 28m, alertname: KubernetesVaultWorkloadsOutdated }
+
+  - name: a healthy cluster hides nothing of the others in its store
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_build_info{cluster="well",instance="a"}', values: 1x20 }
+      - { series: 'kubernetesvault_build_info{cluster="well",instance="replaced"}', values: 1 stale }
+      - { series: 'kubernetesvault_build_info{cluster="gone",instance="a"}', values: 1 stale }
+      - { series: 'kubernetesvault_election_acting{cluster="well",instance="a"}', values: 1x20 }
+      - { series: 'kubernetesvault_election_acting{cluster="well",instance="b"}', values: 0x20 }
+      - { series: 'kubernetesvault_election_acting{cluster="ill",instance="a",namespace="kubernetes-vault"}', values: 0x20 }
+      - { series: 'kubernetesvault_vault_up{cluster="well",instance="a"}', values: 1x20 }
+      - { series: 'kubernetesvault_vault_up{cluster="ill",instance="a"}', values: 0x20 }
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="KubernetesVaultAbsent",cluster="gone"}', value: 1 }
+          - { labels: '{alertname="KubernetesVaultNoLeader",cluster="ill"}', value: 1 }
+          - { labels: '{alertname="KubernetesVaultVaultUnavailable",cluster="ill"}', value: 1 }

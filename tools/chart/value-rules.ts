@@ -142,6 +142,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'metrics.serviceMonitor.scrapeTimeout': TIME,
   'metrics.serviceMonitor.relabelings': LIST_OF_KUBERNETES,
   'metrics.serviceMonitor.metricRelabelings': LIST_OF_KUBERNETES,
+  'metrics.clusterLabel': { pattern: '^([A-Za-z_][A-Za-z0-9_]*)?$' },
   'metrics.prometheusRule.disabledAlerts': LIST_OF_TEXTS,
   'networkPolicy.controllers.metricsFrom': LIST_OF_KUBERNETES,
   'networkPolicy.controllers.egress': LIST_OF_KUBERNETES,

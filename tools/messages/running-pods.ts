@@ -126,7 +126,7 @@ function withoutSidecar(
 }
 
 function warningOf(problem: PodProblem): Message[] {
-  return eventsOf(problem.reason, [[problem]]);
+  return eventsOf(problem.reason, [[problem]]).map((message) => ({ ...message, problem }));
 }
 
 /** @param checks the problems that the leader finds in each of its checks */

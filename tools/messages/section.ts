@@ -1,3 +1,5 @@
+import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
+import type { PodProblem } from '../../src/controller/freshness/problems.ts';
 import type { Logger } from '../../src/shared/base/logger.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';
@@ -7,6 +9,10 @@ export interface Message {
   readonly sample: string;
   readonly reason: EventReason | 'ProbeWarning';
   readonly message: string;
+  /** What has caused the Event of a starting pod. */
+  readonly report?: DeliveryReport;
+  /** What has caused the Event of a running pod. */
+  readonly problem?: PodProblem;
 }
 
 export interface Section {

@@ -31,7 +31,8 @@ const CONTROLLERS = { serviceNamespace: 'kubernetes-vault', service: 'kubernetes
 
 export function eventOf(sample: string, report: DeliveryReport): Message[] {
   const notice = eventForReport(report, { managedBy: 'script' }, CONTROLLERS);
-  return writtenBy(sample, ({ write }) => notice && write(notice));
+  const messages = writtenBy(sample, ({ write }) => notice && write(notice));
+  return messages.map((message) => ({ ...message, report }));
 }
 
 const pod = POD;

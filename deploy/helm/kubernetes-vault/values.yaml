@@ -365,6 +365,8 @@ metrics:
     relabelings: []
     # Relabelings for the metrics.
     metricRelabelings: []
+  # The label that tells clusters apart in your metrics store, for the alerts and the dashboard. The default is `cluster`.
+  clusterLabel: ''
   # A PrometheusRule with the alerts, for the Prometheus Operator.
   prometheusRule:
     # Create the PrometheusRule.

@@ -235,7 +235,8 @@ export class DeliveryController {
         delivery.target.role,
       );
       const problem = (needsMint && mintProblem) || delivery.problem;
-      yield { kind: 'waiting', reason, problem, facts, sinceMs: delivery.seenAt, ...told };
+      const sinceMs = delivery.target.start.restartCount > 0 ? seenAt : delivery.seenAt;
+      yield { kind: 'waiting', reason, problem, facts, sinceMs, ...told };
     }
   }
 

@@ -1,5 +1,7 @@
+import { namespaceLabeler } from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { FreshnessMonitor } from './monitor.ts';
+import { isAppMistake } from './problems.ts';
 import { WRITER_MISSING } from './writers/report.ts';
 import type { Writer } from './writers/writer-checker.ts';
 
@@ -14,10 +16,11 @@ export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
 ): void {
-  const { withProblems, unchecked, stranded, missingWriters } = metrics.secrets;
+  const { withProblems, appMistakes, unchecked, stranded, missingWriters } = metrics.secrets;
   metrics.onScrape(() => {
     const findings = monitor.findings();
     withProblems.reset();
+    appMistakes.reset();
     unchecked.reset();
     stranded.reset();
     missingWriters.reset();
@@ -26,14 +29,13 @@ export function registerFreshnessMetrics(
     countMissingWriters(metrics.secrets, monitor.writers()?.writers ?? []);
     // A problem that may be wrong or a duplicate is shown only by the status page and `doctor`.
     const reported = findings.podsWithProblems
-      .flatMap(({ problems }) => problems)
+      .flatMap(({ pod, problems }) => problems.map((one) => ({ ...one, pod })))
       .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
     stranded.set(reported.filter((one) => one.isStranded && one.impact === 'at-risk').length);
-    const groups = Map.groupBy(reported, ({ reason, impact }) => `${reason} ${impact}`);
-    for (const group of groups.values()) {
-      const [first] = group;
-      if (first) withProblems.set({ reason: first.reason, impact: first.impact }, group.length);
-    }
+    for (const { reason, impact } of reported) withProblems.inc({ reason, impact });
+    const labelOf = namespaceLabeler();
+    for (const { reason, pod } of reported.filter(isAppMistake).sort((a, b) => a.time - b.time))
+      appMistakes.inc({ reason, app_namespace: labelOf(pod.namespace) });
   });
 }
 

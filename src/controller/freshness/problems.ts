@@ -63,6 +63,30 @@ export function needsAction({ impact }: PodProblem): boolean {
   return impact !== 'notice';
 }
 
+/** These come from the pod's manifest, a writer's entries, or what they ask for. */
+const APP_REASONS: readonly PodProblem['reason'][] = [
+  'denied',
+  'entry-missing',
+  'entry-unusable',
+  'missing',
+  'notify-failed',
+  'rejected',
+  'replacement-has-quote',
+  'secret-contested',
+  'secret-has-owner',
+  'secret-not-equal',
+  'secret-not-owned',
+  'secret-not-renewed',
+  'secret-type-differs',
+  'unusable',
+  'variable-expired',
+  'write-failed',
+];
+
+export function isAppMistake({ reason }: PodProblem): boolean {
+  return APP_REASONS.includes(reason);
+}
+
 /** A sidecar's response when the leader polls it for problems and overdue renewals. */
 export interface SidecarAnswer extends Expiry {
   /** When the answer arrived, in milliseconds since the Unix epoch. */

@@ -34,8 +34,8 @@ export interface InitFailure extends Failure {
 export type InitContainerState =
   /** The annotation is missing, or the pod has no init container of that name. */
   | { readonly kind: 'absent' }
-  /** Not started yet, or between two restarts. */
-  | { readonly kind: 'waiting'; readonly declaredPorts: readonly number[] }
+  /** Not started yet, or, with `hasRun`, between two restarts. */
+  | { readonly kind: 'waiting'; readonly hasRun?: true; readonly declaredPorts: readonly number[] }
   | RunningContainer
   | EndedContainer;
 
@@ -214,7 +214,12 @@ function containerFacts(
       isStartDoubtful: isSidecar && isStartDoubtful(status, podStatus),
     };
   }
-  if (!terminated) return { kind: 'waiting', declaredPorts };
+  if (!terminated)
+    return {
+      kind: 'waiting',
+      declaredPorts,
+      ...(status.lastState?.terminated && { hasRun: true }),
+    };
   const start = { containerId: terminated.containerID || containerId, restartCount, startedAt };
   return { kind: 'ended', start, exitCode: terminated.exitCode, declaredPorts };
 }

@@ -164,6 +164,14 @@ test('the dashboard is that of deploy/monitoring, for the sidecar of Grafana', (
   assert.ok(!('grafana_dashboard' in labels));
 });
 
+test('metrics.clusterLabel renames the label throughout the alerts and the dashboard', async () => {
+  const objects = await renderedObjects('monitoring', '--set', 'metrics.clusterLabel=k8s_site');
+  const text = JSON.stringify(objects);
+  assert.doesNotMatch(text, /[(.{]cluster[,)} ]/);
+  assert.match(text, /sum by \(k8s_site\) \(kubernetesvault_election_acting/);
+  assert.match(text, /\(cluster\.keyFile\)/);
+});
+
 test('pods run only on the Linux nodes that the values select', async () => {
   const chosen = await renderedObjects('token', '--set', 'nodeSelector.pool=system');
   for (const pod of [theOnly('Deployment', chosen).spec.template, theOnly('Pod', chosen)]) {

@@ -29,7 +29,10 @@ export function alertExpressions(): Expression[] {
 
 interface Dashboard {
   readonly templating: {
-    readonly list: readonly { readonly name: string; readonly query: string | { query: string } }[];
+    readonly list: readonly {
+      readonly name: string;
+      readonly query?: string | { query: string };
+    }[];
   };
   readonly panels: readonly {
     readonly id: number;
@@ -52,7 +55,7 @@ export function dashboard(): Dashboard {
 export function dashboardExpressions(): Expression[] {
   const { panels, templating } = dashboard();
   const variables = templating.list.flatMap(({ name, query }) =>
-    typeof query === 'string' ? [] : [{ name: `$${name}`, expr: query.query }],
+    typeof query !== 'object' ? [] : [{ name: `$${name}`, expr: query.query }],
   );
   const targets = panels.flatMap(({ title: name, targets: all }) =>
     all.map(({ expr }) => ({ name, expr })),

@@ -45,7 +45,7 @@ const METRIC_NAME = /\b(?:kubernetesvault|process)_\w+/g;
 const SELECTOR = /\b((?:kubernetesvault|process)_\w+)\{([^}]*)\}/g;
 const GROUPING = /\b(?:by|on) \(([^)]*)\)/g;
 /** Prometheus adds these itself. */
-const SCRAPED_LABELS = ['job', 'instance'];
+const SCRAPED_LABELS = ['job', 'instance', 'namespace', 'cluster'];
 
 function seriesOf({ name, type }: (typeof metrics)[number]): string[] {
   return type === 'histogram' ? ['_bucket', '_sum', '_count'].map((end) => name + end) : [name];
@@ -87,4 +87,9 @@ test('the panels have unique ids, and do not overlap', () => {
   );
   assert.equal(new Set(cells).size, cells.length);
   assert.ok(panels.every(({ gridPos: { x, w } }) => x + w <= 24));
+});
+
+test('every aggregation in an alert keeps the clusters apart', () => {
+  for (const { name, expr } of alertExpressions())
+    assert.doesNotMatch(expr, /\b(sum|max|min|avg|count|group)\b(?! by \(cluster\b)/, name);
 });

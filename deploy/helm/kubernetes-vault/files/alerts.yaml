@@ -1,9 +1,14 @@
 # Prometheus rules with the alerts about kubernetes-vault. docs/reference/metrics.md explains the metrics.
+# Each rule keeps apart the clusters that share a store. That page also says what to do if your label for them has another name.
 groups:
   - name: kubernetes-vault
     rules:
       - alert: KubernetesVaultAbsent
-        expr: absent(kubernetesvault_build_info)
+        # absent() is silent while any cluster reports, so the first part finds those that have stopped.
+        expr: |
+          max by (cluster) (max_over_time(kubernetesvault_build_info[1d]))
+            unless max by (cluster) (kubernetesvault_build_info)
+          or absent(kubernetesvault_build_info)
         for: 2m
         labels:
           severity: critical
@@ -14,7 +19,7 @@ groups:
             Prometheus can read their metrics (certificate, network policy).
 
       - alert: KubernetesVaultNoLeader
-        expr: sum(kubernetesvault_election_acting) == 0
+        expr: sum by (cluster) (kubernetesvault_election_acting) == 0
         for: 30s
         labels:
           severity: critical
@@ -26,7 +31,7 @@ groups:
             has no Vault token.
 
       - alert: KubernetesVaultLeaderChanging
-        expr: sum(increase(kubernetesvault_election_terms_total[15m])) > 5
+        expr: sum by (cluster) (increase(kubernetesvault_election_terms_total[15m])) > 5
         labels:
           severity: warning
         annotations:
@@ -37,7 +42,7 @@ groups:
             label end of kubernetesvault_election_terms_ended_total why it stopped leading.
 
       - alert: KubernetesVaultRaftLeaderless
-        expr: sum(kubernetesvault_raft_leading) == 0
+        expr: sum by (cluster) (kubernetesvault_raft_leading) == 0
         for: 30s
         labels:
           severity: warning
@@ -50,7 +55,7 @@ groups:
 
       - alert: KubernetesVaultClusterStrangers
         expr: |
-          sum by (protocol, reason) (
+          sum by (cluster, protocol, reason) (
             increase(kubernetesvault_cluster_dropped_total{reason=~"unreadable|label|replayed|stranger"}[15m])
           ) > 0
         labels:
@@ -63,7 +68,7 @@ groups:
             controllers' logs name the sender.
 
       - alert: KubernetesVaultPodsWaiting
-        expr: max by (reason) (kubernetesvault_oldest_wait_seconds) > 60
+        expr: max by (cluster, reason) (kubernetesvault_oldest_wait_seconds) > 60
         labels:
           severity: warning
         annotations:
@@ -72,8 +77,36 @@ groups:
             Pods have waited for their credential or a secret for more than a minute: {{ $labels.reason }}. The
             controller's log and the Events of the pods say which, why, and what to do.
 
+      # Alerts are routed by the label namespace, which in the series is that of the controllers.
+      - alert: KubernetesVaultPodsStuck
+        expr: |
+          max by (cluster, namespace, fixed_by, reason) (
+            label_replace(max_over_time(kubernetesvault_pods_stuck[1m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Pods{{ with $labels.namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
+          description: >-
+            The Events of the pods say why, and what to do. `kubernetes-vault status` lists the pods.
+
+      - alert: KubernetesVaultAppSecretsStale
+        expr: |
+          max by (cluster, namespace, reason) (
+            label_replace(max_over_time(kubernetesvault_app_stale_secrets[1m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+        for: 3m
+        labels:
+          severity: warning
+          fixed_by: app
+        annotations:
+          summary: 'Running pods{{ with $labels.namespace }} in {{ . }}{{ end }} have a secret that is not kept current ({{ $labels.reason }})'
+          description: >-
+            The VaultSecretStale Events of the pods say which secrets, and what to do.
+
       - alert: KubernetesVaultPodsRefused
-        expr: max(kubernetesvault_pods_hindered{reason="not-authorized"}) > 0
+        expr: max by (cluster) (kubernetesvault_pods_hindered{reason="not-authorized"}) > 0
         for: 1m
         labels:
           severity: info
@@ -86,8 +119,8 @@ groups:
       - alert: KubernetesVaultPodsWithoutSecrets
         # The counter catches short Jobs, which end between two scrapes.
         expr: |
-          max(kubernetesvault_pods_without_init_container) > 0
-          or sum(increase(kubernetesvault_missing_init_containers_total[10m])) > 0
+          max by (cluster) (kubernetesvault_pods_without_init_container) > 0
+          or sum by (cluster) (increase(kubernetesvault_missing_init_containers_total[10m])) > 0
         for: 1m
         labels:
           severity: warning
@@ -98,7 +131,7 @@ groups:
             and the Events VaultSecretFailed name the pods, the cause and the remedy.
 
       - alert: KubernetesVaultInterceptionSuspected
-        expr: sum(increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
+        expr: sum by (cluster) (increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
         labels:
           severity: critical
         annotations:
@@ -109,9 +142,9 @@ groups:
 
       - alert: KubernetesVaultMintsFailing
         expr: |
-          sum by (approle) (rate(kubernetesvault_vault_secret_id_requests_failures_total[10m]))
-            / sum by (approle) (rate(kubernetesvault_vault_secret_id_requests_total[10m])) > 0.5
-          and sum by (approle) (increase(kubernetesvault_vault_secret_id_requests_failures_total[10m])) >= 3
+          sum by (cluster, approle) (rate(kubernetesvault_vault_secret_id_requests_failures_total[10m]))
+            / sum by (cluster, approle) (rate(kubernetesvault_vault_secret_id_requests_total[10m])) > 0.5
+          and sum by (cluster, approle) (increase(kubernetesvault_vault_secret_id_requests_failures_total[10m])) >= 3
         for: 2m
         labels:
           severity: warning
@@ -124,9 +157,9 @@ groups:
 
       - alert: KubernetesVaultPushesFailing
         expr: |
-          sum by (approle) (rate(kubernetesvault_server_secret_push_failures_total[10m]))
-            / sum by (approle) (rate(kubernetesvault_server_secret_pushes_total[10m])) > 0.5
-          and sum by (approle) (increase(kubernetesvault_server_secret_push_failures_total[10m])) >= 3
+          sum by (cluster, approle) (rate(kubernetesvault_server_secret_push_failures_total[10m]))
+            / sum by (cluster, approle) (rate(kubernetesvault_server_secret_pushes_total[10m])) > 0.5
+          and sum by (cluster, approle) (increase(kubernetesvault_server_secret_push_failures_total[10m])) >= 3
         for: 2m
         labels:
           severity: warning
@@ -138,7 +171,7 @@ groups:
             or the pods cannot connect to Vault.
 
       - alert: KubernetesVaultVaultUnavailable
-        expr: max(max_over_time(kubernetesvault_vault_up[1m])) == 0
+        expr: max by (cluster) (max_over_time(kubernetesvault_vault_up[1m])) == 0
         labels:
           severity: critical
         annotations:
@@ -158,7 +191,7 @@ groups:
             expires, no pod gets a credential. The controller's log has Vault's answer.
 
       - alert: KubernetesVaultPodTokensAtRisk
-        expr: max by (reason) (kubernetesvault_pod_tokens_at_risk) > 0
+        expr: max by (cluster, reason) (kubernetesvault_pod_tokens_at_risk) > 0
         for: 2m
         labels:
           severity: warning
@@ -169,7 +202,7 @@ groups:
 
       # A new leader needs a moment to find the pods again, and max_over_time bridges that.
       - alert: KubernetesVaultSecretsBroken
-        expr: max by (reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
+        expr: max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
         for: 2m
         labels:
           severity: critical
@@ -180,7 +213,7 @@ groups:
             secrets, and what to do.
 
       - alert: KubernetesVaultSecretsExpiring
-        expr: max(max_over_time(kubernetesvault_pods_expiring_unreplaced[1m])) > 0
+        expr: max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[1m])) > 0
         for: 2m
         labels:
           severity: critical
@@ -191,7 +224,7 @@ groups:
             VaultSecretStale Events of the pods say when it ends, what is in the way, and what to do.
 
       - alert: KubernetesVaultSecretsAtRisk
-        expr: max by (reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
+        expr: max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
         for: 5m
         labels:
           severity: warning
@@ -202,8 +235,8 @@ groups:
           description: >-
             {{ if eq $labels.reason "writer-missing" -}}
             Nothing keeps the Secrets of these releases up to date:
-            {{- range query "max by (writer_release) (max_over_time(kubernetesvault_writers_missing[1m]))" | sortByLabel "writer_release" }}
-            {{ .Labels.writer_release }}{{ end }}.
+            {{- range query "max by (cluster, writer_release) (max_over_time(kubernetesvault_writers_missing[1m]))" | sortByLabel "writer_release" }}
+            {{- if eq .Labels.cluster $labels.cluster }} {{ .Labels.writer_release }}{{ end }}{{ end }}.
             `kubernetes-vault status` lists all of them, and says what to do.
             {{- else -}}
             The secret may still work, but it will expire or has been replaced in Vault.
@@ -213,7 +246,7 @@ groups:
 
       # A new leader needs up to an interval to read all versions again.
       - alert: KubernetesVaultWorkloadsOutdated
-        expr: max by (state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0
+        expr: max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0
         for: 15m
         labels:
           severity: warning
@@ -239,7 +272,7 @@ groups:
             the metrics cannot be read.
 
       - alert: KubernetesVaultWatchBroken
-        expr: sum by (instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[5m])) > 10
+        expr: sum by (cluster, instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[5m])) > 10
         for: 5m
         labels:
           severity: warning

@@ -113,8 +113,8 @@ export type StepTimes = Record<'minted' | 'pushed' | 'answered', number | undefi
 export type WaitingPod = {
   readonly facts: PodFacts;
   /**
-   * When the controller saw the init container running (ms, monotonic). For an ineligible pod, it is when the
-   * controller saw the pod.
+   * When the controller saw the init container running (ms, monotonic). For an ineligible pod, and after a restart
+   * of the container, it is when the controller saw that the pod needs a credential.
    */
   readonly sinceMs: number;
   /** What the init container has last told the leader about its wait, if that is the newest warning. */

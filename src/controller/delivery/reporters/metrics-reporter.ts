@@ -1,17 +1,23 @@
 import type { Clock } from '../../../shared/base/clock.ts';
+import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { DeliveryStep, Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { FAILURE_REASONS } from '../../../shared/wire/termination.ts';
+import { classify, isAppMistake, type WaitCause } from '../classify.ts';
 import type { Role } from '../role.ts';
 import {
   CERTAINTIES,
   type DeliveryReport,
   type WaitingPod,
+  type WaitReason,
   waitReasonOf,
 } from './delivery-report.ts';
 
 type DeliveryMetrics = Metrics['delivery'];
 
 type DeliveredReport = Extract<DeliveryReport, { kind: 'delivered' }>;
+
+/** After these answers the push has not failed: the container had a token already, or got one and has a problem with a secret. */
+const LOGGED_IN: readonly WaitReason[] = ['done', 'write-failed'];
 
 /**
  * Returns a function that counts reports in the metrics. An AppRole becomes a label value only after Vault has issued a
@@ -53,8 +59,7 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
     case 'push-failed':
       // Nothing was pushed yet, and the same token will be pushed again.
       if (report.reason.kind === 'not-listening') return;
-      // The container already has its credential, like a restarted sidecar that keeps its token. That is not a failure.
-      if (waitReasonOf(report.reason) === 'done') return metrics.pushes.inc({ approle });
+      if (LOGGED_IN.includes(waitReasonOf(report.reason))) return metrics.pushes.inc({ approle });
       return countFailedPush(metrics, approle);
     case 'undelivered':
       return countFailedPush(metrics, approle);
@@ -104,32 +109,55 @@ function observeDurations(metrics: DeliveryMetrics, clock: Clock, report: Delive
   metrics.duration.observe((seenAfterMs + times.delivered) / 1_000);
 }
 
-/** Counts the waiting pods at each scrape. A reason that no longer applies keeps its series, with the value 0. */
+/** Counts the pods that have not started at each scrape. Except in `stuck`, a reason that no longer applies keeps its series, with the value 0. */
 export function measureWaiting(
   metrics: Pick<Metrics, 'delivery' | 'onScrape'>,
   controller: { waitingPods(): Iterable<WaitingPod>; confirmLead(): boolean },
   clock: Clock,
 ): void {
-  const { waiting, oldestWait, ineligible, withoutContainer } = metrics.delivery;
-  const kinds = new Map<WaitingPod['reason'], WaitingPod['kind']>();
+  const { waiting, oldestWait, ineligible, withoutContainer, stuck } = metrics.delivery;
   metrics.onScrape(() => {
     const now = clock.now();
+    const labelOf = namespaceLabeler();
     controller.confirmLead();
-    const all = [...controller.waitingPods()];
-    for (const { reason, kind } of all) kinds.set(reason, kind);
-    withoutContainer.set(
-      all.filter((pod) => pod.kind === 'ineligible' && pod.lacksContainer).length,
-    );
-    const byReason = Map.groupBy(all, ({ reason }) => reason);
-    for (const [reason, kind] of kinds) {
-      const pods = byReason.get(reason) ?? [];
-      if (kind === 'ineligible') {
-        ineligible.set({ reason }, pods.length);
-        continue;
+    for (const gauge of [waiting, oldestWait, ineligible]) gauge.zero();
+    withoutContainer.set(0);
+    stuck.reset();
+    // The oldest come first, so that a new pod can't take the label from a namespace whose alert is firing.
+    for (const pod of [...controller.waitingPods()].sort((a, b) => a.sinceMs - b.sinceMs)) {
+      const cause = classify(pod, now);
+      const reason = waitLabel(pod, cause);
+      if (reason !== undefined) {
+        const isOldest = waiting.inc({ reason }) === 1;
+        if (isOldest) oldestWait.set({ reason }, (now - pod.sinceMs) / 1_000);
       }
-      const oldest = pods.reduce((since, { sinceMs }) => Math.min(since, sinceMs), now);
-      waiting.set({ reason }, pods.length);
-      oldestWait.set({ reason }, (now - oldest) / 1_000);
+      if (pod.kind === 'ineligible') ineligible.inc({ reason: pod.reason });
+      if (cause.kind === 'refused' && cause.ineligible.lacksContainer) withoutContainer.inc();
+      else if (cause.isStuck) {
+        const team = isAppMistake(cause, pod.facts)
+          ? { fixed_by: 'app', app_namespace: labelOf(pod.facts.namespace) }
+          : { fixed_by: 'platform', app_namespace: '' };
+        stuck.inc({ reason: cause.reason, ...team });
+      }
     }
   });
+}
+
+/** Returns the label `reason` of `pods_waiting`, or undefined if the pod is not waiting for a credential or a secret. */
+function waitLabel(pod: WaitingPod, { kind, reason, isStuck }: WaitCause): string | undefined {
+  switch (kind) {
+    case 'refused':
+      return undefined;
+    case 'delayed':
+      return reason;
+    case 'failed':
+      // Users' alert routes know every problem with a secret by this value.
+      return reason.startsWith('secret-') ? 'write-failed' : reason;
+    case 'starting': {
+      // A container that has never run waits for a node, its image, or another init container.
+      const { initState } = pod.facts;
+      const hasRun = initState.kind !== 'waiting' || initState.hasRun;
+      return pod.kind === 'waiting' || (isStuck && hasRun) ? pod.reason : undefined;
+    }
+  }
 }

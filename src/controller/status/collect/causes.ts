@@ -6,16 +6,11 @@ import { type Explanation, inSentences } from '../../../shared/base/explanation.
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { roleOf } from '../../../shared/kube/pod-facts.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
-import { isNormalAtStart } from '../../delivery/eligibility.ts';
+import { classify, type WaitCause } from '../../delivery/classify.ts';
 import { explainDelay } from '../../delivery/explain/delays.ts';
 import { explainIneligible } from '../../delivery/explain/ineligible.ts';
 import { explainInitFailure } from '../../delivery/explain/pod-failures.ts';
-import {
-  type DelayReason,
-  type PodRef,
-  type WaitingPod,
-  waitReasonOf,
-} from '../../delivery/reporters/delivery-report.ts';
+import type { DelayReason, PodRef, WaitingPod } from '../../delivery/reporters/delivery-report.ts';
 import { qualifiedName } from '../../delivery/role.ts';
 import {
   type PodGroup,
@@ -77,15 +72,11 @@ export function podNameOf(pod: PodRef): PodName {
   return { namespace: pod.namespace, name: pod.name, role: sanitize(roleOf(pod) ?? '') };
 }
 
-const BEING_SERVED: Cause = {
-  reason: 'in-progress',
-  severity: 'notice',
+const BEING_SERVED: Explanation = {
   message: 'the credential is on its way',
   remedy: "check Vault's response times and the controller's CPU",
 };
 
-/** After this long, what is normal while a pod starts is a problem. */
-const NORMAL_FOR_MS = 120_000;
 /** These hit pods of any role. */
 const GENERAL: readonly DelayReason['kind'][] = [
   'vault-unavailable',
@@ -105,48 +96,46 @@ export function listWaiting(
   const wallClock = clock.wallClock();
   return Array.from(pods, (waiting) => {
     const pod = podNameOf(waiting.facts);
-    const waitedMs = now - waiting.sinceMs;
-    const cause = causeOf(waiting, pod.role, setup);
-    const isLate = cause.severity === 'notice' && waitedMs > NORMAL_FOR_MS;
+    const cause = classify(waiting, now);
+    const severity = cause.isStuck ? 'problem' : 'notice';
     return {
       pod,
-      cause: isLate ? { ...cause, severity: 'problem', about: 'late' } : cause,
-      time: wallClock - waitedMs,
+      cause: { reason: cause.reason, severity, ...describe(cause, waiting, pod.role, setup) },
+      time: wallClock - (now - waiting.sinceMs),
     };
   });
 }
 
-function causeOf(pod: WaitingPod, role: string, setup: KnownSetup | undefined): Cause {
-  const severity = 'problem';
+function describe(
+  cause: WaitCause,
+  pod: WaitingPod,
+  role: string,
+  setup: KnownSetup | undefined,
+): Omit<Cause, 'reason' | 'severity'> {
   const app = `${pod.facts.namespace} ${role}`;
-  if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) {
-    const { reason, detail, lacksContainer = false } = pod;
-    // Pods with the same cause form one group, whichever Secrets they name.
-    const unnamed = pod.secret === undefined ? pod : { ...pod, secret: '' };
-    const explanation = explainIneligible(unnamed, setup);
-    const about = `${detail} ${String(explanation.remedy)}`;
-    return { reason, severity, about, lacksContainer, ...explanation };
+  switch (cause.kind) {
+    case 'refused': {
+      const { ineligible } = cause;
+      const { detail, secret, lacksContainer = false } = ineligible;
+      // Pods with the same cause form one group, whichever Secrets they name.
+      const unnamed = secret === undefined ? ineligible : { ...ineligible, secret: '' };
+      const explanation = explainIneligible(unnamed, setup);
+      return { about: `${detail} ${String(explanation.remedy)}`, lacksContainer, ...explanation };
+    }
+    case 'delayed': {
+      const { problem } = cause;
+      const explanation = explainDelay(problem, pod.facts, setup);
+      const subject =
+        'role' in problem ? qualifiedName(problem.role) : `${app} ${inSentences(explanation)}`;
+      return { about: GENERAL.includes(problem.kind) ? '' : subject, ...explanation };
+    }
+    case 'failed': {
+      const explanation = explainInitFailure(cause.failure, pod.facts, setup);
+      return { about: `${app} ${inSentences(explanation)}`, ...explanation };
+    }
+    case 'starting': {
+      const explanation = pod.kind === 'waiting' ? BEING_SERVED : explainIneligible(pod);
+      return cause.isStuck ? { about: 'late', ...explanation } : explanation;
+    }
   }
-  if (pod.kind === 'waiting' && pod.problem !== undefined && !pod.told) {
-    const { problem } = pod;
-    const reason = waitReasonOf(problem);
-    if (reason === 'busy' || reason === 'done') return BEING_SERVED;
-    const explanation = explainDelay(problem, pod.facts, setup);
-    const subject =
-      'role' in problem ? qualifiedName(problem.role) : `${app} ${inSentences(explanation)}`;
-    const about = GENERAL.includes(problem.kind) ? '' : subject;
-    return { reason, severity, about, ...explanation };
-  }
-  const failure = pod.told ?? pod.facts.failure;
-  if (failure !== undefined) {
-    const explanation = explainInitFailure(failure, pod.facts, setup);
-    return {
-      reason: failure.reason,
-      severity,
-      about: `${app} ${inSentences(explanation)}`,
-      ...explanation,
-    };
-  }
-  if (pod.kind === 'waiting') return BEING_SERVED;
-  return { reason: pod.reason, severity: 'notice', ...explainIneligible(pod) };
 }

@@ -48,6 +48,17 @@ export function gauge<L extends string = never>(
       const [values, value] = measured.length === 1 ? [undefined, measured[0]] : measured;
       latest.set(series(name, pairsOf(labels, values)), value);
     },
+    /** Adds 1, and returns the new value. */
+    inc(values?: Labels<L>): number {
+      const key = series(name, pairsOf(labels, values));
+      const value = (latest.get(key) ?? 0) + 1;
+      latest.set(key, value);
+      return value;
+    },
+    /** Sets all samples to 0. */
+    zero(): void {
+      for (const key of latest.keys()) latest.set(key, 0);
+    },
     /** Removes all samples. */
     reset: () => latest.clear(),
   };

@@ -72,7 +72,7 @@ function deliveryCounts() {
     ),
     pushFailures: counter(
       'server_secret_push_failures_total',
-      'Pushes that the init container refused or did not answer, or that expired',
+      'Pushes that the init container refused or did not answer, or that expired. A problem with a secret does not count',
       ['approle'],
     ),
     initFailures: counter(
@@ -114,11 +114,18 @@ function waitMetrics() {
       DELIVERY_BUCKETS,
       ['step'],
     ),
-    waiting: gauge('pods_waiting', 'Pods whose init container is running without a credential', [
-      'reason',
-    ]),
+    waiting: gauge(
+      'pods_waiting',
+      'Pods whose init container waits for a credential or a secret, or keeps failing',
+      ['reason'],
+    ),
     oldestWait: gauge('oldest_wait_seconds', 'The longest time that a pod has been waiting', [
       'reason',
+    ]),
+    stuck: gauge('pods_stuck', 'Pods that the status shows as stuck, with the same reason', [
+      'reason',
+      'fixed_by',
+      'app_namespace',
     ]),
     ineligible: gauge('pods_hindered', 'Pods that request a credential but are not eligible', [
       'reason',
@@ -192,6 +199,11 @@ function secretMetrics() {
       'pods_with_stale_secrets',
       'Running pods with a secret that is not kept current. broken: it no longer works; at-risk: it may still work; notice: all works as the pod is set up',
       ['reason', 'impact'],
+    ),
+    appMistakes: gauge(
+      'app_stale_secrets',
+      "Problems with the secrets of running pods that the app's team can fix",
+      ['reason', 'app_namespace'],
     ),
     // Many scrape configurations set the labels `namespace` and `release` themselves.
     missingWriters: gauge(

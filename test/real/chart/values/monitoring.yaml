@@ -7,6 +7,7 @@ vault:
       existingSecret: kubernetes-vault-token
 watchNamespace: shop
 metrics:
+  clusterLabel: cluster
   prometheusRule:
     enabled: true
     namespace: monitoring

@@ -196,3 +196,11 @@ test('annotations with the line end of a YAML block, or with quotes, are correct
   assert.deepEqual([approle, initContainer, initPort], ['web', 'vault-init', undefined]);
   assert.equal(initState.kind, 'running');
 });
+
+test('an init container that was killed without a message is seen to have run', () => {
+  const lastState = { terminated: { exitCode: 137 } };
+  const container = { name: 'vault-init', image: '', imageID: '', ready: false, restartCount: 1 };
+  const status = { initContainerStatuses: [{ ...container, lastState }] };
+  const pod = { ...aPod().annotated('web').build(), status };
+  assert.partialDeepStrictEqual(decodePod(pod)?.initState, { kind: 'waiting', hasRun: true });
+});

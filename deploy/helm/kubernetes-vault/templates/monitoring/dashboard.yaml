@@ -14,6 +14,6 @@ metadata:
   {{- end }}
 data:
   kubernetes-vault.json: |-
-    {{- $.Files.Get "files/dashboard.json" | nindent 4 }}
+    {{- include "kubernetes-vault.monitoringFile" (list $ "files/dashboard.json") | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -11,7 +11,7 @@ metadata:
     {{- include "kubernetes-vault.labelsWith" (list $ .labels) | nindent 4 }}
 spec:
   groups:
-    {{- range ($.Files.Get "files/alerts.yaml" | fromYaml).groups }}
+    {{- range (include "kubernetes-vault.monitoringFile" (list $ "files/alerts.yaml") | fromYaml).groups }}
     - name: {{ .name }}
       {{- $rules := list }}
       {{- range .rules }}

@@ -5,7 +5,7 @@ import {
   metricsReporter,
 } from '../../../../../src/controller/delivery/reporters/metrics-reporter.ts';
 import { createMetrics } from '../../../../../src/shared/telemetry/metrics/metrics.ts';
-import { aPod } from '../../../../support/delivery/pods.ts';
+import { aPod, manyPods } from '../../../../support/delivery/pods.ts';
 import { leading, type Rig } from '../../../../support/delivery/rig.ts';
 import { readSamples, sampleOf } from '../../../../support/telemetry/read-metrics.ts';
 import { VIRTUAL_EPOCH as EPOCH } from '../../../../support/virtual-clock.ts';
@@ -222,4 +222,44 @@ test('failures that the init container explains are counted by their reason, fro
   assert.equal(await value('init_container_failures_total', labels), 0);
   await rig.sees(aPod().ended(1).saying('secret-denied', 'the policy needs …'));
   assert.equal(await value('init_container_failures_total', labels), 1);
+});
+
+test('a pod that crashes over a secret keeps its wait across restarts, and fails no push', async () => {
+  const { rig, series } = await measured();
+  await rig.sees(web);
+  await rig.mints(web);
+  await rig.answers(web, 'write-failed', { tokenUsed: true });
+  const crashed = web.ended(1).saying('secret-denied', 'no access');
+  await rig.sees(crashed);
+  await rig.advance(70_000);
+  const { failure } = crashed.facts();
+  assert.ok(failure);
+  for (const pod of [crashed, web.restarted()]) {
+    await rig.watchSays({ kind: 'pod', facts: { ...pod.facts(), failure } });
+    assert.deepEqual(await series('pods_waiting'), ['write-failed 1']);
+    assert.deepEqual(await series('oldest_wait_seconds'), ['write-failed 70']);
+    assert.deepEqual(await series('pods_stuck'), ['secret-denied,app,shop 1']);
+  }
+  assert.deepEqual(await series(PUSH_FAILURES), []);
+  await rig.loses(web);
+  assert.deepEqual(await series('pods_stuck'), []);
+});
+
+test('a stuck pod counts as waiting only if its init container has run', async () => {
+  const { rig, series } = await measured();
+  const initState = { kind: 'waiting', hasRun: true, declaredPorts: [] } as const;
+  await rig.sees(web.waiting());
+  await rig.watchSays({ kind: 'pod', facts: { ...web.named('killed').facts(), initState } });
+  assert.deepEqual(await series('pods_stuck'), []);
+  await rig.advance(121_000);
+  assert.deepEqual(await series('pods_stuck'), ['init-container-not-running,app,shop 2']);
+  assert.deepEqual(await series('pods_waiting'), ['init-container-not-running 1']);
+});
+
+test('50 namespaces of stuck pods are named, and the others share a series', async () => {
+  const { rig, series } = await measured();
+  await rig.lists(...manyPods(80, (at) => aPod().inNamespace(`team-${at}`).asking('bad role')));
+  const stuck = await series('pods_stuck');
+  assert.equal(stuck.length, 51);
+  assert.equal(stuck.at(-1), 'bad-role-name,app, 30');
 });

@@ -1,0 +1,102 @@
+/** Decides why a pod has not started, whether it is stuck, and who can fix that. `status` and the metrics both show the result. */
+import { isTimeout } from '../../shared/base/timeouts.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
+import type { MistakeKind } from '../../shared/wire/mistakes.ts';
+import type { Failure, FailureReason } from '../../shared/wire/termination.ts';
+import { type Ineligible, type IneligibleReason, isNormalAtStart } from './eligibility.ts';
+import {
+  type DelayReason,
+  type WaitingPod,
+  type WaitReason,
+  waitReasonOf,
+} from './reporters/delivery-report.ts';
+
+type Reason = WaitReason | IneligibleReason | FailureReason;
+
+export type WaitCause = {
+  readonly reason: Reason;
+  readonly isStuck: boolean;
+} & /** The controllers will not serve the pod as it is. */
+(
+  | { readonly kind: 'refused'; readonly ineligible: Ineligible }
+  /** The controllers have run into a problem with the delivery. */
+  | { readonly kind: 'delayed'; readonly problem: DelayReason }
+  /** The init container has reported a problem, and has exited or keeps trying. */
+  | { readonly kind: 'failed'; readonly failure: Failure }
+  /** No problem is known. */
+  | { readonly kind: 'starting' }
+);
+
+/** After this long, what is normal while a pod starts is a problem. */
+const NORMAL_FOR_MS = 120_000;
+
+export function classify(pod: WaitingPod, now: number): WaitCause {
+  if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason))
+    return { kind: 'refused', reason: pod.reason, isStuck: true, ineligible: pod };
+  const starting: WaitCause = {
+    kind: 'starting',
+    reason: pod.kind === 'waiting' ? 'in-progress' : pod.reason,
+    isStuck: now - pod.sinceMs > NORMAL_FOR_MS,
+  };
+  if (pod.kind === 'waiting' && pod.problem !== undefined && !pod.told) {
+    const reason = waitReasonOf(pod.problem);
+    if (reason === 'busy' || reason === 'done') return starting;
+    return { kind: 'delayed', reason, isStuck: true, problem: pod.problem };
+  }
+  const failure = pod.told ?? pod.facts.failure;
+  return failure ? { kind: 'failed', reason: failure.reason, isStuck: true, failure } : starting;
+}
+
+/** These come from the pod's manifest, or from what it asks for. */
+const APP_REASONS: readonly Reason[] = [
+  'address-shared',
+  'bad-port',
+  'bad-role-name',
+  'bad-settings',
+  'foreign-answer',
+  'init-container-absent',
+  'init-container-not-running',
+  'mint-limit',
+  'mirror-pod',
+  'namespace-of-controllers',
+  'no-approle-annotation',
+  'no-init-container-annotation',
+  'not-authorized',
+  'own-login',
+  'pin-mismatch',
+  'role-missing',
+  'role-of-another-namespace',
+  'secret-denied',
+  'secret-missing',
+  'secret-rejected',
+  'secret-unusable',
+  'sidecar-not-native',
+  'write-failed',
+];
+
+/** A pod answers a push with `write-failed` for any problem with a secret, so only these details tell an outage from a mistake. */
+const OUTAGES: readonly MistakeKind[] = [
+  'engine-error',
+  'lease-quota',
+  'no-answer',
+  'no-controller',
+  'rate-limit',
+];
+
+/** Whether the app's team should hear of the problem, rather than those who run the cluster, Vault and the controllers. */
+export function isAppMistake(cause: WaitCause, pod: PodFacts): boolean {
+  const { reason, diagnosis } = rootOf(cause);
+  if (diagnosis?.cause === 'old-kubelet' || isTimeout(diagnosis?.cause)) return false;
+  if (diagnosis?.mistakes?.some(({ kind }) => OUTAGES.includes(kind))) return false;
+  // An app has no say in the login of its namespace's role.
+  return reason === 'login-refused' ? !pod.usesNamespaceRole : APP_REASONS.includes(reason);
+}
+
+function rootOf(cause: WaitCause): { reason: Reason; diagnosis?: Diagnosis | undefined } {
+  if (cause.kind === 'failed') return cause.failure;
+  if (cause.kind !== 'delayed') return cause;
+  const problem = (cause.problem.kind === 'mint-limit' && cause.problem.after) || cause.problem;
+  const diagnosis = problem.kind === 'answered' ? problem.diagnosis : undefined;
+  return { reason: waitReasonOf(problem), diagnosis };
+}

@@ -1,0 +1,221 @@
+/** Takes each cause of test/messages.md in a starting or running pod through `status`, the metrics, the dashboard and the alerts. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  type DeliveryReport,
+  type WaitingPod,
+  waitReasonOf,
+} from '../../../src/controller/delivery/reporters/delivery-report.ts';
+import { measureWaiting } from '../../../src/controller/delivery/reporters/metrics-reporter.ts';
+import type { Findings } from '../../../src/controller/freshness/checker.ts';
+import { registerFreshnessMetrics } from '../../../src/controller/freshness/metrics.ts';
+import { groupPods, listWaiting } from '../../../src/controller/status/collect/causes.ts';
+import { listRunning } from '../../../src/controller/status/collect/running.ts';
+import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import { POD_REPORTS } from '../../../tools/messages/pod-reports.ts';
+import { runningPods } from '../../../tools/messages/running-pods.ts';
+import { STARTING_PODS } from '../../../tools/messages/starting-pods.ts';
+import { aPod } from '../../support/delivery/pods.ts';
+import { leading } from '../../support/delivery/rig.ts';
+import { promtool } from '../../support/real/prometheus.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { dashboardExpressions, monitoringFile } from '../../support/telemetry/monitoring-files.ts';
+import { readSamples } from '../../support/telemetry/read-metrics.ts';
+
+type Samples = ReturnType<typeof readSamples>;
+type Labels = Readonly<Record<string, string>>;
+
+const { clock } = await leading([]);
+const sinceMs = clock.now() - 180_000;
+
+/** The states in which a pod can be after this report. */
+function podsAfter(report: DeliveryReport): WaitingPod[] {
+  if (!('pod' in report)) return [];
+  const running = { sinceMs, facts: { ...aPod().facts(), ...report.pod } };
+  const facts = { ...aPod().ended(1).facts(), ...report.pod };
+  const crashed = {
+    kind: 'ineligible',
+    reason: 'init-container-not-running',
+    detail: '',
+    sinceMs,
+    facts,
+  } as const;
+  switch (report.kind) {
+    case 'waiting':
+      return [
+        {
+          ...running,
+          kind: 'waiting',
+          reason: waitReasonOf(report.reason),
+          problem: report.reason,
+        },
+      ];
+    case 'ineligible':
+      return [{ ...running, ...report, ...(report.cause && { lacksContainer: true }) }];
+    case 'not-finished':
+      return [crashed];
+    case 'init-waiting': {
+      const failure = report.failure && { ...report.failure, containerId: 'c' };
+      const asked = { ...crashed, ...running, reason: 'own-login', told: failure } as const;
+      return failure ? [asked, { ...crashed, facts: { ...facts, failure } }] : [asked];
+    }
+    default:
+      return [];
+  }
+}
+
+async function scraped(register: (metrics: Metrics) => void): Promise<Samples> {
+  const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
+  const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
+  register(metrics);
+  return readSamples(await metrics.expose()).filter(
+    ({ name, value }) => value > 0 && /_(pods|oldest|app)_/.test(name),
+  );
+}
+
+async function observe(sample: string, pod: WaitingPod, isRefused: boolean) {
+  const controller = { waitingPods: () => [pod], confirmLead: () => true };
+  const samples = await scraped((metrics) => measureWaiting(metrics, controller, clock));
+  const [status] = groupPods(listWaiting([pod], clock)).groups;
+  assert.equal(status?.severity, 'problem', sample);
+  const fixedBy = samples.find(({ name }) => name.endsWith('_stuck'))?.labels['fixed_by'] ?? '';
+  return { sample, status, samples, fixedBy, isRefused };
+}
+
+const observed = await Promise.all(
+  [...STARTING_PODS, ...POD_REPORTS]
+    .flatMap(({ messages }) => messages)
+    .flatMap(({ sample, report }) =>
+      report
+        ? podsAfter(report).map((pod) => observe(sample, pod, report.kind === 'ineligible'))
+        : [],
+    ),
+);
+/** Each case is a cluster of its own, so that one run of promtool tests them all. */
+const cases = observed.map((one, at) => ({ ...one, cluster: `${at} ${one.sample}` }));
+
+function braces(labels: Labels): string {
+  const pairs = Object.entries(labels).filter(([, value]) => value !== '');
+  return `{${pairs.map(([key, value]) => `${key}="${value}"`).join()}}`;
+}
+
+function firing(alert: string, by: string, expected: readonly Labels[]): object {
+  return {
+    expr: `count by (${by}) (ALERTS{alertname=~"KubernetesVault${alert}",alertstate="firing"})`,
+    eval_time: '6m',
+    exp_samples: expected.map((labels) => ({ labels: braces(labels), value: 1 })),
+  };
+}
+
+function showing(panel: string, value: number): object {
+  const { expr = '0' } = dashboardExpressions().find(({ name }) => name === panel) ?? {};
+  return { expr, eval_time: '6m', exp_samples: [{ labels: '{}', value }] };
+}
+
+async function evaluate(
+  clusters: readonly { cluster: string; samples: Samples }[],
+  queries: readonly object[],
+): Promise<void> {
+  const series = clusters.flatMap(({ cluster, samples }) =>
+    samples.map(({ name, labels, value }) => ({
+      series: name + braces({ ...labels, cluster, namespace: 'kubernetes-vault' }),
+      values: `${value}x12`,
+    })),
+  );
+  const tests = [{ interval: '30s', input_series: series, promql_expr_test: queries }];
+  const folder = new ScratchFolder('agreement');
+  const text = JSON.stringify({ rule_files: [monitoringFile('alerts.yaml')], tests });
+  await promtool('test', 'rules', folder.write('test.yaml', text)).finally(() => folder.remove());
+}
+
+test('the dashboard counts every pod that status lists as a problem, and an alert fires for it', async () => {
+  assert.ok(cases.length > 150);
+  const stuck = cases.filter(({ status }) => !status.lacksContainer);
+  const lacking = cases.filter(({ status }) => status.lacksContainer);
+  const waiting = cases.filter(({ isRefused }) => !isRefused);
+  const routed = stuck.map(({ cluster, status, fixedBy }) => ({
+    cluster,
+    reason: status.reason,
+    namespace: fixedBy === 'app' ? 'shop' : '',
+  }));
+  const queries = [
+    showing('Pods stuck', stuck.length),
+    showing('Pods waiting', waiting.length),
+    firing('PodsStuck', 'cluster, reason, namespace', routed),
+    firing(
+      'PodsWaiting',
+      'cluster, namespace',
+      waiting.map(({ cluster }) => ({ cluster })),
+    ),
+    firing(
+      'PodsWithoutSecrets',
+      'cluster',
+      lacking.map(({ cluster }) => ({ cluster })),
+    ),
+  ];
+  await evaluate(cases, queries);
+});
+
+test("an app's mistake goes to its team, and an outage does not", () => {
+  const teamsOf = (pattern: RegExp) => [
+    ...new Set(cases.filter(({ sample }) => pattern.test(sample)).map(({ fixedBy }) => fixedBy)),
+  ];
+  assert.deepEqual(teamsOf(/^(secret-|missing-|value-|bad-port|login-refused, with vault-role)/), [
+    'app',
+  ]);
+  assert.deepEqual(
+    teamsOf(
+      /^(vault-un|no-answer|not-listening|mount-missing|engine-error|rate-limit|lease-quota|no-controller)/,
+    ),
+    ['platform'],
+  );
+});
+
+test("an alert fires for a running pod unless status shows only a notice, and names the namespace of an app's mistake", async () => {
+  const problems = runningPods().flatMap(({ messages }) =>
+    messages.flatMap(({ problem }) => problem ?? []),
+  );
+  const pod = {
+    kind: 'no-sidecar',
+    uid: 'u',
+    namespace: 'shop',
+    name: 'web',
+    role: 'shop',
+    token: { ttlSeconds: 0 },
+    deliveredAt: 0,
+    appRenewsToken: false,
+  } as const;
+  const running = await Promise.all(
+    problems.map(async (problem, at) => {
+      const findings: Findings = {
+        podsWithProblems: [{ pod, problems: [problem] }],
+        unchecked: 0,
+        notYetPolled: 0,
+        checkedAt: 0,
+      };
+      const monitor = { findings: () => findings, writers: () => undefined };
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const { expiring, stale } = listRunning(findings, true);
+      const [listed] = [...expiring, ...stale];
+      assert.ok(listed);
+      return { cluster: String(at), samples, ...listed.cause };
+    }),
+  );
+  const alarming = running.filter(({ severity }) => severity !== 'notice');
+  assert.ok(alarming.length > 20);
+  await evaluate(running, [
+    firing(
+      'Secrets(Broken|AtRisk)',
+      'cluster, reason',
+      alarming.map(({ cluster, reason }) => ({ cluster, reason })),
+    ),
+  ]);
+  await evaluate(
+    running.filter(({ reason }) => ['missing', 'vault-unavailable'].includes(reason)),
+    [
+      firing('AppSecretsStale', 'reason, namespace, fixed_by', [
+        { reason: 'missing', namespace: 'shop', fixed_by: 'app' },
+      ]),
+    ],
+  );
+});
