@@ -69,6 +69,8 @@ level={{ or .level "info" }}
     '{{ with secret "secret/data/shop" }}{{ .Data.data.keystore | base64Decode }}{{ end }}',
   'an old version, and a path without data/': `{{ with secret "secret/data/shop?version=1" }}{{ .Data.data.password }}{{ end }}
 {{ with secret "/secret/shop" }}{{ .Data.data.password }} {{ .Data.metadata.version }}{{ end }}`,
+  'paths with an empty part or a dot': `{{ with secret "secret//shop" }}{{ .Data.data.port }}{{ end }}
+{{ with secret "secret/././/shop" }}{{ .Data.data.port }}{{ end }}`,
   'a token of its own': `{{ with secret "auth/token/create" "policies=default" "ttl=1h" -}}
 {{ .Auth.ClientToken }} {{ .Auth.Policies }} {{ .Auth.LeaseDuration }} {{ .Auth.Renewable }}
 {{- end }}`,

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -7,6 +9,7 @@ import { injected, policyWith, prepareInitContainer } from '../../support/inject
 import { rolePod } from '../../support/inject/role-pods.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { until } from '../../support/until.ts';
 import { jwtMountOn } from '../../support/vault/service-accounts.ts';
 
 const it = await shared(secretsVault());
@@ -53,4 +56,29 @@ test('a sidecar that cannot write its files leaves no token, although it would l
   assert.equal(await container.ended(), 1);
   assert.ok(container.says(/there is no field missing/));
   assert.equal(await it.tokens(), tokens);
+});
+
+test("a template doesn't take our container's log level for the app's", async () => {
+  await using container = await start({
+    'agent-pre-populate-only': 'true',
+    'agent-inject-template-db': '{{ envOrDefault "LOG_LEVEL" "WARN" }} {{ env "POD_NAME" }}',
+  });
+  assert.equal(await container.ended(), 0);
+  assert.equal(container.file('db'), 'WARN web');
+});
+
+test('a secret of KV version 1 is read again within its ttl', async () => {
+  await it.vault.request('POST', 'old/shop/brief', { key: 'first', ttl: '1s' });
+  await using sidecar = await start({ 'agent-inject-secret-db': 'old/shop/brief' });
+  await until('it has its files', () => sidecar.says(/^the credential is written/));
+  await it.vault.request('POST', 'old/shop/brief', { key: 'second', ttl: '1s' });
+  await until('it has the new secret', () => sidecar.file('db').includes('second'));
+});
+
+test('a deleted file is back after the next refresh', async () => {
+  await using sidecar = await start({ 'template-static-secret-render-interval': '1s' });
+  await until('it has its files', () => sidecar.says(/^the credential is written/));
+  const path = join(sidecar.credentials, 'db');
+  rmSync(path);
+  await until('the file is back', () => existsSync(path));
 });

@@ -13,6 +13,7 @@ import { type FailureReason, InitError } from '../../../shared/wire/termination.
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../../base/problems.ts';
 import type { PodSecretsDeps, TokenState } from '../../context/pod-secrets.ts';
 import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../../credential/renewal.ts';
+import type { SecretPlan } from '../plan/plan.ts';
 import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.ts';
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
@@ -26,6 +27,7 @@ export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 export const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherDeps extends PodSecretsDeps {
+  readonly plan: SecretPlan;
   readonly reader: SecretReader;
   readonly requests: RefreshRequests;
   /** The state of the Vault token that reads the secret. */
@@ -108,7 +110,7 @@ export class SecretRefresher {
     if (checkNow && (!createsSecret(request, current) || (current && inherited.has(current))))
       return;
     const dueAt =
-      clock.now() + dueInMs(this.#deps, request, current, refreshDelayMs(this.#deps), changedAt);
+      clock.now() + dueInMs(this.#deps, request, current, this.#intervalMs(current), changedAt);
     if (current === undefined || !isRevocable(current))
       return await this.#pauseBeforeRead(dueAt - clock.now());
     let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#deps));
@@ -129,6 +131,15 @@ export class SecretRefresher {
       checkAt =
         clock.now() + Math.min(refreshDelayMs(this.#deps), this.#failure ? RECHECK_MS : Infinity);
     }
+  }
+
+  /** KV version 1 reports a secret's field `ttl` as its duration, and Vault Agent reads the secret again within that time. */
+  #intervalMs(current: SecretAnswer | undefined): number {
+    const { plan, settings, random } = this.#deps;
+    const followsTtl = plan.agentRoot !== undefined && current?.lifetime.kind === 'lasting';
+    const ttlMs = followsTtl ? Number(current.json['lease_duration']) * 1_000 : 0;
+    const refreshMs = Math.min(settings.refreshMs, ttlMs > 0 ? ttlMs : Infinity);
+    return refreshDelayMs({ settings: { refreshMs }, random });
   }
 
   /** The annotation `vault-refresh-at` ends this pause, unless the read would issue a lease or a certificate. */

@@ -324,7 +324,9 @@ export class Rotation implements SecretRotation {
     const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
       this.save();
-      if (hasChanged) this.#runInBackground(this.#writeUntilDone());
+      // Vault Agent restores a deleted file at each refresh, even if no secret has changed.
+      if (hasChanged || this.#deps.plan.agentRoot !== undefined)
+        this.#runInBackground(this.#writeUntilDone());
       else this.#logExpired();
     };
     const isInUse = (answer: SecretAnswer) => answersIn(this.#outputs).includes(answer);

@@ -204,7 +204,9 @@ export function requestOf(values: readonly Value[]): SecretRequest {
     throw new TemplateProblem('takes strings: "PATH", and "NAME=VALUE" for a write');
   });
   // The target may include a query, as in `secret/data/shop?version=3`.
-  const { path, query } = requestFor(trim('/', target));
+  const { path: typed, query } = requestFor(trim('/', target));
+  // As with Vault Agent, `a//b` and `a/./b` mean `a/b`. A `..` stays and is refused, so no path can leave its folder.
+  const path = typed.replace(/\/\.?(?=\/)/g, '');
   if (path === '') throw new TemplateProblem('needs the path of a secret');
   const args = pairs.filter(Boolean).map((pair): [string, string] => {
     const offset = pair.indexOf('=');

@@ -59,7 +59,9 @@ test('that holds for a computed path too', async () => {
     );
   };
   assert.equal(await render('db'), 'secret/apps/shop/db');
-  await assert.rejects(render('../billing/db'), /can't leave/);
+  assert.equal(await render('/a/.//db'), 'secret/apps/shop/a/db');
+  for (const name of ['../billing/db', '/../billing/db', './/../billing/db', 'a//..//../db'])
+    await assert.rejects(render(name), /can't leave/, name);
   await assert.rejects(render('db', ''), /write the full path/);
 });
 
