@@ -22,7 +22,7 @@ const PATHS = {
 export type OwnTokenRig = ReturnType<typeof ownTokenRig>;
 
 interface RigOptions {
-  readonly source: 'fixed' | 'file' | 'approle';
+  readonly source: 'fixed' | 'file' | 'approle' | 'kubernetes';
   readonly skipRoleCheck?: boolean;
   /** The period of created tokens, or the TTL of those from a login. */
   readonly seconds?: number;
@@ -57,6 +57,7 @@ export function ownTokenRig(options: RigOptions) {
   const sources = {
     fixed: { kind: 'token', token: new Secret(first) },
     file: { kind: 'file', path: TOKEN_FILE },
+    kubernetes: { kind: 'kubernetes', mount: 'kubernetes', role: OWN, jwtFile: TOKEN_FILE },
     approle: {
       kind: 'approle',
       mount: 'approle',

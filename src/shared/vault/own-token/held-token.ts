@@ -3,7 +3,7 @@ import { backoffDelay } from '../../base/backoff.ts';
 import type { Cancel, Clock, Timing } from '../../base/clock.ts';
 import { formatDuration, formatTime } from '../../base/duration.ts';
 import type { Logger } from '../../base/logger.ts';
-import type { Secret } from '../../base/secret.ts';
+import type { OwnTokenSettings, Secret } from '../../base/secret.ts';
 import type { VaultClient } from '../client/vault-client.ts';
 import { isVaultError, type VaultError, vaultFailure } from '../client/vault-error.ts';
 import { lookupSelf, renewSelf } from '../token.ts';
@@ -17,6 +17,7 @@ export interface RenewalDeps extends Timing {
 }
 
 interface HeldTokenDeps extends RenewalDeps {
+  readonly source: Pick<OwnTokenSettings, 'kind'>;
   /** Gets another token, when renewing no longer restores the TTL. Undefined if there is no way. */
   readonly replace: (() => void) | undefined;
   /** Must stop this token. */
@@ -112,7 +113,7 @@ export class HeldToken {
   }
 
   async #renew(signal: AbortSignal): Promise<void> {
-    const { clock, client, logger, metrics, replace } = this.#deps;
+    const { clock, client, logger, metrics, replace, source } = this.#deps;
     if (this.#isExhausted && replace !== undefined) {
       this.#renewAt = Infinity;
       return replace();
@@ -123,7 +124,11 @@ export class HeldToken {
     signal.throwIfAborted();
     metrics.tokenRenewals.inc();
     if (isVaultError(answer)) {
-      this.#renewLater(answer);
+      if (answer.kind === 'denied' && source.kind === 'kubernetes') {
+        // This is routine since OpenBao 2.7.1, which renews only until the login's service account token expires.
+        logger.info({}, `logging in again, because Vault refuses a renewal: ${answer.message}`);
+        this.#isExhausted = true;
+      } else this.#renewLater(answer);
       // The token may be revoked, or its policy may forbid only renewals.
       if (answer.kind === 'denied') await this.#confirm(signal);
       return;

@@ -36,6 +36,22 @@ test('S30 when a renewal grants less than before, is the last, or is refused, an
   }
 });
 
+test('S30 a denied renewal is no failure with a service account, whose token may just have expired', async () => {
+  const rig = ownTokenRig({ source: 'kubernetes', seconds: 20 });
+  const tokens = [rig.newToken(), rig.newToken()];
+  answering(/renew-self$/, 403, { errors: ['permission denied'] })(rig.vault);
+  for (const token of tokens) {
+    const auth = { client_token: token, accessor: 'a', lease_duration: 20, renewable: true };
+    answering(/login$/, 200, { auth })(rig.vault);
+    await rig.passes(6_000);
+    assert.equal(rig.keeper.token()?.reveal(), token);
+  }
+  assert.deepEqual(
+    [statusOf(rig), count(rig, 'renewal-failed'), count(rig, 'lost')],
+    ['valid', 0, 0],
+  );
+});
+
 test('S30 the token of a login need not be renewable', async () => {
   const batch = { policies: ['x'], renewable: false, ttl: 20, creation_ttl: 20 };
   const body = { data: batch };
