@@ -56,6 +56,7 @@ spec:
         !variables.keepsRole ? {} : {
           'mount': variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue(''))
             .findAll('[^/]+', 100).join('/').substring(size('auth/')),
+          'type': string(variables.options[?'auth-type'].orValue('kubernetes')),
           'audience': string(variables.audiences[?0].orValue(''))
         }
     # Its variables. Those that are empty are left out.

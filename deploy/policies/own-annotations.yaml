@@ -21,7 +21,7 @@
 #   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
 #   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
 #   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
-#   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes.
+#   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes, or with an existing role for up to a year.
 #   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
 #   spec.volumes[kubernetes-vault-versions].configMap: With vault-on-change: rollout, the versions of secrets that each revision keeps.
 #   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { test } from 'node:test';
+import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { InitContainer } from '../support/init/init-container.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
+import { injected, policyWith } from '../support/inject/inject.ts';
+import { SERVED_WITH_LOGINS } from '../support/inject/pods.ts';
+import { KEEP_THEIR_ROLE } from '../support/inject/role-pods.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { replaceFile, ScratchFolder } from '../support/real/scratch-folder.ts';
@@ -67,6 +71,29 @@ const forVault = await plane.serviceAccountToken('shop', 'web', { audiences: ['v
 test("the pod's usual token logs in, and so does one with the role's audience", async () => {
   assert.equal(await resultOf(usual), 'swordfish');
   assert.equal(await resultOf(forVault, { audience: 'vault' }), 'swordfish');
+});
+
+test("the policies' token outlasts Vault's default max TTL, because OpenBao checks it at each renewal", async () => {
+  await plane.request('POST', '/api/v1/namespaces/shop/pods', {
+    metadata: { name: 'web' },
+    spec: { serviceAccountName: 'web', containers: [{ name: 'app', image: 'app' }] },
+  });
+  for (const [pod, audience] of [
+    [SERVED_WITH_LOGINS.role, ''],
+    [SERVED_WITH_LOGINS.role, 'vault'],
+    [KEEP_THEIR_ROLE.plain, ''],
+    [KEEP_THEIR_ROLE.foundToken, 'bao'],
+  ] as const) {
+    const { spec } = await injected(policyWith({ login: { mount: 'kubernetes', audience } }), pod);
+    const login = spec.volumes.find(({ name }: KubeObject) => name === 'kubernetes-vault-login');
+    const jwt = await plane.serviceAccountToken('shop', 'web', {
+      audiences: audience ? [audience] : [],
+      expirationSeconds: login.projected.sources[0].serviceAccountToken.expirationSeconds,
+      boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'web' },
+    });
+    const { exp, iat } = JSON.parse(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString());
+    assert.ok(exp - iat > 32 * 24 * 3_600, `${exp - iat} s for the audience "${audience}"`);
+  }
 });
 
 test('a role that is for others says whom it does not allow', async () => {

@@ -3,6 +3,17 @@
   expression: |-
     variables.projectedAnnotations +
     (variables.isSidecar && variables.initEnv.ANNOTATIONS_PATH != '' ? ['pod.boostport.com/vault-refresh-at'] : [])
+# How long the token for the login lasts. Since OpenBao 2.7.1, a Kubernetes mount checks it again at each renewal, so it
+# must outlast the Vault token. A JWT mount, like that of namespace roles, doesn't, and accepts it even after the pod is gone.
+- name: loginSeconds
+  expression: |-
+    // Ten minutes is the shortest life that Kubernetes allows for a token.
+    size(variables.account) == 0 || variables.account[?'type'].orValue('') == 'jwt' ||
+      ('audience' in variables.namespaceRoles && variables.account.audience == variables.namespaceRoles.audience) ? 10 * 60
+    // For its own audience, the API server extends exactly this value to a year, as for the pod's usual token.
+    : variables.account.audience == '' ? 3607
+    // This is Vault's default max TTL, plus the day after which the kubelet replaces a token.
+    : 33 * 24 * 60 * 60
 # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
 - name: privateVolumes
   expression: |-
@@ -16,9 +27,8 @@
       : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
     (variables.clientCertificateSecret == '' ? []
       : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
-    // Ten minutes is the shortest life that Kubernetes allows for a token.
     (size(variables.account) == 0 ? [] : [{'name': dyn('kubernetes-vault-login'), 'projected': dyn({'sources': [{
-      'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(10 * 60), 'audience': dyn(variables.account.audience)}
+      'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(variables.loginSeconds), 'audience': dyn(variables.account.audience)}
     }]})}]) +
     (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
 - name: volumes

@@ -86,6 +86,12 @@ test("the token has the audience of the agent's token, whatever the chart says",
   }
 });
 
+test('the token for a JWT mount stays short, because it would outlive its pod', async () => {
+  const { volumes } = await specOf(PODS.jwt);
+  const login = volumes.find((one: KubeObject) => one.name === 'kubernetes-vault-login');
+  assert.equal(login.projected.sources[0].serviceAccountToken.expirationSeconds, 600);
+});
+
 test("the app's own TLS files replace the chart's, and verification is never skipped", async () => {
   const client = {
     VAULT_CLIENT_CERT: `${AGENT}/vault/tls/tls.crt`,

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { idsOf } from '../../../support/inject/file-owners.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import { agentPod, ENV, LOGINS, ourPod, withApp, workload } from '../../../support/inject/pods.ts';
 import { REFERENCING } from '../../../support/inject/references.ts';
@@ -77,6 +78,20 @@ test('on OpenShift, our container names the default seccomp profile only if the 
       const [ours] = (await injected(policy(settings), pod)).spec.initContainers;
       assert.equal(ours.securityContext.seccompProfile?.type, expected);
     }
+  }
+});
+
+test('on OpenShift, an app of the injector gets no user or group unless an annotation asks', async () => {
+  const openShift = policy({ isOpenShift: true });
+  for (const [annotations, ids] of [
+    [{}, ':'],
+    [{ 'agent-inject-token': 'true' }, ':'],
+    [{ 'agent-run-as-user': '7' }, '7:1000'],
+    [{ 'agent-set-security-context': 'true' }, '100:1000'],
+    [{ 'agent-set-security-context': 'false', 'agent-run-as-user': '7' }, ':'],
+  ] as const) {
+    const { spec } = await injected(openShift, workload('Deployment', rolePod(annotations)));
+    assert.equal(idsOf(spec.template), ids, JSON.stringify(annotations));
   }
 });
 

@@ -320,8 +320,11 @@ spec:
         ('agent-inject-token' in variables.agentFlags ? [{'name': 'the token', 'mode': '0640'}] : [])
     # Our container has the user and group of the agent, whose defaults are 100 and 1000. Without a security context, it has
     # those of the settings, or else those of the pod, unless the pod's user is root.
+    # OpenShift assigns users itself, and refuses user 100. There, as with HashiCorp's chart, an annotation has to ask for one.
     - name: setsContext
-      expression: "!('agent-set-security-context' in variables.agent) || 'agent-set-security-context' in variables.agentFlags"
+      expression: |-
+        'agent-set-security-context' in variables.agent ? 'agent-set-security-context' in variables.agentFlags
+        : !variables.isOpenShift || ['user', 'group', 'same-user'].exists(id, ('agent-run-as-' + id) in variables.agent)
     - name: fixedIds
       expression: |-
         ['User', 'Group'].filter(id, variables.setsContext ? 'agent-run-as-' + id.lowerAscii() in variables.agent
@@ -485,6 +488,7 @@ spec:
         !variables.keepsRole ? {} : {
           'mount': variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue(''))
             .findAll('[^/]+', 100).join('/').substring(size('auth/')),
+          'type': string(variables.options[?'auth-type'].orValue('kubernetes')),
           'audience': string(variables.audiences[?0].orValue(''))
         }
     # Its variables. Those that are empty are left out.
@@ -607,6 +611,17 @@ spec:
       expression: |-
         variables.projectedAnnotations +
         (variables.isSidecar && variables.initEnv.ANNOTATIONS_PATH != '' ? ['pod.boostport.com/vault-refresh-at'] : [])
+    # How long the token for the login lasts. Since OpenBao 2.7.1, a Kubernetes mount checks it again at each renewal, so it
+    # must outlast the Vault token. A JWT mount, like that of namespace roles, doesn't, and accepts it even after the pod is gone.
+    - name: loginSeconds
+      expression: |-
+        // Ten minutes is the shortest life that Kubernetes allows for a token.
+        size(variables.account) == 0 || variables.account[?'type'].orValue('') == 'jwt' ||
+          ('audience' in variables.namespaceRoles && variables.account.audience == variables.namespaceRoles.audience) ? 10 * 60
+        // For its own audience, the API server extends exactly this value to a year, as for the pod's usual token.
+        : variables.account.audience == '' ? 3607
+        // This is Vault's default max TTL, plus the day after which the kubelet replaces a token.
+        : 33 * 24 * 60 * 60
     # The volumes whose files only our containers see: kubernetes-vault-NAME at /var/run/kubernetes-vault/NAME.
     - name: privateVolumes
       expression: |-
@@ -620,9 +635,8 @@ spec:
           : [{'name': dyn('kubernetes-vault-ca'), 'configMap': dyn({'name': variables.caConfigMap})}]) +
         (variables.clientCertificateSecret == '' ? []
           : [{'name': dyn('kubernetes-vault-client'), 'secret': dyn({'secretName': variables.clientCertificateSecret})}]) +
-        // Ten minutes is the shortest life that Kubernetes allows for a token.
         (size(variables.account) == 0 ? [] : [{'name': dyn('kubernetes-vault-login'), 'projected': dyn({'sources': [{
-          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(10 * 60), 'audience': dyn(variables.account.audience)}
+          'serviceAccountToken': {'path': dyn('token'), 'expirationSeconds': dyn(variables.loginSeconds), 'audience': dyn(variables.account.audience)}
         }]})}]) +
         (!variables.isSidecar ? [] : [{'name': dyn('kubernetes-vault-state'), 'emptyDir': dyn({'medium': 'Memory'})}])
     - name: volumes

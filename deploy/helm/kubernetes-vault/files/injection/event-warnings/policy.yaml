@@ -534,8 +534,11 @@ spec:
         ('agent-inject-token' in variables.injector_agentFlags ? [{'name': 'the token', 'mode': '0640'}] : [])
     # Our container has the user and group of the agent, whose defaults are 100 and 1000. Without a security context, it has
     # those of the settings, or else those of the pod, unless the pod's user is root.
+    # OpenShift assigns users itself, and refuses user 100. There, as with HashiCorp's chart, an annotation has to ask for one.
     - name: injector_setsContext
-      expression: "!('agent-set-security-context' in variables.injector_agent) || 'agent-set-security-context' in variables.injector_agentFlags"
+      expression: |-
+        'agent-set-security-context' in variables.injector_agent ? 'agent-set-security-context' in variables.injector_agentFlags
+        : !variables.isOpenShift || ['user', 'group', 'same-user'].exists(id, ('agent-run-as-' + id) in variables.injector_agent)
     - name: injector_fixedIds
       expression: |-
         ['User', 'Group'].filter(id, variables.injector_setsContext ? 'agent-run-as-' + id.lowerAscii() in variables.injector_agent
