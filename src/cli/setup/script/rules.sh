@@ -40,6 +40,7 @@ patterns_of_own_rules() {
     "$OWN_FOLDER") reading_rule '[^"]*metadata[.]role_name' ;;
     "$CONTROLLERS")
       reading_rule "auth/($ACCOUNTS|$PODS)/|sys/(mounts|policies/acl/$CLUSTER-)|[^\"]*/metadata/"
+      lines '^path "sys/leases/lookup/[^"]*" ?[{] ?capabilities = \["list", ?"sudo"] ?[}]$'
       # For a KV engine of version 1, the script's own rules deny the metadata.
       matches "$(rules_above_marker "$1")" "^path \"$KV/metadata/.*\"read\"" || lines "^path \"$KV/metadata/"
       ;;

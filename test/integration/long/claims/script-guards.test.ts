@@ -171,6 +171,15 @@ test('a folder that overlaps another cluster’s gets a warning', async () => {
   }
 });
 
+test('the controllers’ right to list the leases of a grant goes with that grant', async () => {
+  const administrator = new Administrator(vault);
+  const outsideKv = [{ namespaces: ['shop'], read: ['transit/keys/a'], write: [] }];
+  await administrator.setsUp(planOf('leases', { grants: outsideKv }, WITH_FILE));
+  assert.match(await policy('leases-controllers'), /sys\/leases/);
+  await administrator.setsUp(planOf('leases', {}, WITH_FILE));
+  assert.doesNotMatch(await policy('leases-controllers'), /sys\/leases/);
+});
+
 const rule = (path: string, ...capabilities: string[]) =>
   `path "${path}" { capabilities = ${JSON.stringify(capabilities).replaceAll(',', ', ')} }`;
 
