@@ -476,5 +476,5 @@ test('a plan warns of the clusters whose folders overlap this one’s', async ()
   using tofu = await Tofu.initialized(vault);
   tofu.use(setupTerraform(planOf('overlap', { folder: 'x/y' })));
   const [, warning = ''] = (await tofu.run('plan')).split('Warning: Check block');
-  assert.deepEqual(warning.match(/\w+(?=\s+\(secret)/g), ['above', 'any', 'below']);
+  assert.deepEqual(warning.match(/\w+(?=\s+\(secret)/g), ['above', 'any', 'below', 'equal']);
 });

@@ -23,6 +23,12 @@ export const TERRAFORM_SUFFIX = ', managed by Terraform';
 export const POLICY_MARKER =
   '# kubernetes-vault setup rewrites the rules above this line, and keeps those below it.';
 
+/** Begins the comment above each rule that the script keeps after a change of the folder. */
+export const EARLIER_MARK = '# An earlier folder';
+
+/** For `sed -E`: from such a comment to the brace that ends its rule, which `vault policy fmt` puts on a later line. */
+export const EARLIER_RULES = `/^${EARLIER_MARK}/,/(^|[] ])}/`;
+
 /** Begins the comment in the controllers' policy that has the command with which Vault was set up. */
 export const COMMAND_MARK = '# Set up with: ';
 

@@ -195,13 +195,20 @@ function checkLockout(roles: NamespaceRoleSettings, config: Fields): Finding {
 
 function examinePolicy(
   deps: Deps,
-  { name, placeholder, purpose }: Omit<SharedPolicy, 'rules'>,
+  { name, placeholder, purpose }: Omit<SharedPolicy, 'rules' | 'source'>,
   check: (policy: SharedPolicy, roles: NamespaceRoleSettings, engines: Engines) => Finding[],
 ): Promise<Finding[]> {
   const it = about('namespace-roles.policy', sanitize(name));
   const place = { path: `sys/policies/acl/${name}`, what: `such policy, which gives ${purpose}` };
   return inspect(deps, it, place, ({ policy }) => {
-    const rules = parsePolicy(text(policy) ?? '');
-    return check({ name: sanitize(name), rules, placeholder, purpose }, deps.roles, deps.engines);
+    const source = text(policy) ?? '';
+    const found = {
+      name: sanitize(name),
+      source,
+      rules: parsePolicy(source),
+      placeholder,
+      purpose,
+    };
+    return check(found, deps.roles, deps.engines);
   });
 }

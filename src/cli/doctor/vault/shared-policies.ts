@@ -3,6 +3,7 @@
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { EARLIER_MARK, EARLIER_RULES } from '../../setup/marks.ts';
 import { ownFolderPaths } from '../../setup/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import {
@@ -21,11 +22,14 @@ import {
   permits,
   rulesFor,
 } from './policy-matching.ts';
+import { parsePolicy } from './policy-parser.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface SharedPolicy {
   /** Sanitized. */
   readonly name: string;
+  /** The policy's text, with its comments. */
+  readonly source: string;
   readonly rules: readonly Access[];
   /** The template for a client's name, with the accessor that its mount has today. */
   readonly placeholder: string;
@@ -69,7 +73,33 @@ export function checkFolderPolicy(
   const remedy = cause
     ? advise`${setUpAgain(roles, { needsFile: true })}. The access file needs ${settings}`
     : setUpAgain(roles);
-  return check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy });
+  return [
+    ...check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy }),
+    ...checkEarlierFolders(policy, engines, ownPaths),
+  ];
+}
+
+/** After a change of the folder, the script keeps the old rules for running pods, each below a comment. */
+function checkEarlierFolders(
+  { name, source, rules, placeholder }: SharedPolicy,
+  engines: Engines,
+  ownPaths: Expectation['ownPaths'],
+): Finding[] {
+  const client = { placeholder, name: 'NAMESPACE' };
+  const [, ...afterMarks] = source.split(`\n${EARLIER_MARK}`);
+  const kept = afterMarks.flatMap((rest) => parsePolicy(`#${rest}`).slice(0, 1));
+  const current = ownPaths(client.name).flat();
+  const open = rulesFor(client, kept.filter(isTemplated))
+    .map(({ path }) => path)
+    .filter((path) => !current.includes(path) && !whyNoEngineServes(engines, path))
+    .filter((path) => permits(rulesFor(client, rules), { path, capabilities: ['read'] }));
+  if (open.length === 0) return [];
+  return [
+    about('namespace-roles.earlier-folder', name).warning(
+      `each namespace can still read an earlier folder, which another cluster may use: ${firstOf(open.map((path) => sanitize(path)))}`,
+      `when no pod needs it any more, close it: vault policy read ${name} | sed -E '${EARLIER_RULES}d' | vault policy write ${name} -`,
+    ),
+  ];
 }
 
 interface Expectation {

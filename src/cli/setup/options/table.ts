@@ -98,6 +98,13 @@ export const OPTIONS = {
     help: 'the version, 1 or 2, of each other KV engine that a grant names, by its mount. For Terraform, also list `kv` if it has version 1',
     key: { example: '{ legacy: 1, teams/kv: 2 }' },
   }),
+  'share-folders-with': option({
+    type: types.clusters,
+    help: 'the clusters with which this one shares its folders on purpose',
+    reference:
+      'The clusters with which this one [shares its folders](../how-to/access.md#two-clusters-one-vault) on purpose. It only turns off the warning',
+    key: { example: '[prod-eu, prod-us]' },
+  }),
   cluster: option({
     type: types.label,
     otherwise: 'from the kubeconfig',

@@ -70,6 +70,7 @@ function name(read: ReadName, ...forms: RegExp[]): OptionType<string> {
 const asWritten = (text: string): string => text;
 
 export const label = name(readLabel, FORMS.label);
+export const clusters = single<readonly string[]>(list(label.schema, 'prod'));
 export const mount = name(readMount, FORMS.mount);
 export const folder = name(readFolder, FORMS.folder);
 export const onOrOff = single(flag);

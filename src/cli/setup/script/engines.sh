@@ -29,6 +29,15 @@ find_engine() {
   esac
 }
 
+# Prints a policy's path as "vault kv get" writes it, or nothing unless it leads to the secrets of a KV engine.
+kv_path() {
+  find_engine "$1"
+  case $version:$1 in
+    1:*) lines "$1" ;;
+    "2:$engine/data/"*) lines "$engine/${1#"$engine/data/"}" ;;
+  esac
+}
+
 # expect_kv MOUNT VERSION
 expect_kv() {
   find_engine "$1"

@@ -24,25 +24,3 @@ plan_mounts() {
     plan write "sys/auth/$PODS/tune" '{"user_lockout_config": {"lockout_disable": true}}' \
       "turn off the lockout of auth/$PODS"
 }
-
-warn_of_shared_folders() {
-  ours=$(layout_of "$KV/$FOLDER")
-  for other in $(lines "$AUTH_MOUNTS" | sed -n 's|^"\([^"]*\)-pods/".*|\1|p'); do
-    place=$(description "$other-pods" | sed -n 's/^kubernetes-vault setup: .*, folder \([^,]*\),.*/\1/p')
-    if [ "$other" = "$CLUSTER" ] || [ -z "$place" ]; then continue; fi
-    theirs=$(layout_of "$place")
-    layouts_overlap "$ours" "$theirs" || continue
-    lines "Warning: this cluster's folders, $ours, overlap those of the cluster $other, $theirs." \
-      "A namespace with a matching name can read the other cluster's secrets. Unless you want that, change --folder." >&2
-  done
-}
-
-layout_of() { if contains "$1" '{namespace}'; then lines "$1/"; else lines "$1/{namespace}/"; fi; }
-
-# Two layouts overlap if their parts can be equal, one by one, until the shorter layout ends.
-layouts_overlap() {
-  if [ -z "$1" ] || [ -z "$2" ]; then return; fi
-  part_covers "${1%%/*}" "${2%%/*}" || part_covers "${2%%/*}" "${1%%/*}" || return
-  layouts_overlap "${1#*/}" "${2#*/}"
-}
-part_covers() { matches "$2" "^$(lines "$1" | sed 's/{namespace}/.+/')\$"; }

@@ -39,6 +39,7 @@ plan_policies() {
   while read -r policy; do
     wanted=$(sed "s|<kv-data>|$KV_DATA|; s|<on-metadata>|$ON_METADATA|" "$WORK/wanted/$policy" | with_accessors)
     plan_policy "$policy" "$wanted"
+    if [ "$policy" = "$OWN_FOLDER" ]; then export FOLDER_POLICY="$new"; fi
     show_progress
   done <"$WORK/policies"
   stop_for_moved_paths
@@ -49,7 +50,7 @@ with_accessors() {
   sed "s|<accounts-accessor>|${ACCOUNTS_ACCESSOR:-&}|g; s|<pods-accessor>|${PODS_ACCESSOR:-&}|g"
 }
 
-# plan_policy NAME TEXT_ABOVE_MARKER
+# Sets $new to the whole text: plan_policy NAME TEXT_ABOVE_MARKER
 plan_policy() {
   old=$(stored_policy "$1")
   new=$(lines "$2" "$MARKER"; text_below_marker "$1")
@@ -81,7 +82,7 @@ rules_of_earlier_folder() {
   folders=$(folders_in "$(lines "$1" | one_rule_each)")
   only "$(rules_above_marker "$OWN_FOLDER")" "$PODS_ACCESSOR" | while read -r rule; do
     has_line "$folders" "$(folders_in "$rule")" ||
-      lines '# An earlier folder. Delete this rule when no pod reads it any more.' "$rule"
+      lines "$EARLIER_MARK. Delete this rule when no pod reads it any more." "$rule"
   done
 }
 

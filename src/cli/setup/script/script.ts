@@ -4,7 +4,14 @@ import { quoted } from '../../../shared/base/shell-quote.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
-import { COMMAND_MARK, connectionVariables, mountMark, VARIABLES_MARK } from '../marks.ts';
+import {
+  COMMAND_MARK,
+  connectionVariables,
+  EARLIER_MARK,
+  EARLIER_RULES,
+  mountMark,
+  VARIABLES_MARK,
+} from '../marks.ts';
 import { deployAdvice } from '../next-steps.ts';
 import { namesInVault, type SetupPlan } from '../plan.ts';
 import { setupPolicies, splitKvPath } from '../policies.ts';
@@ -26,6 +33,7 @@ export function setupScript(plan: SetupPlan): string {
       'roles',
       'policies',
       'rules',
+      'folders',
       'keys',
       'values',
       'engines',
@@ -102,10 +110,13 @@ function input(plan: SetupPlan): string {
     KV: plan.kv,
     FOLDER: plan.folder,
     NAMESPACES: plan.namespaces?.join(' ') ?? '',
+    SHARE_FOLDERS_WITH: plan.shareFoldersWith?.join(' ') ?? '',
     OMITTED: [...(plan.invocation?.omitted ?? []), ...connectionVariables(plan).omitted].join(' '),
     MARK: mountMark(plan),
     COMMAND_MARK,
     VARIABLES_MARK,
+    EARLIER_MARK,
+    EARLIER_RULES,
   })}`;
 }
 

@@ -12,7 +12,6 @@ main() {
   check_values
   check_omissions
   check_namespaces
-  warn_of_shared_folders
 
   plan_mounts
   # The roles come before the policies, so that a shorter list of namespaces is in force before a new folder is.
@@ -21,9 +20,11 @@ main() {
   plan_former_grants
   plan_keys
   plan_values
+  folder_warnings >"$WORK/warnings"
 
   run_changes
   $DRY_RUN || print_next_steps
+  cat "$WORK/warnings" >&2
 }
 
 read_arguments() {

@@ -1,5 +1,4 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
-import { NAMESPACE_PLACEHOLDER } from '../../../shared/wire/namespace-folder.ts';
 import { clusterMark } from '../marks.ts';
 import { namesInVault, type SetupPlan } from '../plan.ts';
 import { splitKvPath } from '../policies.ts';
@@ -51,7 +50,7 @@ export function checkPath(
 }
 
 /** Like `DATA`, for use in another block. */
-export function dataOf({ address }: Check): string {
+export function dataOf({ address }: Pick<Check, 'address'>): string {
   return `jsondecode(nonsensitive(${address}.data_json))`;
 }
 
@@ -112,7 +111,7 @@ function skipCommand({ cluster }: SetupPlan): string {
 }
 
 /** A file that was printed with the wrong kubeconfig would replace the keys, and a plan hides those as sensitive. */
-function sameCluster(plan: SetupPlan): Check {
+export function sameCluster(plan: SetupPlan): Check {
   const { pods } = namesInVault(plan.cluster.name);
   const begins = (text: string) => `startswith(${descriptionIn(DATA, pods)}, ${quoted(text)})`;
   return checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
@@ -156,34 +155,4 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: C
   const comment = `# When the layout changes, this lists the roles. It fails with "no secrets found" if there is none.
 # To skip the check then: ${skipCommand(plan)}`;
   return { address, text: `${comment}\n${text}` };
-}
-
-/**
- * A `check` block only warns. Two layouts overlap if their parts can be equal, one by one, until the shorter one ends.
- * Clusters with the same layout share their folders on purpose.
- */
-export function overlapWarning(plan: SetupPlan): string[] {
-  const name = terraformName(plan, 'overlaps');
-  const ours = `${plan.kv}/${plan.folder}`;
-  const any = quoted(NAMESPACE_PLACEHOLDER);
-  const overlaps = `flatten([
-  for mount, auth in ${dataOf(sameCluster(plan))} : [
-    for theirs in flatten(regexall("^kubernetes-vault setup: .*, folder ([^,]+), ", auth.description)) :
-    format("%s (%s)", trimsuffix(mount, "-pods/"), theirs) if theirs != ${quoted(ours)} && alltrue([
-      for index, part in split("/", theirs) :
-      part == ${any} || contains([part, ${any}], try(split("/", ${quoted(ours)})[index], part))
-    ])
-  ] if endswith(mount, "-pods/") && mount != ${quoted(`${namesInVault(plan.cluster.name).pods}/`)}
-])`;
-  const warning = `The folders in %s overlap those of these clusters: %s. A namespace with a matching name can read another cluster's secrets. Unless you want that, change --folder.`;
-  const assertion = block('assert', {
-    condition: new Expression(`length(local.${name}) == 0`),
-    error_message: new Expression(
-      `format(${quoted(warning)}, ${quoted(ours)}, join(", ", local.${name}))`,
-    ),
-  });
-  return [
-    block('locals', { [name]: new Expression(overlaps) }),
-    block(`check "${name}"`, assertion),
-  ];
 }

@@ -9,9 +9,10 @@ import { namesInVault, type SetupPlan } from '../plan.ts';
 import { setupPolicies } from '../policies.ts';
 import { type SetupRole, setupRoles } from '../roles.ts';
 import { setupValues } from '../values.ts';
-import { overlapWarning, vaultChecks } from './checks.ts';
+import { vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
+import { sharedFolderWarnings } from './shared-folders.ts';
 import { block, call, Expression, heredoc, interpolated } from './syntax.ts';
 
 /** @param imports takes over what the script has created. Such a file fails on a Vault that the script has not set up. */
@@ -20,7 +21,6 @@ export function setupTerraform(plan: SetupPlan, { imports = false } = {}): strin
   const parts = [
     introduction(plan),
     ...checks.map(({ text }) => text),
-    ...overlapWarning(plan),
     ...mounts(
       plan,
       checks.map(({ address }) => new Expression(address)),
@@ -31,6 +31,7 @@ export function setupTerraform(plan: SetupPlan, { imports = false } = {}): strin
       (role.kind === 'login' ? loginRole : namespaceRole)(plan, role),
     ),
     ...values(plan),
+    ...sharedFolderWarnings(plan, dataPrefix(plan)),
     ...(imports ? terraformImports(plan, usesDiscovery(plan)) : []),
   ];
   return `${parts.join('\n\n')}\n`;
@@ -110,9 +111,8 @@ function policies(plan: SetupPlan): string[] {
   const texts = setupPolicies(plan, {
     accountsAccessor: interpolated(`${mountAddress(plan, 'accounts')}.accessor`),
     podsAccessor: interpolated(`${mountAddress(plan, 'pods')}.accessor`),
-    ...(hasVersions(plan)
-      ? { dataPrefix: `${plan.kv}/data`, onMetadata: 'read' }
-      : { dataPrefix: plan.kv, onMetadata: 'deny' }),
+    dataPrefix: dataPrefix(plan),
+    onMetadata: hasVersions(plan) ? 'read' : 'deny',
   });
   return Object.entries(texts).map(([name, text]) =>
     block(
@@ -127,6 +127,10 @@ function policies(plan: SetupPlan): string[] {
 /** The script asks Vault for the version of the KV engine. This file is told it, and checks it. */
 function hasVersions({ kv, engines }: SetupPlan): boolean {
   return engines?.[kv] !== 1;
+}
+
+function dataPrefix(plan: SetupPlan): string {
+  return hasVersions(plan) ? `${plan.kv}/data` : plan.kv;
 }
 
 function loginRole(plan: SetupPlan, role: SetupRole): string {

@@ -152,8 +152,6 @@ test('a grant for 1,500 namespaces can be planned, with progress', async () => {
   const namespaces = Array.from({ length: 1_500 }, (_, at) => `team-${at}-production`);
   const plan = {
     ...planFor(vault, tokenIssuer(), 'large'),
-    // In the folder of the other tests, the output would begin with warnings of the overlap.
-    folder: 'large',
     grants: [{ namespaces, read: ['secret/mail'], write: [] }],
   };
   const printed = await new Administrator(vault).setsUp(plan, '--dry-run 2>&1 | cut -c -40');

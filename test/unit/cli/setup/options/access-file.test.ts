@@ -203,3 +203,8 @@ test('the guide shows a real message', () => {
   const file = '\n\ngrants:\n  - namespaces: [shop]\n    read: [secret/data/shared/mail]';
   assert.deepEqual(linesIn(page, 'text'), [refusal(file)]);
 });
+
+test('share-folders-with takes only the names of clusters', () => {
+  assert.deepEqual(load('share-folders-with: [prod]').shareFoldersWith, ['prod']);
+  assert.match(refusal("share-folders-with: ['*']"), /share-folders-with\[0\]/);
+});

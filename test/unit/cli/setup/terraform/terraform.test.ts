@@ -71,7 +71,9 @@ test('the role of a namespace is never deleted, and the policies wait for the li
 
 test('a list of namespaces makes a new layout check the roles, with or without a placeholder', () => {
   const listsRoles = (more: Partial<SetupPlan>) =>
-    setupTerraform({ ...PLAN, ...more }).includes('data "vault_kv_secrets_list"');
+    setupTerraform({ ...PLAN, ...more }).includes(
+      'data "vault_kv_secrets_list" "kubernetes_vault_prod_roles"',
+    );
   assert.deepEqual(
     [{}, { folder: 'apps' }, { folder: 'apps', namespaces: undefined }].map(listsRoles),
     [true, true, false],
