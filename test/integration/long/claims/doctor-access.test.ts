@@ -181,6 +181,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   'a grant for a namespace without a role, in the words for Terraform': [
     { managedBy: 'terraform', grants: [...grants, { namespaces: ['blog'], write: ['pki/x'] }] },
     /^failed namespace-roles\.grants blog: Vault has no such role.* → .* --output terraform > printed/,
+    /^warning rollouts\.leases: .* pki\/x, .* --output terraform > printed/,
   ],
   'a login without the list of namespaces': [
     () => bound(),
