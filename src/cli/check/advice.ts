@@ -20,8 +20,11 @@ export function adviceFor(
   const { namespace, folder = DEFAULT_LAYOUT } = target;
   // The chart vault-secrets can't run where pods are not served, and reads the folder of its own namespace.
   const home = isLeftAlone(target) ? 'platform' : namespace;
-  const named = placesIn(objects)
-    .filter((place) => namesSecret(place) && !secrets.some(({ name }) => name === place.value))
+  const named = objects
+    .flatMap((object) =>
+      placesIn(object, (_, step) => typeof step === 'string').filter(namesSecret),
+    )
+    .filter((place) => !secrets.some(({ name }) => name === place.value))
     .map(({ value }) => value);
   const own = objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata?.name);
   const taken = new Set([...named, ...own]);

@@ -89,8 +89,8 @@ function common(one: unknown, other: unknown): unknown {
 function realSecret(path: string, objects: readonly ManifestObject[]): Fields | undefined {
   const metadata = secretAt(path);
   if (metadata === undefined || metadata.name.startsWith(FROM_VAULT_PREFIX)) return undefined;
-  const keys = placesIn(objects)
-    .filter((place) => place.value === metadata.name && place.path.endsWith('secretKeyRef.name'))
+  const keys = placesIn(objects, (value) => value === metadata.name)
+    .filter((place) => place.path.endsWith('secretKeyRef.name'))
     .map(({ parents }) => text(fields(parents.at(-1))['key']));
   const data = Object.fromEntries(keys.map((key) => [key, btoa('stand-in')]));
   return keys.length > 0 ? { apiVersion: 'v1', kind: 'Secret', metadata, data } : undefined;

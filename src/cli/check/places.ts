@@ -13,24 +13,55 @@ export interface Place {
   readonly parents: readonly unknown[];
 }
 
-/** Lists all texts in a value. */
+type Step = string | number;
+
+/**
+ * Lists the texts in a value.
+ * @param isWanted saves memory, since aliases can make millions of texts. It also gets the text's own key or index.
+ */
 export function placesIn(
-  value: unknown,
-  { path, key, parents }: Omit<Place, 'value'> = { path: '', key: '', parents: [] },
+  root: unknown,
+  isWanted: (text: string, step: Step | undefined) => boolean = () => true,
 ): Place[] {
-  if (typeof value === 'string') return [{ path, key, value, parents }];
-  if (Array.isArray(value)) {
-    return value.flatMap((item, index) =>
-      placesIn(item, { path: `${path}[]`, key: `${key}[${index}]`, parents }),
-    );
+  const places: Place[] = [];
+  const steps: Step[] = [];
+  const enter = (step: Step, value: unknown, parents: readonly unknown[]) => {
+    steps.push(step);
+    search(value, parents);
+    steps.pop();
+  };
+  const search = (value: unknown, parents: readonly unknown[]): void => {
+    if (typeof value === 'string') {
+      if (isWanted(value, steps.at(-1))) places.push({ ...spelled(steps), value, parents });
+    } else if (Array.isArray(value)) {
+      for (const [index, item] of value.entries()) enter(index, item, parents);
+    } else {
+      const around = [...parents, value];
+      for (const [name, inner] of Object.entries(fields(value))) enter(name, inner, around);
+    }
+  };
+  search(root, []);
+  return places;
+}
+
+function spelled(steps: readonly Step[]): Pick<Place, 'path' | 'key'> {
+  let [path, key] = ['', ''];
+  for (const step of steps) {
+    const dot = path ? '.' : '';
+    path += typeof step === 'number' ? '[]' : dot + step;
+    key += typeof step === 'number' ? `[${step}]` : dot + step.replace(/[.,=[\\]/g, '\\$&');
   }
-  const dot = path ? '.' : '';
-  return Object.entries(fields(value)).flatMap(([name, inner]) =>
-    placesIn(inner, {
-      path: path + dot + name,
-      key: key + dot + name.replace(/[.,=[\\]/g, '\\$&'),
-      parents: [...parents, value],
-    }),
+  return { path, key };
+}
+
+/** Lists the texts that may define or name a Secret from Vault, even with a typo in its prefix. */
+export function vaultPlacesIn(root: unknown, defined: readonly string[] = []): Place[] {
+  return placesIn(
+    root,
+    (text, step) =>
+      /vault/i.test(text) ||
+      defined.includes(text) ||
+      (typeof step === 'string' && step.endsWith(ANNOTATION.asSecret)),
   );
 }
 

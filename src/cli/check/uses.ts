@@ -15,7 +15,7 @@ import { annotationsOf, findWorkloads } from '../inject/workloads.ts';
 import { exceededLimit } from './limits.ts';
 import { isMention, isTestHook } from './mentions.ts';
 import { doubtsAboutOwner } from './owners.ts';
-import { definedIn, namesIn, namesSecret, type Place, placesIn } from './places.ts';
+import { definedIn, namesIn, namesSecret, type Place, placesIn, vaultPlacesIn } from './places.ts';
 
 export interface Use {
   readonly secret: string;
@@ -59,7 +59,7 @@ const EXPLANATIONS = [
 ] as const;
 
 export function findUses(objects: readonly ManifestObject[], target: Target): Use[] {
-  const places = placesIn(objects);
+  const places = vaultPlacesIn(objects);
   const defined = places.flatMap(definedIn);
   const fromVault = places.flatMap(({ path, value }) => (VOLUME.test(path) ? namesIn(value) : []));
   const secretsAt = (place: Place) => {
@@ -76,7 +76,7 @@ export function findUses(objects: readonly ManifestObject[], target: Target): Us
     const namespace = text(metadata?.namespace) ?? target.namespace;
     const user = sanitize(`${text(kind)} ${text(metadata?.name ?? metadata?.generateName)}`);
     // This comes first, so that a name is also found in a part that `findWorkloads` sets aside.
-    const ownPlaces = placesIn(decoded(object));
+    const ownPlaces = vaultPlacesIn(decoded(object), defined);
     const pods = findWorkloads([object], () => namespace, []).workloads.map(({ pod }) => pod);
     const excesses = new Map(pods.map((pod) => [pod, exceededLimit(pod, fromVaultIn(pod))]));
     const context = { ...target, namespace, watchers: kindsThatTarget(object, objects) };

@@ -4,7 +4,7 @@ import { FIRST_MINOR, isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kub
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import { secretAt } from './lookups.ts';
 import { lackedConnections } from './network.ts';
-import { definedIn, namesIn, namesSecret, placesIn } from './places.ts';
+import { definedIn, namesIn, namesSecret, vaultPlacesIn } from './places.ts';
 import type { Rendering } from './render.ts';
 import { findUses, type Target, type Use } from './uses.ts';
 
@@ -29,7 +29,7 @@ const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;
 
 export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
   const { values, objects } = rendering;
-  const places = [...placesIn(values), ...placesIn(objects)];
+  const places = [...vaultPlacesIn(values), ...vaultPlacesIn(objects)];
   const defined = places.flatMap(definedIn);
   const found = [...usesByLookup(rendering, defined, target), ...findUses(objects, target)];
   const real = objects.flatMap(({ kind, metadata }) => (kind === 'Secret' ? [metadata?.name] : []));
@@ -37,7 +37,7 @@ export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
     .filter((place) => namesSecret(place) && NEARLY_PREFIX.test(place.value))
     .flatMap(({ value }) => (real.includes(value) ? [] : value));
   const meant = [
-    ...placesIn(values).flatMap(({ value }) => namesIn(value)),
+    ...vaultPlacesIn(values).flatMap(({ value }) => namesIn(value)),
     ...defined,
     ...typos,
     ...found.flatMap(({ secret, isMention }) => (isMention ? [] : secret)),

@@ -1,5 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
+import { getHeapStatistics } from 'node:v8';
+import type { Document } from 'yaml';
 import { fields, fieldsIn, text } from '../../shared/base/json.ts';
+import { BYTES_PER_PART, estimateParts } from '../../shared/config/yaml/size.ts';
+import { TooLargeError } from './input-error.ts';
 import type { ManifestObject } from './shapes.ts';
 import { editDocument } from './yaml/edit.ts';
 import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
@@ -23,9 +27,9 @@ export function parseManifest(content: string, file: string): Manifest {
   // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
   const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
-  const documents = parseDocuments(source).map((document) => {
+  const documents = parseWithinMemory(source, file).map(({ document, values }) => {
     const readValue = () => new DocumentValues(document, file).toJson(document.contents);
-    return { document, readValue, root: readValue() };
+    return { document, readValue, root: values.toJson(document.contents) };
   });
   return {
     objects: documents.flatMap(({ root }) => flattenLists(fields(root))),
@@ -41,6 +45,23 @@ export function parseManifest(content: string, file: string): Manifest {
       return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
     },
   };
+}
+
+/** @throws InputError */
+function parseWithinMemory(
+  source: string,
+  file: string,
+): { document: Document.Parsed; values: DocumentValues }[] {
+  const limit = getHeapStatistics().heap_size_limit;
+  const treeBytes = estimateParts(source, limit / BYTES_PER_PART) * BYTES_PER_PART;
+  if (treeBytes > limit) throw new TooLargeError(file, treeBytes);
+  const parsed = parseDocuments(source).map((document) => ({
+    document,
+    values: new DocumentValues(document, file),
+  }));
+  const bytes = parsed.reduce((sum, { values }) => sum + values.aliasedBytes(), treeBytes);
+  if (bytes > limit) throw new TooLargeError(file, bytes);
+  return parsed;
 }
 
 /**

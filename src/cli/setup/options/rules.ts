@@ -12,8 +12,12 @@ export interface Contradiction extends Flaw {
   readonly path: ConfigPath;
 }
 
-/** The names and paths are copied into the controllers' configuration, which must fit into a ConfigMap. */
+/** Only grants may add more names and paths than this, as long as all fit into `MAX_KILOBYTES`. */
 const MOST_ENTRIES = 2_000;
+/** Names and paths are copied into the controllers' ConfigMap and policy. Kubernetes and Vault's Raft storage take 1 MiB. */
+const MAX_KILOBYTES = 900;
+/** The rest of a path's rule in that policy. */
+const BYTES_AROUND_ENTRY = 55;
 /** A grant becomes one rule for each of its namespaces and paths. */
 const MOST_RULES = 10_000;
 
@@ -33,11 +37,13 @@ export function contradictions(options: SetupOptions): Contradiction[] {
 function sizeProblem(options: SetupOptions): Contradiction | undefined {
   const { namespaces = [], engines = {}, grants = [] } = options;
   let entries = namespaces.length + Object.keys(engines).length;
+  let bytes = bytesOf(namespaces);
   let rules = 0;
   const tooLarge = (path: ConfigPath, wrong: string) => ({
     path,
     wrong,
-    write: 'use patterns in `namespaces`, and grant whole folders with /*',
+    write:
+      'use patterns in `namespaces`, and grant a folder with /* if its namespaces may read all of it',
   });
   const tooManyEntries = `brings the names and paths to more than ${MOST_ENTRIES}`;
   if (entries > MOST_ENTRIES) {
@@ -50,12 +56,19 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
     const paths = grant.read.length + grant.write.length;
     entries += grant.namespaces.length + paths;
     rules += grant.namespaces.length * paths;
-    if (entries > MOST_ENTRIES) return tooLarge(['grants', index], tooManyEntries);
+    bytes += bytesOf([...grant.namespaces, ...grant.read, ...grant.write]);
+    if (entries > MOST_ENTRIES && bytes > MAX_KILOBYTES * 1_000) {
+      return tooLarge(['grants', index], `brings the grants to more than ${MAX_KILOBYTES} kB`);
+    }
     if (rules > MOST_RULES) {
       return tooLarge(['grants', index], `brings the policies to more than ${MOST_RULES} rules`);
     }
   }
   return undefined;
+}
+
+function bytesOf(entries: readonly string[]): number {
+  return entries.reduce((sum, entry) => sum + entry.length + BYTES_AROUND_ENTRY, 0);
 }
 
 function* registryProblems({ registry }: SetupOptions): Iterable<Contradiction> {

@@ -1,6 +1,7 @@
 import * as yaml from 'yaml';
 import { cleanText } from '../../base/user-text.ts';
 import { type ConfigPath, type ConfigProblem, keyPath, type Position } from '../problem.ts';
+import { estimateParts } from './size.ts';
 import { syntaxProblem } from './syntax-problem.ts';
 
 /** The parsed YAML with positions. Aliases and merges are resolved. */
@@ -60,16 +61,18 @@ export function positionOfKey(tree: YamlTree, path: ConfigPath): Position {
 }
 
 /**
- * Far more than any configuration needs. Nested aliases can turn a short text into millions of
+ * Enough for all grants that `setup` accepts. Nested aliases can turn a short text into millions of
  * values.
  */
-const MOST_VALUES = 10_000;
+const MAX_VALUES = 50_000;
+/** No value has as many as five parts, even with its key. */
+const MAX_PARTS = 5 * MAX_VALUES;
 /** Far deeper than any configuration. */
 const DEEPEST = 32;
 
 /** The context of the traversal. */
 interface Walk {
-  readonly document: yaml.Document;
+  readonly targets: ReadonlyMap<yaml.Alias, yaml.Node | undefined>;
   readonly positionAt: (offset: number) => Position;
   readonly report: (at: Position, path: ConfigPath, wrong: string, write: string) => void;
   /** The parents of the current node. An alias to one of them would never end. */
@@ -85,6 +88,11 @@ interface Walk {
 export function parseTree(written: string, problems: ConfigProblem[]): YamlTree | undefined {
   // No-break spaces come from web pages and word processors, code fences from Markdown.
   const text = written.replaceAll('\u00a0', ' ').replace(/^```.*$/gm, '');
+  if (estimateParts(text, MAX_PARTS) > MAX_PARTS) {
+    const wrong = `the configuration has more than ${MAX_VALUES} values`;
+    problems.push({ at: { line: 1, column: 1 }, key: '', wrong, write: 'write fewer entries' });
+    return undefined;
+  }
   const lines = new yaml.LineCounter();
   const document = yaml.parseDocument(text, {
     lineCounter: lines,
@@ -105,10 +113,27 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
   }
   const report: Walk['report'] = (at, path, wrong, write) =>
     problems.push({ at, key: keyPath(path), wrong, write });
-  const walk: Walk = { document, positionAt, report, around: new Set(), values: 0 };
+  const walk: Walk = {
+    targets: aliasTargets(document),
+    positionAt,
+    report,
+    around: new Set(),
+    values: 0,
+  };
   const tree = toTree(walk, document.contents, [], positionAt(0));
   // The values beyond the limit were not read, and other checks would report each of them as missing.
-  return walk.values > MOST_VALUES ? undefined : tree;
+  return walk.values > MAX_VALUES ? undefined : tree;
+}
+
+/** The library would search the whole document for each alias. */
+function aliasTargets(document: yaml.Document): Walk['targets'] {
+  const anchors = new Map<string, yaml.Node>();
+  const targets = new Map<yaml.Alias, yaml.Node | undefined>();
+  yaml.visit(document, {
+    Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
+    Alias: (_, alias) => void targets.set(alias, anchors.get(alias.source)),
+  });
+  return targets;
 }
 
 /** @param outerAt the position to report for an empty value */
@@ -117,7 +142,7 @@ function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: P
   const at = start === end ? outerAt : walk.positionAt(start);
   if (node === null) return scalar(at, '');
   countValue(walk, path, at);
-  if (walk.values > MOST_VALUES || path.length >= DEEPEST) return scalar(at, '');
+  if (walk.values > MAX_VALUES || path.length >= DEEPEST) return scalar(at, '');
   if (yaml.isAlias(node)) return follow(walk, node, path, at);
   if (yaml.isScalar(node)) return scalar(at, node.value === null ? '' : (node.source ?? ''));
   walk.around.add(node);
@@ -135,8 +160,8 @@ function scalar(at: Position, text: string): YamlTree {
 /** Reports the first value that is one too many, and each that is nested too deep. */
 function countValue(walk: Walk, path: ConfigPath, at: Position): void {
   walk.values += 1;
-  if (walk.values === MOST_VALUES + 1) {
-    const wrong = `the configuration has more than ${MOST_VALUES} values from here on`;
+  if (walk.values === MAX_VALUES + 1) {
+    const wrong = `the configuration has more than ${MAX_VALUES} values from here on`;
     walk.report(at, path, wrong, 'write fewer entries, or use fewer aliases');
   }
   if (path.length === DEEPEST) {
@@ -146,7 +171,7 @@ function countValue(walk: Walk, path: ConfigPath, at: Position): void {
 }
 
 function follow(walk: Walk, alias: yaml.Alias, path: ConfigPath, at: Position): YamlTree {
-  const target = alias.resolve(walk.document);
+  const target = walk.targets.get(alias);
   if (target !== undefined && !walk.around.has(target)) return toTree(walk, target, path, at);
   const wrong =
     target === undefined

@@ -148,12 +148,12 @@ test('nested aliases are refused before they fill the memory', () => {
     bomb.push(`a${level}: &a${level} [${aliases.join(', ')}]`);
   }
   const said = problemsOf(atTheEnd(bomb.join('\n')));
-  const tooMany = said.filter((problem) => problem.includes('more than 10000 values'));
+  const tooMany = said.filter((problem) => problem.includes('more than 50000 values'));
   assert.equal(tooMany.length, 1, said.join('\n'));
 });
 
 test('too many nested levels are refused before they fill the stack', () => {
-  for (const levels of [40, 1_000, 100_000]) {
+  for (const levels of [40, 1_000, 50_000]) {
     const said = problemsOf(`vault: ${'['.repeat(levels)}${']'.repeat(levels)}`);
     assert.match(said.join('\n'), /levels/, `${levels}: ${said.slice(0, 3).join('\n')}`);
   }

@@ -161,7 +161,11 @@ const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['engines: { "a;b": 1 }', /is not the mount/],
   ['engines: { sys: 1 }', /is not the mount/],
   [`namespaces: ${many(2_001, 'n')}`, /more than 2000/],
-  [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(3_000)}`, /more than 10000 values/],
+  [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(30_000)}`, /more than 50000 values/],
+  [
+    `grants: [{ namespaces: [a], read: [${many(4_000, `a/${'b'.repeat(180)}`)}] }]`,
+    /more than 900 kB/,
+  ],
   [
     `grants: [{ namespaces: [${many(101, 'n')}], read: [${many(100, 'a/')}] }]`,
     /more than 10000 rules/,
