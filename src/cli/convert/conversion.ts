@@ -9,6 +9,7 @@ import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
 import { valuesOf } from './files.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
+import { type Use, usesOf } from './left-uses.ts';
 import {
   type InputObject,
   LeftError,
@@ -23,6 +24,7 @@ import { fromVaultStaticSecret } from './vault-static-secret.ts';
 export interface Conversion {
   readonly converted: readonly Converted[];
   readonly left: readonly (readonly [what: string, why: LeftError])[];
+  readonly leftUses: readonly Use[];
   /** Each with the object that it concerns. */
   readonly differences: readonly (readonly [what: string, Difference])[];
   /** The Vault that the converted objects read. */
@@ -68,12 +70,14 @@ export function convertAll(
   givenVaults: readonly string[] | undefined,
 ): Conversion {
   const left: [string, LeftError][] = [];
+  const leftObjects = new Set<InputObject>();
   const attempt = <Result>(object: InputObject, work: () => Result): Result[] => {
     try {
       return [work()];
     } catch (error) {
       if (!(error instanceof LeftError)) throw error;
       left.push([nameOf(object), error]);
+      leftObjects.add(object);
       return [];
     }
   };
@@ -95,13 +99,15 @@ export function convertAll(
   const stillWritten = new Set(
     objects.all.filter((object) => !convertible.has(object)).flatMap(secretWrittenBy),
   );
-  const counts = new Map<string, number>();
+  const entriesByNamespace = new Map<string, Set<string>>();
   const converted = [...bySecret].flatMap(([secret, rivals]) => {
     const forms = new Set(
       rivals.map((one) => JSON.stringify([valuesOf(one.entry), vaultsOf(one)])),
     );
     // The same object may be in the input twice.
-    return rivals.slice(0, forms.size === 1 ? 1 : undefined).flatMap((one) =>
+    const copies = [...Map.groupBy(rivals, ({ object }) => nameOf(object)).values()];
+    const distinct = forms.size === 1 ? copies.flatMap((same) => same.slice(0, 1)) : rivals;
+    return distinct.flatMap((one) =>
       attempt(one.object, () => {
         if (forms.size > 1)
           throw new LeftError(
@@ -114,13 +120,8 @@ export function convertAll(
             'write one entry with the keys of both by hand',
           );
         requireVault(vaultsOf(one), vaults);
-        const count = (counts.get(one.object.namespace) ?? 0) + 1;
-        counts.set(one.object.namespace, count);
-        if (count <= MAX_ENTRIES) return one;
-        throw new LeftError(
-          `is beyond the ${MAX_ENTRIES} entries of a release`,
-          'convert it into another folder, for a second release',
-        );
+        reserveEntry(one, entriesByNamespace);
+        return one;
       }),
     );
   });
@@ -131,7 +132,24 @@ export function convertAll(
     ...objects.all.filter(isExpanded).map((object) => [nameOf(object), 'cluster-object'] as const),
   ];
   const kinds = new Set(objects.all.map(({ kind }) => kind));
-  return { converted, left, differences, vaults, kinds };
+  const foreign = candidates.filter((one) => !vaultsOf(one).some((it) => vaults.includes(it)));
+  for (const { object } of foreign) leftObjects.delete(object);
+  const leftUses = [...leftObjects].flatMap((object) => usesOf(object, objects));
+  return { converted, left, leftUses, differences, vaults, kinds };
+}
+
+/** @throws LeftError if the namespace's release is full */
+function reserveEntry(
+  { object, entry }: Converted,
+  entriesByNamespace: Map<string, Set<string>>,
+): void {
+  const entries = entriesByNamespace.get(object.namespace) ?? new Set();
+  entriesByNamespace.set(object.namespace, entries.add(entry.name));
+  if (entries.size <= MAX_ENTRIES) return;
+  throw new LeftError(
+    `is beyond the ${MAX_ENTRIES} entries of a release`,
+    'convert it into another folder, for a second release',
+  );
 }
 
 /** As `NAMESPACE/NAME`. The object may be one that can't be converted, so its spec is not checked. */

@@ -10,6 +10,7 @@ export type Difference =
   | 'variable'
   | 'cluster-object'
   | 'other-entry'
+  | 'other-release'
   | 'whole-secret';
 
 export interface Read {

@@ -9,7 +9,7 @@ import { yamlOf } from './yaml-text.ts';
 
 export const GRANTS_FILE = '_grants.yaml';
 /** Not the manual's usual `secrets`, whose entries it would replace. */
-const RELEASE = 'converted';
+export const RELEASE = 'converted';
 const MAX_LABEL_LENGTH = 63;
 /** The writer sets these, so that no tool prunes its Secret. An entry's own would replace them. */
 const SET_BY_WRITER =
@@ -22,6 +22,8 @@ export interface Earlier {
   objects(namespace: string): readonly object[];
   /** The namespaces that have values, and objects in the input. */
   readonly namespaces: readonly string[];
+  /** By namespace, the releases that don't have the usual name. */
+  readonly releases: ReadonlyMap<string, string>;
 }
 
 /** Returns each file's text by its path. Every namespace has files of its own, so that it can move alone. */
@@ -57,18 +59,12 @@ export function filesOf(
     ];
     if (added.length > 0)
       add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
-    add('_flux/', `The writer in the namespace ${namespace}.`, helmRelease(namespace, values));
+    const release = helmRelease(namespace, earlier.releases.get(namespace) ?? RELEASE, values);
+    add('_flux/', `The writer in the namespace ${namespace}.`, release);
     add('_secrets/', "The Secrets' names, for kubectl patch and kubectl wait.", listOf(secrets));
     add('_objects/', 'The objects that were converted.', listOf(objects));
   }
   return files;
-}
-
-/** Whether the folder keeps another entry for this object's Secret than the object has become. */
-export function hasOtherEntry({ object, entry }: Converted, earlier: Earlier): boolean {
-  const entries = fields(earlier.values(object.namespace)['secrets']);
-  if (!Object.hasOwn(entries, entry.name)) return false;
-  return JSON.stringify(entries[entry.name]) !== JSON.stringify(valuesOf(entry));
 }
 
 /** Returns the entry as the chart takes it, without what the chart would assume anyway. */
@@ -93,7 +89,7 @@ export function valuesOf({ type, from, keys, valuesLike, labels, annotations }: 
 }
 
 /** It is in Flux's own namespace, so that a new cluster can be synced before the writer's namespace exists. */
-function helmRelease(namespace: string, values: object): object {
+function helmRelease(namespace: string, releaseName: string, values: object): object {
   const retries = { strategy: { name: 'RetryOnFailure' } };
   return {
     apiVersion: 'helm.toolkit.fluxcd.io/v2',
@@ -106,7 +102,7 @@ function helmRelease(namespace: string, values: object): object {
     spec: {
       interval: '5m',
       chartRef: { kind: 'OCIRepository', name: 'vault-secrets' },
-      releaseName: RELEASE,
+      releaseName,
       targetNamespace: namespace,
       storageNamespace: namespace,
       install: retries,

@@ -2,6 +2,7 @@
 import type { SetupOptions } from '../setup/options/options.ts';
 import { grantedPaths, ownFolderPaths, prefixCovers, splitKvPath } from '../setup/policies.ts';
 import type { Converted, Read } from './entry.ts';
+import type { Use } from './left-uses.ts';
 
 /** In the access file's format. */
 export interface MissingAccess {
@@ -13,12 +14,13 @@ export interface MissingAccess {
 
 const WHOLE = Symbol('all fields');
 
-function partsOf(reads: readonly Read[]): Set<string | symbol> {
+function partsOf(reads: readonly Pick<Read, 'parts'>[]): Set<string | symbol> {
   return new Set(reads.flatMap<string | symbol>(({ parts }) => parts ?? WHOLE));
 }
 
 export function missingAccess(
   converted: readonly Converted[],
+  leftUses: readonly Use[],
   layout: SetupOptions,
 ): MissingAccess {
   const engines = new Map<string, number>();
@@ -43,8 +45,13 @@ export function missingAccess(
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
       if (!namespacesByPath.get(path)?.push(namespace)) namespacesByPath.set(path, [namespace]);
       const taken = partsOf(reads);
-      if (!taken.has(WHOLE) && taken.size < (partsByPath.get(path)?.size ?? 0))
-        widened.push(`${path} for ${namespace}`);
+      if (!taken.has(WHOLE)) {
+        const others = leftUses.filter(
+          (use) => use.namespace !== namespace && reads.some(({ secret }) => use.isOf(secret)),
+        );
+        const used = [...(partsByPath.get(path) ?? []), ...partsOf(others)];
+        if (used.some((part) => !taken.has(part))) widened.push(`${path} for ${namespace}`);
+      }
       for (const { secret } of reads)
         if (!splitKvPath(layout, secret.path)) engines.set(secret.mount, secret.kvVersion);
     }

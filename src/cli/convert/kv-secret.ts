@@ -43,6 +43,8 @@ export class KvSecret {
   readonly kvVersion: 1 | 2;
   /** As `vault kv get` takes it. */
   readonly path: string;
+  /** As Vault's API takes it. */
+  readonly apiPath: string;
   /** As a grant takes it. */
   readonly grantedPath: string;
   /** As a line takes it. */
@@ -64,6 +66,7 @@ export class KvSecret {
       );
     }
     const apiPath = kvVersion === 2 ? `${mount}/data/${name}` : this.path;
+    this.apiPath = apiPath;
     const query = kvVersion === 2 && Number(version) > 0 ? `?version=${version}` : '';
     // In a short path, a folder with one of these names would be taken for an endpoint of the engine.
     this.source = (/^(?:data|metadata|subkeys)\//.test(name) ? apiPath : this.path) + query;

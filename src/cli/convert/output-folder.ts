@@ -1,6 +1,6 @@
 /** Reads what an earlier run has written, and writes the files. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { messageOf } from '../../shared/base/errors.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
@@ -10,10 +10,15 @@ import { InputError } from '../inject/input-error.ts';
 import { parseManifest } from '../inject/manifests.ts';
 import type { ManifestObject } from '../inject/shapes.ts';
 import { FORMS } from '../setup/options/names.ts';
-import type { Earlier } from './files.ts';
+import { type Earlier, RELEASE } from './files.ts';
 import { type InputObject, nameOf } from './objects.ts';
 
-export const NOTHING_EARLIER: Earlier = { namespaces: [], values: () => ({}), objects: () => [] };
+export const NOTHING_EARLIER: Earlier = {
+  namespaces: [],
+  releases: new Map(),
+  values: () => ({}),
+  objects: () => [],
+};
 
 /** @throws InputError */
 export function earlierIn(
@@ -31,6 +36,7 @@ export function earlierIn(
   const present = new Set(input.map(nameOf));
   return {
     namespaces: [...values.keys()],
+    releases: otherReleasesIn(folder),
     values: (namespace) => fields(values.get(namespace)),
     objects: (namespace) =>
       read(`_objects/${namespace}`).filter(
@@ -40,6 +46,31 @@ export function earlierIn(
           ),
       ),
   };
+}
+
+/** Also covers namespaces that have finished their move, because the guide's loop would give them a second release. */
+function otherReleasesIn(folder: string): Map<string, string> {
+  const releases = globSync('[a-z0-9]*.yaml', { cwd: folder })
+    .sort()
+    .map((file) => [basename(file, '.yaml'), releaseOf(folder, file)] as const);
+  return new Map(releases.filter(([, release]) => release !== RELEASE));
+}
+
+function releaseOf(folder: string, file: string): string {
+  const [values = '', flux = '', ...lists] = ['', '_flux', '_secrets', '_objects'].map((part) =>
+    textIfReadable(join(folder, part, file)),
+  );
+  // 1.0.0-rc.2 wrote only the values, and its guide named the release `secrets`.
+  if (/^secrets:/m.test(values) && ![flux, ...lists].some(Boolean)) return 'secrets';
+  return /^ {2}releaseName: ['"]?([a-z0-9.-]+)/m.exec(flux)?.[1] ?? RELEASE;
+}
+
+function textIfReadable(path: string): string | undefined {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return undefined;
+  }
 }
 
 function objectsIn(path: string, readFile: ReadFile): readonly ManifestObject[] {

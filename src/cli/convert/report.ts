@@ -24,6 +24,8 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
     'A variable with a dollar sign and braces is copied as it is. If Flux or another tool replaces it in the object, replace it in the values too.',
   'other-entry':
     'The folder already has another entry for these objects, and --add has kept it. If the object has changed since, remove that entry and convert again.',
+  'other-release':
+    "These releases keep their names, because a second release can't take their Secrets. The guide's commands assume the name converted, so install and check the writers as in docs/reference/convert.md#another-release",
   'cluster-object':
     'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none. It is not listed in _objects: delete it yourself once writers have all of its Secrets.',
 };

@@ -4,15 +4,16 @@ import { codeOf, messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { decodeUnicode, type ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
-import { InputError } from '../inject/input-error.ts';
+import { InputError, TooLargeError } from '../inject/input-error.ts';
 import { manifestFiles } from '../inject/manifest-files.ts';
 import { parseManifest } from '../inject/manifests.ts';
 import { loadOptions } from '../setup/options/load-options.ts';
 import { SetupError } from '../setup/options/options.ts';
 import { convertAll } from './conversion.ts';
-import { filesOf, hasOtherEntry } from './files.ts';
+import { filesOf } from './files.ts';
 import { missingAccess } from './grants.ts';
 import { ESO, LeftError, nameOf, Objects, VSO } from './objects.ts';
+import { hasOtherEntry } from './other-entry.ts';
 import { earlierIn, NOTHING_EARLIER, writeAll } from './output-folder.ts';
 import { report } from './report.ts';
 
@@ -54,13 +55,16 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
 
     const { converted } = conversion;
     const { outputDir, add = false, force = false } = command;
-    const access = missingAccess(converted, layout);
+    const access = missingAccess(converted, conversion.leftUses, layout);
     const earlier = add ? earlierIn(outputDir, objects.all, deps.readFile) : NOTHING_EARLIER;
     writeAll(outputDir, filesOf(converted, access, layout.registry, earlier), add || force);
     const kept = converted
       .filter((one) => hasOtherEntry(one, earlier))
       .map(({ object }) => [nameOf(object), 'other-entry'] as const);
-    const differences = [...conversion.differences, ...kept];
+    const releases = [...earlier.releases].map(
+      ([namespace, release]) => [`${release} in ${namespace}`, 'other-release'] as const,
+    );
+    const differences = [...conversion.differences, ...kept, ...releases];
     deps.print(report({ ...conversion, left, differences }, access, outputDir));
     return left.length === 0 ? EXIT.converted : EXIT.someLeft;
   } catch (error) {
@@ -122,6 +126,7 @@ function findObjects(
     try {
       for (const object of parseManifest(text, 'its file').objects) objects.add(object, namespace);
     } catch (error) {
+      if (error instanceof TooLargeError) throw new TooLargeError(file, error.bytes);
       if (!(error instanceof InputError)) throw error;
       const remedy = "correct the file, or render it first if it is a chart's template";
       if (isOperators(text))

@@ -4,7 +4,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
-import { converted, externalSecret, store } from '../../../support/convert.ts';
+import { converted, externalSecret, staticSecret, store } from '../../../support/convert.ts';
+import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const spec = { dataFrom: [{ extract: { key: 'db' } }] };
 
@@ -134,4 +135,48 @@ test('with --add, an object that no longer converts is no longer listed for dele
     ['gone'],
   );
   assert.match(textOf('_grants.yaml'), /secret\/db/);
+});
+
+/** As 1.0.0-rc.2 wrote it, and without `takeOver`, which its guide said to remove. */
+function folderOfRc2(key: string): { outputDir: string; add: true } {
+  const folder = new ScratchFolder('rc2');
+  folder.write('shop.yaml', `secrets:\n  app:\n    keys:\n      a: ${JSON.stringify(key)}\n`);
+  return { outputDir: folder.path, add: true };
+}
+
+test('--add reports a changed template, but not one that rc.2 has spelled differently', async () => {
+  const eso = (a: string) => externalSecret({ ...spec, target: { template: { data: { a } } } });
+  const vso = (text: string) =>
+    staticSecret({ excludeRaw: true, excludes: ['.*'], templates: { a: { text } } });
+  const opening = '{{ with textFields (secret "secret/data/db").Data.data }}';
+  for (const [objectWith, template, written] of [
+    [
+      eso,
+      'a{{/* b */}}\n{{.user|upper}}\n {{- index . `c` }}',
+      `${opening}a\n{{ .user | toUpper }}{{ index . "c" }}{{ end }}`,
+    ],
+    [eso, '{{ index . "user" }}', 'secret/db#user'],
+    [vso, '{{ .Secrets.user }}', 'secret/db#user'],
+    [vso, '{{- get .Secrets "user" -}}', 'secret/db#user'],
+  ] as const) {
+    for (const text of [template, template.replace('user', 'admin')]) {
+      const { printed } = await converted([store(), objectWith(text)], folderOfRc2(written));
+      assert.equal(printed.includes('another entry'), text !== template, text);
+    }
+  }
+});
+
+test("--add keeps the release of rc.2's namespaces, and says so on every run", async () => {
+  const flags = folderOfRc2('secret/db#user');
+  for (const namespace of ['billing', 'shop', 'shop', 'billing']) {
+    const { printed, valuesIn } = await converted(
+      [store(), externalSecret(spec, { namespace, name: 'new' })],
+      flags,
+    );
+    assert.match(printed, /another-release.*\n {4}- secrets in shop\n\n/);
+    assert.equal(
+      valuesIn(`_flux/${namespace}.yaml`).spec.releaseName,
+      namespace === 'shop' ? 'secrets' : 'converted',
+    );
+  }
 });

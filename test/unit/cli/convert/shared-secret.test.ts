@@ -24,3 +24,11 @@ test('a push of the Secret, or a merge in another namespace, leaves the object c
   const { valuesIn } = await converted([store(), externalSecret(DB), push, elsewhere]);
   assert.deepEqual(Object.keys(valuesIn('shop.yaml').secrets), ['app']);
 });
+
+test('equal objects for one Secret get one entry, and each is counted and listed once', async () => {
+  const named = (name: string) => externalSecret({ ...DB, target: { name: 'db' } }, { name });
+  const { printed, textOf } = await converted([store(), ...['a', 'b', 'a'].map(named)]);
+  assert.match(printed, /^Converted 2 of 2 /);
+  const namesIn = (list: string) => textOf(`${list}/shop.yaml`).match(/(?<=^ {6}name: ).*/gm);
+  assert.deepEqual([namesIn('_objects')?.sort(), namesIn('_secrets')], [['a', 'b'], ['db']]);
+});

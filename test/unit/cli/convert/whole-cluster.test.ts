@@ -109,3 +109,51 @@ test('each copy of a store is compared once, however many objects use the store'
   for (let use = 0; use < COPIES; use++) objects.require('ClusterSecretStore', '', 'vault');
   assert.equal(reads, COPIES);
 });
+
+test('a grant is also listed if the object that takes more of its secret is left', async () => {
+  const taking = (property: string, key = 'db') => ({
+    data: [{ secretKey: 'a', remoteRef: { key, property } }],
+  });
+  const pay = { namespace: 'pay' };
+  const merging = (spec: object, metadata = pay) =>
+    externalSecret({ ...spec, target: { name: 'other', creationPolicy: 'Merge' } }, metadata);
+  const inStore = (name: string) => ({
+    ...taking('admin'),
+    secretStoreRef: { kind: 'ClusterSecretStore', name },
+  });
+  const stores = [
+    store(),
+    store({ path: 'kv' }, 'kv'),
+    store({ server: 'https://far' }, 'far'),
+    { ...store({}, 'aws'), spec: { provider: { aws: {} } } },
+  ];
+  const push = { data: [{ match: { remoteRef: { remoteKey: 'db', property: 'admin' } } }] };
+  for (const [isListed, other] of [
+    [true, merging(taking('admin'))],
+    [true, merging(taking('admin', 'secret/data/db'))],
+    [true, merging(inStore('missing'))],
+    [true, externalSecret({ ...DB, unknown: 1 }, pay)],
+    [true, externalSecret(DB, { namespace: 'kube-system' })],
+    [true, externalSecret({ dataFrom: [{ find: {} }] }, pay)],
+    [
+      true,
+      {
+        ...externalSecret({ externalSecretSpec: inStore('vault') }),
+        kind: 'ClusterExternalSecret',
+      },
+    ],
+    [true, { ...externalSecret(push, pay), kind: 'PushSecret' }],
+    [true, ofVso('VaultStaticSecret', { mount: 'secret', path: '/db' }, pay)],
+    [false, merging(taking('user'))],
+    [false, merging(taking('admin', 'mail'))],
+    [false, merging(taking('admin'), { namespace: 'shop' })],
+    [false, merging(inStore('kv'))],
+    [false, merging(inStore('aws'))],
+    [false, externalSecret(inStore('far'), pay)],
+    [false, externalSecret({ dataFrom: [{ find: { path: 'pay' } }] }, pay)],
+  ] as const) {
+    const { printed } = await converted([...stores, externalSecret(taking('user')), other]);
+    assert.match(printed, /^Converted 1 of 2 /);
+    assert.equal(printed.includes('- secret/db for shop'), isListed, JSON.stringify(other));
+  }
+});

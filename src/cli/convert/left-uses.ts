@@ -1,0 +1,66 @@
+/**
+ * Which secrets an object uses although it is left, because another namespace's grant may open its fields. Its spec can
+ * have any flaw, so nothing is checked here, and in doubt it counts as using a secret.
+ */
+import { type Fields, fields, listOf, text } from '../../shared/base/json.ts';
+import { type KvSecret, withoutEmptyParts } from './kv-secret.ts';
+import { type InputObject, LeftError, type Objects, VSO } from './objects.ts';
+
+export interface Use {
+  readonly namespace: string;
+  /** Undefined for all fields. */
+  readonly parts: readonly string[] | undefined;
+  isOf(secret: KvSecret): boolean;
+}
+
+export function usesOf(object: InputObject, objects: Objects): Use[] {
+  const { namespace, apiVersion, json } = object;
+  const outer = fields(json['spec']);
+  if (apiVersion.startsWith(VSO)) {
+    const path = pathOf(outer['mount'], outer['path']);
+    return [{ namespace, parts: undefined, isOf: (secret) => isAt(path, secret) }];
+  }
+  const spec = fields(outer['externalSecretSpec'] ?? outer['pushSecretSpec'] ?? outer);
+  return [...listOf(spec, 'data'), ...listOf(spec, 'dataFrom')].flatMap((item): Use[] => {
+    const storeRef = fields(fields(item['sourceRef'])['storeRef'] ?? spec['secretStoreRef']);
+    const provider = providerOf(storeRef, namespace, objects);
+    const settings = provider?.['vault'] ?? provider?.['openBao'];
+    if (provider !== undefined && settings === undefined) return [];
+    const mount = pathOf(fields(settings)['path']);
+    if (item['find']) {
+      const folder = pathOf(mount, fields(item['find'])['path']);
+      return [{ namespace, parts: undefined, isOf: ({ path }) => path.includes(folder) }];
+    }
+    const ref = fields(item['remoteRef'] ?? item['extract'] ?? fields(item['match'])['remoteRef']);
+    const key = pathOf(ref['key'] ?? ref['remoteKey']);
+    const path = `${mount}/${key}`;
+    const property = text(ref['property']);
+    const isOf = (secret: KvSecret) =>
+      isAt(key, secret) || (mount === '' ? secret.path.endsWith(path) : isAt(path, secret));
+    return [{ namespace, parts: property ? [property] : undefined, isOf }];
+  });
+}
+
+function pathOf(...parts: unknown[]): string {
+  return withoutEmptyParts(parts.map((part) => text(part)).join('/'));
+}
+
+function isAt(path: string, secret: KvSecret): boolean {
+  return path === secret.path || path === secret.apiPath;
+}
+
+/** Undefined if the input lacks the store, or has several versions of it. */
+function providerOf(ref: Fields, namespace: string, objects: Objects): Fields | undefined {
+  const kind = text(ref['kind']) ?? 'SecretStore';
+  try {
+    const store = objects.require(
+      kind,
+      kind === 'SecretStore' ? namespace : '',
+      text(ref['name']) ?? '',
+    );
+    return fields(fields(store.json['spec'])['provider']);
+  } catch (error) {
+    if (error instanceof LeftError) return undefined;
+    throw error;
+  }
+}
