@@ -197,6 +197,8 @@ injection:
   login:
     # Mount path of the auth method, below auth/, such as kubernetes. Empty turns this login off.
     mount: ''
+    # Set this to jwt for a mount of that type. The token for vault-role then lasts ten minutes, instead of up to a year.
+    type: ''
     # Audience of the token for vault-role, if the roles require one. The default is the API server's own.
     audience: ''
   # Pods that ask for secrets get a sidecar that renews them, unless their annotation vault-renew says otherwise.

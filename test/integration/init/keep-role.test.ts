@@ -58,15 +58,6 @@ test('a sidecar that cannot write its files leaves no token, although it would l
   assert.equal(await it.tokens(), tokens);
 });
 
-test("a template doesn't take our container's log level for the app's", async () => {
-  await using container = await start({
-    'agent-pre-populate-only': 'true',
-    'agent-inject-template-db': '{{ envOrDefault "LOG_LEVEL" "WARN" }} {{ env "POD_NAME" }}',
-  });
-  assert.equal(await container.ended(), 0);
-  assert.equal(container.file('db'), 'WARN web');
-});
-
 test('a secret of KV version 1 is read again within its ttl', async () => {
   await it.vault.request('POST', 'old/shop/brief', { key: 'first', ttl: '1s' });
   await using sidecar = await start({ 'agent-inject-secret-db': 'old/shop/brief' });

@@ -46,7 +46,7 @@
   "resources" (toRawJson $resources)
   "matchingLimits" (and $injection.matchingLimits (include "kubernetes-vault.injection.texts" $injection.matchingLimits))
   "minRefresh" (and $injection.minRefresh (toRawJson $injection.minRefresh))
-  "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience | toRawJson))
+  "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience "type" ($login.type | default "kubernetes") | toRawJson))
   "namespaceRoles" (and $roles.enabled (toRawJson $rolesForPods))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
   "mesh" (toRawJson $injection.mesh)

@@ -48,7 +48,7 @@ export interface Output {
 }
 
 export interface OutputDeps {
-  readonly plan: Pick<SecretPlan, 'files'> & Partial<Pick<SecretPlan, 'agentRoot'>>;
+  readonly plan: Pick<SecretPlan, 'files'>;
   readonly reader: SecretReader;
   readonly environment: Environment;
 }
@@ -164,7 +164,7 @@ async function renderOutput(
 async function renderFile(
   { path, mode, source, reference }: PlannedFile,
   read: ReadSecret,
-  { plan, reader, environment }: OutputDeps,
+  { reader, environment }: OutputDeps,
 ): Promise<RenderedFile[]> {
   if (source.kind === 'template') {
     const readAnswer = (request: SecretRequest) =>
@@ -173,11 +173,7 @@ async function renderFile(
     const warn = (request: SecretRequest, message: string) =>
       reader.warnOnce(request.path, `${sanitize(reference?.name ?? path)}: ${message}`);
     try {
-      const variables = {
-        ...withConnection(environment, reader.access.issuer),
-        // Vault Agent has no LOG_LEVEL, so a template that was written for it expects its own default.
-        ...(plan.agentRoot !== undefined && { LOG_LEVEL: undefined }),
-      };
+      const variables = withConnection(environment, reader.access.issuer);
       const content = await renderTemplate(source.template, readJson, variables, warn);
       return [{ path, mode, content }];
     } catch (error) {

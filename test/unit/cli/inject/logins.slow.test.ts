@@ -64,6 +64,14 @@ test('vault-role logs in by itself, and has a port only as a sidecar', async () 
   assert.deepEqual((await loginOf(PODS.roleOnce)).init.ports, []);
 });
 
+test('the token for a JWT mount is short-lived, because that mount accepts it after the pod is gone', async () => {
+  const { token } = await loginOf(
+    PODS.role,
+    policyWith({ login: { mount: 'jwt', audience: 'vault', type: 'jwt' } }),
+  );
+  assert.equal(token.expirationSeconds, 600);
+});
+
 test('an app of the injector without a role_id keeps its role', async () => {
   const { env, annotations } = await loginOf(PODS.agentRole);
   assert.deepEqual(
