@@ -286,8 +286,9 @@ function findBlockingSetting(workload: Workload): BlockingSetting | undefined {
   const { spec = {} } = workload;
   if (spec.workloadRef) return 'workload-ref';
   if (!asksForRollouts(spec.template?.metadata)) return 'not-asked';
-  if (spec.strategy?.type === 'Recreate') return 'recreate';
-  if (spec.updateStrategy?.type === 'OnDelete') return 'on-delete';
+  const strategy = (spec.strategy ?? spec.updateStrategy)?.type;
+  if (strategy === 'Recreate') return 'recreate';
+  if (strategy === 'OnDelete') return 'on-delete';
   if (spec.updateStrategy?.rollingUpdate?.partition) return 'partition';
   // A canary that someone has paused is like one at a pause step: its revisions must keep their versions.
   return spec.paused && !isBeforePromotion(workload) ? 'paused' : undefined;

@@ -32,6 +32,11 @@ for (const [cause, on, spec] of [
   ['paused', 'Deployment/web', { spec: { paused: true } }],
   ['recreate', 'Deployment/web', { spec: { strategy: { type: 'Recreate' } } }],
   [
+    'recreate',
+    'StatefulSet/web',
+    { kind: 'StatefulSet', spec: { updateStrategy: { type: 'Recreate' } } },
+  ],
+  [
     'on-delete',
     'DaemonSet/web',
     { kind: 'DaemonSet', spec: { updateStrategy: { type: 'OnDelete' } } },
