@@ -26,7 +26,10 @@ spec:
       expression: |-
         object.metadata.?annotations.orValue({}).exists(key, key.matches('(?i)vault|b[ost]{2,5}p')) ||
         object.metadata.?labels[?'pod.boostport.com/vault-approle'].hasValue() ||
-        object.spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.'))
+        object.spec.?imagePullSecrets.orValue([]).exists(s, s.?name.orValue('').startsWith('from-vault.')) ||
+        // A volume from Vault can name an owner that its files don't get.
+        dyn(object).spec.?volumes.orValue([]).exists(v, has(v.secret) && v.secret.?secretName.orValue('').startsWith('from-vault.') ||
+          has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.')))
   variables:
     # include pieces/settings.yaml whole
     # include pieces/ignored-annotations.yaml

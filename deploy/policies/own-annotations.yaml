@@ -15,6 +15,7 @@
 #   metadata.annotations[backup.velero.io/backup-volumes-excludes]: Adds the volumes in memory, so that Velero doesn't back up the secrets.
 #   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port, Vault's and the controllers', and Istio's proxy may become a native sidecar.
 #   spec.imagePullSecrets: Adds the pull secrets of the settings, if there are any.
+#   spec.resources: Only in a pod that has them. Those that Kubernetes derives count the init container. To stay Guaranteed, the pod may get its requests as limits.
 #   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
 #   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
 #   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets, and vault-refresh-at for a sidecar.
@@ -30,7 +31,7 @@
 #   INIT.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
 #   INIT.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
 #   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root. On OpenShift, the default seccomp profile is left out unless the pod names a profile. A Windows pod, which can't start, gets only runAsNonRoot.
-#   INIT.securityContext.runAsUser: An app's user if a private file needs it, or 65532 in a pod that runs as root. A pod can't make it 0.
+#   INIT.securityContext.runAsUser: An app's user if a private file needs it, the owner that a FROM_VAULT volume names, or 65532 in a pod that runs as root. A pod can't make it 0.
 #   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
 #   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
 #   INIT.restartPolicy: Always, if the container stays as a sidecar.

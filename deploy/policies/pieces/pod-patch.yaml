@@ -27,4 +27,10 @@
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
             'httpHeaders': dyn([{'name': 'Prefer', 'value': 'wait'}])}),
           'timeoutSeconds': dyn(25 * 60 * 60), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
-      }]))[0]).flatten()
+      }]))[0]).flatten() +
+    // The variable lets `inject` take these limits out again.
+    (size(variables.addedPodLimits) == 0 ? []
+      : (size(variables.podLevel.limits) > 0 ? [] : [{'/spec/resources/limits': dyn({})}]) +
+        variables.addedPodLimits.map(name, {'/spec/resources/limits/' + name: dyn(string(variables.podLevel.requests[name]))}) +
+        [{'/spec/initContainers/0/env/-': dyn({'name': 'ADDED_POD_LIMITS',
+          'value': variables.addedPodLimits.map(name, name + '=' + string(variables.podLevel.requests[name])).join('\n')})}])

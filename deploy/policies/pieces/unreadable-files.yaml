@@ -39,9 +39,19 @@
         !file.mode.matches('[4-7].$') ||
         !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
       .filter(c, size(c.files) > 0)
+# The owners that volumes from Vault name in vain. After the mutation, only our container's description has them.
+- name: ignoredOwners
+  expression: |-
+    (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +
+      variables.injectedEnv.filter(one, one.name == 'SECRET_REFERENCES').map(one, one.?value.orValue('')).join('')
+        .findAll('"owner":[1-9][0-9]*', 1000).map(found, found.substring(size('"owner":'))))
+      .filter(user, user != string(variables.owner.runAsUser))
 # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.
 - name: unreadableFiles
   expression: |-
+    (size(variables.ignoredOwners) == 0 ? [] : ['all files from Vault belong to the user ' + string(variables.owner.runAsUser) +
+      ', not to ' + variables.ignoredOwners[0] + ": remove the volume's defaultUser or user, or use a real Secret " +
+      '(ask an admin of the namespace: docs/how-to/real-secrets.md)']) +
     variables.lockedOut.map(c,
       'the container ' + c.name + " can't read " + c.files[0].name +
       ' (mode ' + c.files[0].mode + ', user ' + string(variables.owner.runAsUser) + ')' +

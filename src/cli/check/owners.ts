@@ -22,6 +22,8 @@ interface Reader {
 /** Returns a sentence for each container that may refuse the files in this volume. The manifest can have any shape. */
 export function doubtsAboutOwner(spec: Fields, volume: Fields): string[] {
   const files = filesIn(volume);
+  // The files get an owner that the volume names, or else the admission policy warns.
+  if (files.some(({ user }) => user)) return [];
   const isStrict = files.some(({ mode }) => (mode & 0o004) === 0);
   const readers = readersOf(spec, volume);
   // The admission policy chooses in the same way: see userForVolumes in deploy/policies/pieces/secret-references.yaml.
@@ -41,15 +43,18 @@ export function doubtsAboutOwner(spec: Fields, volume: Fields): string[] {
 }
 
 /** A Secret without `items` counts as one file without a name. */
-function filesIn(volume: Fields): { readonly path: string; readonly mode: number }[] {
+function filesIn(
+  volume: Fields,
+): { readonly path: string; readonly mode: number; readonly user: number | undefined }[] {
   const { secret, projected } = volume;
   const defaultMode = count(fields(secret ?? projected)['defaultMode']) ?? DEFAULT_MODE;
   const sources = secret ? [volume] : listOf(fields(projected), 'sources');
   return sources.flatMap((source) => {
     const items = listOf(fields(source['secret']), 'items');
-    return (items.length > 0 ? items : [fields({})]).map(({ path, mode }) => ({
+    return (items.length > 0 ? items : [fields({})]).map(({ path, mode, user }) => ({
       path: text(path) ?? '',
       mode: count(mode) ?? defaultMode,
+      user: count(user ?? fields(secret ?? projected)['defaultUser']),
     }));
   });
 }

@@ -95,8 +95,10 @@ const FUNCTIONS = {
   'list.distinct(): list': (list: unknown[]) => [...new Set(list)],
   'list.sort(): list': (list: string[]) => list.toSorted(),
   // biome-ignore lint/complexity/useMathMinMax: Math.max throws on a bigint
-  'list.max(): int': (list: bigint[]) => list.reduce((max, item) => (item > max ? item : max)),
+  'list.max(): dyn': (list: number[]) => list.reduce((max, item) => (item > max ? item : max)),
+  'list.sum(): double': (list: number[]) => list.reduce((sum, item) => sum + item, 0),
   'quantity(string): double': quantity,
+  'double.asApproximateFloat(): double': (amount: number) => amount,
   'double.isGreaterThan(double): bool': (a: number, b: number) => a > b,
   // This is `strings.quote`. The constant `strings`, registered below, is an empty map that serves as its namespace.
   'map.quote(string): string': (_: unknown, text: string) => JSON.stringify(text),

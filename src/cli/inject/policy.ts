@@ -171,7 +171,7 @@ export function evaluatePolicy<Kind extends keyof PolicyVariables>(
   const activation = {
     variables,
     object: JSON.parse(JSON.stringify(object), toCelValue),
-    request: { kind: { kind: text(object.kind) }, namespace, dryRun: true },
+    request: { kind: { kind: text(object.kind) }, namespace, dryRun: true, userInfo: {} },
     namespaceObject: { metadata: { labels: hasAgentLabel ? { [AGENT_LABEL]: 'enabled' } : {} } },
   };
   for (const [name, expression] of Object.entries(policy.variables)) {

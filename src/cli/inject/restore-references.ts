@@ -57,16 +57,21 @@ function restoreVariables(container: Container, references: readonly EnvReferenc
   container.env = entries.filter((entry) => !emptyDefaults.includes(entry));
 }
 
-function volumeSource({ kind, defaultMode, sources }: VolumeReference): Fields {
+function volumeSource({ kind, defaultMode, owner, sources }: VolumeReference): Fields {
   const secrets = sources.map(({ secret, optional, items }) => ({
     [kind === 'secret' ? 'secretName' : 'name']: secret,
     ...(optional && { optional }),
     ...(items.length > 0 && {
-      items: items.map(({ mode, ...item }) => (mode === undefined ? item : { ...item, mode })),
+      items: items.map(({ mode, owner: user, ...item }) => ({
+        ...item,
+        ...(mode !== undefined && { mode }),
+        ...(user !== undefined && { user }),
+      })),
     }),
   }));
   return {
     ...(kind === 'secret' ? secrets[0] : { sources: secrets.map((secret) => ({ secret })) }),
     ...(defaultMode !== DEFAULT_MODE && { defaultMode }),
+    ...(owner !== undefined && { defaultUser: owner }),
   };
 }

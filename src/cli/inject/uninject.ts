@@ -5,7 +5,7 @@
  */
 
 import { parseReferences } from '../../pod/secrets/plan/references.ts';
-import { text } from '../../shared/base/json.ts';
+import { fields, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
@@ -67,6 +67,7 @@ export function uninject(
   restoreBackupExcludes(annotationsOf(pod), mountedNames);
   const pullSecrets = variableLines([injected], 'ADDED_PULL_SECRETS');
   remove(spec, 'imagePullSecrets', (secret) => pullSecrets.includes(nameOf(secret)));
+  removePodLimits(fields(spec)['resources'], variableLines([injected], 'ADDED_POD_LIMITS'));
 
   const references = parseReferences(variableLines([injected], 'SECRET_REFERENCES').join('\n'));
   if (references !== undefined) restoreReferences(pod, references);
@@ -136,6 +137,16 @@ function removeAnnotations(
       : []),
   ];
   for (const key of added) Reflect.deleteProperty(annotations, key);
+}
+
+/** Takes out the added pod-level limits, such as `cpu=1`, unless the author has changed them since. */
+function removePodLimits(resources: unknown, added: readonly string[]): void {
+  if (added.length === 0) return;
+  const limits = fields(fields(resources)['limits']);
+  for (const [name, amount] of Object.entries(limits)) {
+    if (added.includes(`${name}=${text(amount)}`)) Reflect.deleteProperty(limits, name);
+  }
+  if (Object.keys(limits).length === 0) Reflect.deleteProperty(fields(resources), 'limits');
 }
 
 /** Takes our volumes off the list of those that Velero skips (deploy/policies/pieces/backups.yaml). */

@@ -9,6 +9,7 @@ import { envOf, injected } from '../../support/inject/inject.ts';
 import { APP, ENV, workload } from '../../support/inject/pods.ts';
 import {
   keyRef,
+  OWNED,
   podWith,
   REFERENCING,
   UNSERVABLE,
@@ -81,6 +82,14 @@ test('a reference that stays as it is gets a warning, which the pod carries for 
     const { annotations } = await admitted(pod);
     assert.ok(annotations['pod.boostport.com/warnings'].includes(text), text);
   }
+});
+
+test("our container runs as a volume's owner, and a second owner gets a warning", async () => {
+  const { spec, annotations } = await admitted(OWNED.byTwo);
+  assert.equal(spec.initContainers[0].securityContext.runAsUser, 999);
+  assert.match(annotations['pod.boostport.com/warnings'], /999, not to 70/);
+  assert.match(await warningsOf(OWNED.byTwo), /999, not to 70/);
+  assert.equal(await warningsOf(OWNED.byOne), '');
 });
 
 test('a copy without annotations, as `kubectl debug` makes it, is told to keep them if it needs them', async () => {

@@ -24,6 +24,14 @@ export function mounting(source: object, app: object = {}): object {
 
 const PASSWORD = withApp({ env: [keyRef('PASSWORD', 'password')] });
 
+const ownedBy = (...users: object[]) => {
+  const items = users.map((user, at) => ({ key: 'key', path: `key-${at}`, ...user }));
+  return podWith(mounting({ secret: { secretName: DB, defaultUser: 999, items } }));
+};
+
+/** Pods whose volume names the owners of its files, as Kubernetes 1.38 allows. */
+export const OWNED = { byOne: ownedBy({}), byTwo: ownedBy({}, { user: 70 }) };
+
 export const REFERENCING = {
   variables: podWith({
     initContainers: [{ ...APP, name: 'migrate', env: [keyRef('PASSWORD', 'password')] }],

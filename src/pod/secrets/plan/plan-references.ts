@@ -135,23 +135,25 @@ function filesFor(need: Need, lines: readonly PlannedFile[], report: ReportProbl
 }
 
 function planVolume(
-  { name, defaultMode, sources }: VolumeReference,
+  { name, defaultMode, owner: defaultUser, sources }: VolumeReference,
   references: References,
   owner: FileOwner,
   resolve: (need: Need) => PlannedFile[],
 ): PlannedFile {
   const container = readersOf(name, references)[0]?.container ?? '';
-  const place = (file: PlannedFile, path: string, mode = defaultMode) => ({
+  const place = (file: PlannedFile, path: string, mode = defaultMode, user = defaultUser) => ({
     ...file,
     // With an empty path, this ends with a slash, which stands for a file for each field.
     path: join(`/${name}/`, path.replace(/\/+$/, '')),
-    mode: modeFor(mode, name, references, owner),
+    mode: modeFor(mode, name, references, owner, user),
   });
   const files = sources.flatMap(({ secret, optional, items }) => {
     const filesOf = (key?: string) => resolve({ container, secret, key, optional });
     return items.length === 0
       ? filesOf().map((file) => place(file, file.path))
-      : items.flatMap(({ key, path, mode }) => filesOf(key).map((file) => place(file, path, mode)));
+      : items.flatMap((item) =>
+          filesOf(item.key).map((file) => place(file, item.path, item.mode, item.owner)),
+        );
   });
   return { path: `/${name}/`, mode: undefined, source: { kind: 'volume', name, files } };
 }

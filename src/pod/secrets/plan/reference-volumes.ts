@@ -22,12 +22,14 @@ const READ_AND_EXECUTE = 0o5;
 /**
  * Returns the mode that lets each container read and execute our file if it could do so with the kubelet's.
  * @param requested the mode in the pod's manifest
+ * @param kubeletUser the owner of the kubelet's file, which is root unless the manifest names another
  */
 export function modeFor(
   requested: number,
   volume: string,
   references: References,
   owner: FileOwner,
+  kubeletUser = 0,
 ): number {
   const { fsGroup } = references;
   // With an fsGroup, the kubelet lets the owner and the group read every file.
@@ -40,7 +42,10 @@ export function modeFor(
   // This process must be able to read the file, to see whether a new value differs.
   let mode = (isOnlyForOwner ? kubeletMode & 0o700 : kubeletMode) | 0o400;
   for (const reader of readers.filter((one) => !isFullRoot(one))) {
-    const access = kubeletAccess(kubeletMode, reader, fsGroup);
+    // If our file has the named owner too, then the owner's permissions need not be given to anyone else.
+    const sharedMode =
+      kubeletUser > 0 && kubeletUser === owner.user ? kubeletMode & 0o077 : kubeletMode;
+    const access = kubeletAccess(sharedMode, kubeletUser, reader, fsGroup);
     mode |= access << OWNER;
     if (reader.user === owner.user) continue;
     mode |= access << GROUP;
@@ -54,11 +59,17 @@ function isFullRoot({ user, rootReadsAll }: VolumeReader): boolean {
 }
 
 /** The permissions that the container may have on the kubelet's file, as far as its manifest tells. */
-function kubeletAccess(mode: number, reader: VolumeReader, fsGroup: number | undefined): number {
+function kubeletAccess(
+  mode: number,
+  owner: number,
+  reader: VolumeReader,
+  fsGroup: number | undefined,
+): number {
   const { user, runAsNonRoot, rootReadsAll } = reader;
-  const mayBeOwner = user === 0 || (user === undefined && !runAsNonRoot && !rootReadsAll);
+  const mayBeOwner =
+    user === undefined ? owner > 0 || !(runAsNonRoot || rootReadsAll) : user === owner;
   const asOwner = mayBeOwner ? mode >> OWNER : 0;
-  if (user === 0) return asOwner & READ_AND_EXECUTE;
+  if (user === owner) return asOwner & READ_AND_EXECUTE;
   // Without an fsGroup, the file has the group 0. So does a container, unless its manifest or its image names another.
   const asOthers = fsGroup === undefined ? mode : 0;
   return (asOwner | (mode >> GROUP) | asOthers) & READ_AND_EXECUTE;

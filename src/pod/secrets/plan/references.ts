@@ -28,12 +28,19 @@ export interface VolumeReference {
   readonly name: string;
   readonly kind: 'secret' | 'projected';
   readonly defaultMode: number;
+  /** The volume's `defaultUser`. An item's `owner` is its `user`. */
+  readonly owner?: number | undefined;
   /** A `secret` volume has exactly one source. */
   readonly sources: readonly {
     readonly secret: string;
     readonly optional: boolean;
     /** If the list is empty, every key of the Secret becomes a file of the same name. */
-    readonly items: readonly { key: string; path: string; mode: number | undefined }[];
+    readonly items: readonly {
+      key: string;
+      path: string;
+      mode: number | undefined;
+      owner?: number | undefined;
+    }[];
   }[];
 }
 
@@ -75,17 +82,19 @@ export function parseReferences(json: string): References | undefined {
       key: textOf(key),
       optional: optional === true,
     })),
-    volumes: listOf(all['volumes']).map(({ name, kind, defaultMode, sources }) => ({
+    volumes: listOf(all['volumes']).map(({ name, kind, defaultMode, owner, sources }) => ({
       name: textOf(name),
       kind: kind === 'projected' ? kind : 'secret',
       defaultMode: Number(defaultMode),
+      owner: count(owner),
       sources: listOf(sources).map(({ secret, optional, items }) => ({
         secret: textOf(secret),
         optional: optional === true,
-        items: listOf(items).map(({ key, path, mode }) => ({
+        items: listOf(items).map(({ key, path, mode, owner }) => ({
           key: textOf(key),
           path: textOf(path),
           mode: mode === undefined ? undefined : Number(mode),
+          owner: count(owner),
         })),
       })),
     })),

@@ -157,6 +157,7 @@ test('on random pods, the policy makes each of the listed changes, and no other'
   for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 200); seed += 1) {
     const pod = randomPod(seededRandom(seed));
     if (seed % 10 === 0) pod.spec.containers[0].ports = [{ containerPort: 50_000 }];
+    if (seed % 10 === 1) pod.spec.resources = { limits: { memory: '8Gi' } };
     const [before, after] = await Promise.all([admitted(pod, 'unwatched'), admitted(pod, 'shop')]);
     const about = `seed ${seed}: ${JSON.stringify(pod)}`;
     const fromVault = before.spec.volumes.filter((one: KubeObject) =>

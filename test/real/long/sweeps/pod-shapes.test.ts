@@ -9,6 +9,7 @@ import {
   APP,
   agentPod,
   ENV,
+  GATE_MOUNT,
   ourPod,
   podAskingFor,
   SERVED_WITH_LOGINS,
@@ -192,6 +193,22 @@ test('a pod that is admitted without annotations is admitted with them, in the s
   t.diagnostic(JSON.stringify([...seen]));
   for (const kind of ['Guaranteed', 'Burstable']) {
     assert.ok(seen.has(kind) && seen.has(`${kind} with pod-level resources`));
+  }
+});
+
+test("a pod's own limits may be below those of our container", async () => {
+  const resources = { limits: { cpu: '100m', memory: '100Mi' } };
+  for (const annotated of ANNOTATED) {
+    const pod = annotated({ resources, containers: [{ ...APP, resources }] });
+    assert.equal(await classOf(pod, 'shop'), 'Guaranteed');
+  }
+});
+
+test('a pod with 500 containers is admitted, and each of them can be held back', async () => {
+  const containers = Array.from({ length: 500 }, (_, at) => ({ ...APP, name: `app-${at}` }));
+  for (const pod of [podAskingFor({ env: ENV }, { containers }), agentPod({}, { containers })]) {
+    const { spec } = await admitted(pod);
+    assert.deepEqual(spec.containers.at(-1).volumeMounts.at(-1), GATE_MOUNT);
   }
 });
 

@@ -311,6 +311,7 @@ for (const [what, expected, source, spec] of [
   ],
   ['authorized_keys', NEEDS_REAL, { secret: AUTHORIZED }, {}],
   ['a folder .ssh', NEEDS_REAL, { secret }, readBy(reader('web', asUser(1), '/home/git/.ssh'))],
+  ['a strict mode and an owner', undefined, { secret: { ...KEY.secret, defaultUser: 999 } }, {}],
   ['the default mode', undefined, { secret }, {}],
   ["a strict mode and the pod's user", undefined, KEY, asUser(999)],
   ["authorized_keys and the pod's user", undefined, { secret: AUTHORIZED }, asUser(999)],

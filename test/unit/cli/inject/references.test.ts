@@ -7,6 +7,7 @@ import { GATE_MOUNT, LOGINS, withApp, workload } from '../../../support/inject/p
 import {
   DB,
   keyRef,
+  OWNED,
   podWith,
   REFERENCING,
   UNSERVABLE,
@@ -49,6 +50,15 @@ test("a volume keeps its name, is read-only, and a private file makes our contai
   assert.equal(spec.initContainers[0].securityContext.runAsUser, 999);
   const { initContainers } = (await injected(policy, REFERENCING.volume)).spec;
   assert.equal(initContainers[0].securityContext.runAsUser, undefined);
+});
+
+test("our container runs as a volume's owner, and a second owner gets a warning, also in the next run", async () => {
+  const once = await injected(policy, OWNED.byOne);
+  assert.equal(once.spec.initContainers[0].securityContext.runAsUser, 999);
+  assert.deepEqual(await injected(policy, once), once);
+  const { stdout, stderr } = await inject(policy, OWNED.byTwo);
+  assert.match(stderr, /^warning: .*belong to the user 999, not to 70/);
+  assert.equal((await inject(policy, stdout)).stderr, stderr);
 });
 
 test('injecting again changes nothing, and without the setting gives the references back', async () => {

@@ -6,6 +6,7 @@ import { APP, agentPod, ourPod, withApp } from '../../../support/inject/pods.ts'
 
 const policy = policyWith({ roleIds: [{ approle: 'web', namespaces: '', roleId: 'id' }] });
 const BOTH = { cpu: '1', memory: '1Gi' };
+const SMALL = { cpu: '100m', memory: '100Mi' };
 const limiting = (limits: object, requests?: object) =>
   withApp({ resources: { limits, requests } });
 
@@ -50,6 +51,26 @@ for (const [what, pod, expected] of [
     ourPod({}, { resources: { limits: BOTH } }),
     '',
   ],
+  [
+    "a pod's own limits below ours",
+    ourPod({ 'limits-cpu': '1' }, { resources: { requests: SMALL, limits: SMALL } }),
+    'cpu 0/100m memory 0/100Mi',
+  ],
+  [
+    "a placeholder in a pod's own limits",
+    ourPod({}, { ...limiting(BOTH), resources: { limits: { memory: '$MEMORY' } } }),
+    'cpu 0/0 memory 0/128Mi',
+  ],
+  [
+    'a Guaranteed pod whose CPU is the sum of its containers',
+    ourPod({}, { ...limiting(BOTH), resources: { limits: { memory: '1Gi' } } }),
+    'cpu 250m/250m memory 0/128Mi',
+  ],
+  [
+    'a Guaranteed pod whose own requests have room for our limits',
+    ourPod({}, { ...limiting(SMALL), resources: { requests: BOTH } }),
+    'cpu 0/250m memory 0/128Mi',
+  ],
   ['a request above the limit', ourPod({ 'requests-memory': '1G' }), 'cpu 10m/- memory 1G/1G'],
   ['a limit below the request', ourPod({ 'limits-cpu': '5m' }), 'cpu 5m/5m memory 64Mi/128Mi'],
   ['a limit of 0', ourPod({ 'limits-memory': '0' }), 'cpu 10m/- memory 64Mi/-'],
@@ -73,6 +94,20 @@ for (const [what, pod, expected] of [
     assert.equal(await sizesIn(pod), expected);
   });
 }
+
+test('a Guaranteed pod without room for our limits gets its requests as limits, until it has room', async () => {
+  const requests = { cpu: '300m', memory: '300Mi' };
+  const containers = ['a', 'b', 'c'].map((name) => ({
+    ...APP,
+    name,
+    resources: { limits: SMALL },
+  }));
+  const once = await injected(policy, ourPod({}, { containers, resources: { requests } }));
+  assert.deepEqual(once.spec.resources, { requests, limits: requests });
+  assert.deepEqual(await injected(policy, once), once);
+  once.spec.containers = [APP];
+  assert.deepEqual((await injected(policy, once)).spec.resources, { requests });
+});
 
 test('quantities are read as Kubernetes reads them', () => {
   for (const [text, amount] of Object.entries({

@@ -172,6 +172,7 @@ spec:
           'path': dyn('/spec/volumes/' + string(i)),
           'kind': dyn(has(v.secret) ? 'secret' : 'projected'),
           'defaultMode': dyn((has(v.secret) ? v.secret : v.projected).?defaultMode.orValue(420)),
+          'owner': dyn(dyn(has(v.secret) ? v.secret : v.projected).?defaultUser.orValue(-1)),
           'sources': dyn((has(v.secret) ? [dyn(v.secret)] : v.projected.?sources.orValue([]).map(s, dyn(s.?secret.orValue({})))).map(s, {
             'name': dyn(has(v.secret) ? s.?secretName.orValue('') : s.?name.orValue('')),
             'optional': dyn(s.?optional.orValue(false)),
@@ -213,11 +214,18 @@ spec:
       expression: |-
         (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
           variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+    # The owners other than root that those volumes name for their files, with `defaultUser` or an item's `user`.
+    - name: namedOwners
+      expression: |-
+        variables.volumeReferences.map(v, [string(v.owner)] + v.sources.map(s, s.items.map(item, string(item.?user.orValue(-1)))).flatten())
+          .flatten().filter(user, user.matches('^[1-9][0-9]*$')).map(user, int(user))
     # PostgreSQL and ssh refuse a key that belongs to another user. So if a volume has a file that others may not read (the
     # mode's last octal digit is below 4), our container should run as its first reader that isn't root. -1 if there is none.
+    # A named owner comes first, except on OpenShift, which would refuse the pod for a user outside of the namespace's range.
     - name: userForVolumes
       expression: |-
-        variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
+        size(variables.namedOwners) > 0 && !variables.isOpenShift ? variables.namedOwners[0]
+        : variables.volumeReaders.filter(c, c.user > 0 && variables.volumeReferences.exists(v,
           c.spec.volumeMounts.exists(mount, mount.?name.orValue('') == v.name) &&
           v.sources.exists(s, (size(s.items) == 0 ? [v.defaultMode] : s.items.map(item, item.?mode.orValue(v.defaultMode)))
             .exists(mode, mode % 8 < 4)))).map(c, int(c.user))[?0].orValue(-1)
@@ -233,9 +241,10 @@ spec:
           ',"optional":' + string(r.optional) + '}').join(',') +
         '],"volumes":[' + variables.volumeReferences.map(v,
           '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
-          ',"sources":[' + v.sources.map(s,
+          (v.owner == -1 ? '' : ',"owner":' + string(v.owner)) + ',"sources":[' + v.sources.map(s,
             '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
               '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
+              (has(item.user) ? ',"owner":' + string(item.user) : '') +
               (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
         '],"readers":[' + variables.volumeReaders.map(c,
           '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
@@ -1097,9 +1106,19 @@ spec:
             !file.mode.matches('[4-7].$') ||
             !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
           .filter(c, size(c.files) > 0)
+    # The owners that volumes from Vault name in vain. After the mutation, only our container's description has them.
+    - name: ignoredOwners
+      expression: |-
+        (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +
+          variables.injectedEnv.filter(one, one.name == 'SECRET_REFERENCES').map(one, one.?value.orValue('')).join('')
+            .findAll('"owner":[1-9][0-9]*', 1000).map(found, found.substring(size('"owner":'))))
+          .filter(user, user != string(variables.owner.runAsUser))
     # An fsGroup always helps. So does the owner's user, but that is bad advice if it is root, or the app sees the sidecar.
     - name: unreadableFiles
       expression: |-
+        (size(variables.ignoredOwners) == 0 ? [] : ['all files from Vault belong to the user ' + string(variables.owner.runAsUser) +
+          ', not to ' + variables.ignoredOwners[0] + ": remove the volume's defaultUser or user, or use a real Secret " +
+          '(ask an admin of the namespace: docs/how-to/real-secrets.md)']) +
         variables.lockedOut.map(c,
           'the container ' + c.name + " can't read " + c.files[0].name +
           ' (mode ' + c.files[0].mode + ', user ' + string(variables.owner.runAsUser) + ')' +

@@ -134,6 +134,13 @@ test('a failure names the Secret or the key, and the path in Vault', async () =>
   }
 });
 
+test('a file that should belong to another user than ours is opened to that user', () => {
+  const references = parseReferences(JSON.stringify({ readers: [{ mounts: READER.mounts }] }));
+  assert.ok(references);
+  const modeAs = (user: number) => modeFor(0o600, 'files', references, { user, group: 1 }, 999);
+  assert.deepEqual([modeAs(999), modeAs(70)], [0o600, 0o644]);
+});
+
 test("a file's mode is as narrow as its readers allow", () => {
   const owner = { user: 999, group: 999 };
   const nonRoot = { runAsNonRoot: true };

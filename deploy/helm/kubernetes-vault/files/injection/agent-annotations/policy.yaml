@@ -552,10 +552,10 @@ spec:
 
     # The init container's resources follow the shape of the pod, so that a quota still accepts the pod, and the pod keeps
     # its QoS class. docs/reference/annotations.md#resources has the rules as a table. For a security review, only the result
-    # matters: `initResources` holds nothing but the requests and limits of our own container.
+    # matters: `initResources` holds nothing but the requests and limits of our own container, and `addedPodLimits` those of the pod.
     - name: podLevel
       expression: "['requests', 'limits'].transformMapEntry(i, kind, {kind: variables.pod.spec.?resources[?kind].orValue({})})"
-    # The resources for which the pod as a whole has a budget. The init container must not change that budget.
+    # The resources for which the pod as a whole has a budget. The init container shares that budget.
     - name: podBudgeted
       expression: "size(variables.podLevel.requests) + size(variables.podLevel.limits) > 0 ? ['cpu', 'memory'] : []"
     - name: limitedEverywhere
@@ -568,6 +568,52 @@ spec:
           ? name in variables.podLevel.limits || name in variables.limitedEverywhere
           : name in variables.limitedEverywhere && variables.containers.map(c, c.spec.resources).all(own,
             quantity(string(own.?requests[?name].orValue(own.limits[name]))) == quantity(string(own.limits[name]))))
+    # Only the API server checks quantities. In a manifest for `inject`, one can be a placeholder.
+    - name: positiveQuantity
+      expression: "'^[0.]*[1-9][0-9.]*([numkMGTPE]|[KMGTPE]i|[eE][+-]?[0-9]+)?$'"
+    # The resources for which Kubernetes derives such a pod's limit: the total of its containers' limits, or else its
+    # request if that is higher. Our container's limit counts towards that total.
+    - name: derivedLimits
+      expression: variables.podBudgeted.filter(name, variables.isGuaranteed && !(name in variables.podLevel.limits))
+    # The cost of the totals is quadratic. A request without userInfo comes from an `inject` before 1.0.0-rc.4, which can't add.
+    - name: knowsTotals
+      expression: |-
+        has(request.userInfo) && size(variables.derivedLimits) > 0 && size(variables.containers) <= 50 &&
+        ([dyn(variables.podLevel)] + variables.containers.map(c, c.spec.?resources.orValue({}))).all(own, variables.podBudgeted.all(name,
+          string(own.?limits[?name].orValue('1')).matches(variables.positiveQuantity) &&
+          string(own.?requests[?name].orValue('0')).matches('^0$|' + variables.positiveQuantity)))
+    # What the containers need at their peak: each init container runs beside the sidecars before it, and so do the apps.
+    - name: totals
+      expression: |-
+        variables.podBudgeted.transformMapEntry(n, name, {name: ['requests', 'limits'].transformMapEntry(k, kind, {kind:
+          [variables.containers.map(c, {
+            'stays': dyn(!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'),
+            'amount': dyn(quantity(string(c.spec.?resources[?kind][?name].orValue(c.spec.?resources.?limits[?name].orValue('0')))).asApproximateFloat())
+          })].map(needs, ([0.0] + needs.transformList(i, starting,
+            needs.transformList(j, one, j == i || (j < i && one.stays) ? double(one.amount) : 0.0).sum())).max())[0]})})
+    # How far the pod's request is above its limit, or above the total that stands in for the limit. Quantities are multiples
+    # of 0.001, so the 0.0001 only makes up for rounding.
+    - name: headroom
+      expression: |-
+        variables.podBudgeted.transformMapEntry(n, name, {name: [['requests', 'limits'].map(kind, name in variables.podLevel[kind]
+          ? quantity(string(variables.podLevel[kind][name])).asApproximateFloat() : double(variables.totals[name][kind]))]
+          // Without any request, the pod requests its limit.
+          .map(pair, pair[0] == 0.0 ? 0.0 : pair[0] - pair[1] + 0.0001)[0]})
+    # The derived limits that must stay equal to their requests, because the pod is Guaranteed.
+    - name: tightLimits
+      expression: |-
+        !variables.knowsTotals ? [] : variables.podBudgeted.all(name, variables.headroom[name] >= 0.0) ? variables.derivedLimits : []
+    # Those whose headroom is enough for our limit. An older `inject` can't even compile this, so it is a variable of its own.
+    - name: limitsWithRoom
+      expression: |-
+        variables.tightLimits.filter(name, [string(dyn(variables.resources).?limits[?name].orValue(variables.matchingLimits[name]))]
+          .all(ours, ours.matches(variables.positiveQuantity) && quantity(ours).asApproximateFloat() <= variables.headroom[name]))
+    # If the pod's request has no room for our limit, the pod gets the limit that Kubernetes would have derived without us.
+    # Giving ours a limit of 0 is not enough, because Kubernetes 1.38 then derives none.
+    - name: addedPodLimits
+      expression: |-
+        variables.tightLimits.filter(name, name in variables.podLevel.requests &&
+          ['requests-', 'limits-'].all(prefix, !((prefix + name) in variables.sizes)) && !(name in variables.limitsWithRoom))
     # The request and the limit that each resource gets if no annotation sets them. An empty text means none.
     - name: defaultSizes
       expression: |-
@@ -583,12 +629,15 @@ spec:
             : name in variables.podLevel.limits && !(name in variables.podLevel.requests) &&
               !variables.containers.exists(c, ['requests', 'limits'].exists(kind, c.spec.?resources[?kind][?name].hasValue()))
               ? {'name': setting.name, 'request': '', 'limit': ''}
-            // Kubernetes sets the pod's limit to the sum of its containers' limits. With 0, ours shares the pod's limit.
+            // The pod's request and limit are both totals, so ours must add the same to each.
+            : name in variables.tightLimits && !(name in variables.podLevel.requests)
+              ? {'name': setting.name, 'request': setting.limit, 'limit': setting.limit}
+            // With a limit of 0, ours shares the pod's limit.
             : {'name': setting.name, 'request': '0',
-              'limit': variables.isGuaranteed && !(name in variables.podLevel.limits) ? '0' : setting.limit})[0])
+              'limit': name in (variables.knowsTotals ? variables.addedPodLimits : variables.derivedLimits) ? '0' : setting.limit})[0])
     # An annotation wins over the default, and a limit of 0 removes the limit. A request above its limit raises the limit,
     # unless an annotation has set the limit.
-    - name: finalSizes
+    - name: askedSizes
       expression: |-
         variables.defaultSizes.map(base, [{
           'request': variables.sizes[?('requests-' + base.name)].orValue(base.request),
@@ -599,6 +648,12 @@ spec:
           : exceeds || (variables.isGuaranteed && size(variables.podBudgeted) == 0 && base.name in ['cpu', 'memory'] && asked.limit != '')
             ? {'name': base.name, 'requests': asked.limit, 'limits': asked.limit}
           : {'name': base.name, 'requests': asked.request, 'limits': asked.limit})[0])[0])
+    # Kubernetes 1.38 refuses an init container whose limit is above the pod's.
+    - name: finalSizes
+      expression: |-
+        variables.askedSizes.map(asked, [string(variables.podLevel.limits[?asked.name].orValue(''))].map(cap,
+          asked.limits != '' && cap.matches(variables.positiveQuantity) && quantity(asked.limits).isGreaterThan(quantity(cap))
+            ? {'name': asked.name, 'requests': asked.requests, 'limits': cap} : asked)[0])
     # A request without dryRun comes from the `inject` of 1.0.0-alpha.4, which can't compare quantities.
     - name: initResources
       expression: |-
@@ -734,7 +789,13 @@ spec:
               'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
                 'httpHeaders': dyn([{'name': 'Prefer', 'value': 'wait'}])}),
               'timeoutSeconds': dyn(25 * 60 * 60), 'periodSeconds': dyn(1), 'failureThreshold': dyn(variables.timeoutSeconds + 30)})
-          }]))[0]).flatten()
+          }]))[0]).flatten() +
+        // The variable lets `inject` take these limits out again.
+        (size(variables.addedPodLimits) == 0 ? []
+          : (size(variables.podLevel.limits) > 0 ? [] : [{'/spec/resources/limits': dyn({})}]) +
+            variables.addedPodLimits.map(name, {'/spec/resources/limits/' + name: dyn(string(variables.podLevel.requests[name]))}) +
+            [{'/spec/initContainers/0/env/-': dyn({'name': 'ADDED_POD_LIMITS',
+              'value': variables.addedPodLimits.map(name, name + '=' + string(variables.podLevel.requests[name])).join('\n')})}])
     # The injector lets a pod run the agent as root, which the security context of the settings would forbid.
     - name: rootPatch
       expression: |-
@@ -754,6 +815,9 @@ spec:
         ).flatten()
     - name: gatedApps
       expression: variables.apps
+    # This is a map, because searching a list once for each of several hundred apps would exceed CEL's cost limit.
+    - name: pathsWithFolder
+      expression: 'variables.appsWithFolder.transformMapEntry(i, c, {string(c.path): true})'
     # The kubelet restarts an app without asking the sidecar, but it can't mount a subPath that is a dangling link. So each app
     # mounts an empty folder through a link, which the sidecar breaks while the app's token or a secret is revoked or expired.
     # With an older image, the kubelet creates the folder itself. An older `inject` leaves the mount in the manifest.
@@ -761,7 +825,7 @@ spec:
       expression: |-
         variables.gatedApps.filter(c, variables.initEnv.STATE_PATH != '' && !(c.name in variables.meshContainers) &&
           !c.spec.?volumeMounts.orValue([]).exists(mount, mount.?mountPath.orValue('') == '/.kubernetes-vault')).map(c,
-            (has(c.spec.volumeMounts) || variables.appsWithFolder.exists(app, app.name == c.name) ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
+            (has(c.spec.volumeMounts) || c.path in variables.pathsWithFolder ? [] : [{c.path + '/volumeMounts': dyn([])}]) +
             [{c.path + '/volumeMounts/-': dyn({'name': dyn('kubernetes-vault-state'), 'mountPath': dyn('/.kubernetes-vault'),
               'subPath': dyn('gate/token'), 'readOnly': dyn(true)})}]
         ).flatten()
