@@ -60,6 +60,14 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'older-kubectl',
     'older-helm',
   ],
+  /** For `make e2e-newer`: Kubernetes 1.38. */
+  newer: [
+    'newer-kube-apiserver',
+    'newer-kube-controller-manager',
+    'newer-kube-scheduler',
+    'newer-kubelet',
+    'newer-kube-proxy',
+  ],
   /** For the long tests and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
   flux: FLUX,

@@ -51,7 +51,7 @@ function wanted(names: readonly string[]): Server[] {
 function lanesOf(all: readonly Server[]): (readonly Server[])[] {
   if (totalmem() < TWO_BUILDS_BYTES) return [all];
   const isKubernetes = ({ source }: Server) =>
-    source.kind === 'go' && source.folder === 'kubernetes';
+    source.kind === 'go' && source.package.startsWith('k8s.io/kubernetes/');
   return [...Map.groupBy(all, isKubernetes).values()];
 }
 

@@ -3,7 +3,6 @@ import supply from '../supply.json' with { type: 'json' };
 import { goModuleVersion } from './go-module-version.ts';
 import type { CondaSource, DebianSource, GoSource, Server } from './server.ts';
 
-const kubernetes = goModuleVersion('kubernetes', 'k8s.io/kubernetes');
 const etcd = goModuleVersion('etcd', 'go.etcd.io/etcd/server/v3');
 const containerdModule = 'github.com/containerd/containerd/v2';
 const actionlint = goModuleVersion('actionlint', 'github.com/rhysd/actionlint');
@@ -13,9 +12,9 @@ const provider = supply.conda['terraform-provider-vault'].version;
 const HALF_A_MINUTE = 'about half a minute the first time';
 
 /** Without these, a server built from its module reports version 0.0.0. */
-function kubernetesStamps(): string[] {
-  const [major, minor] = kubernetes.split('.');
-  const values = [`gitVersion=v${kubernetes}`, `gitMajor=${major}`, `gitMinor=${minor}`];
+function kubernetesStamps(version: string): string[] {
+  const [major, minor] = version.split('.');
+  const values = [`gitVersion=v${version}`, `gitMajor=${major}`, `gitMinor=${minor}`];
   return values.map((value) => `k8s.io/component-base/version.${value}`);
 }
 
@@ -30,12 +29,21 @@ function ofGo(name: string, version: string, cost: Cost, from: Omit<GoSource, 'k
 }
 
 /** A program of Kubernetes. One tools module builds all of them. */
-function ofKubernetes(name: string, takes: string): Server {
-  return ofGo(name, kubernetes, [takes, 4_000], {
-    folder: 'kubernetes',
+function ofKubernetes(name: string, takes: string, how: Partial<GoSource> = {}): Server {
+  const { folder = 'kubernetes' } = how;
+  const version = goModuleVersion(folder, 'k8s.io/kubernetes');
+  return ofGo(name, version, [takes, 4_000], {
+    ...how,
+    folder,
     package: `k8s.io/kubernetes/cmd/${name}`,
-    stamps: kubernetesStamps(),
+    stamps: kubernetesStamps(version),
   });
+}
+
+/** A newer version of a program, for `make e2e-newer`. Its variable has a prefix: `NEWER_KUBELET`. */
+function ofNewerCluster(name: string, takes = 'a minute or two after kube-apiserver'): Server {
+  const server = ofKubernetes(name, takes, { folder: 'kubernetes-newer', isUnoptimized: true });
+  return { ...server, env: `NEWER_${server.env}` };
 }
 
 function ofContainerd(name: string): Server {
@@ -273,6 +281,11 @@ export const servers = {
   'older-kube-proxy': ofOlderCluster('kube-proxy', 'kubernetes-node'),
   'older-kubectl': ofOlderCluster('kubectl', 'kubernetes-client'),
   'older-helm': ofOlderCluster('helm', 'kubernetes-helm'),
+  'newer-kube-apiserver': ofNewerCluster('kube-apiserver', 'about 6 minutes the first time'),
+  'newer-kube-controller-manager': ofNewerCluster('kube-controller-manager'),
+  'newer-kube-scheduler': ofNewerCluster('kube-scheduler'),
+  'newer-kubelet': ofNewerCluster('kubelet'),
+  'newer-kube-proxy': ofNewerCluster('kube-proxy'),
   containerd: ofContainerd('containerd'),
   'containerd-shim-runc-v2': { ...ofContainerd('containerd-shim-runc-v2'), env: 'CONTAINERD_SHIM' },
   ctr: ofContainerd('ctr'),
