@@ -1,3 +1,4 @@
+import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
 import type { Hold } from '../../src/controller/healing/next-step.ts';
 import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
@@ -60,15 +61,19 @@ function replica(exempt?: Miss['exempt']): Replica {
 }
 
 function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
-  const notice = eventForReport({
+  const report: DeliveryReport = {
     kind: 'ineligible',
     pod,
     reason: 'no-init-container-annotation',
     detail: 'vault-env',
     cause: 'serves',
     healing: remedyFor(missed, hold, missed.owner.kind === 'Deployment'),
-  });
-  return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice));
+  };
+  const notice = eventForReport(report);
+  return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice)).map((message) => ({
+    ...message,
+    report,
+  }));
 }
 
 export const HEALING: Section = {

@@ -107,7 +107,7 @@ export function rollouts(names: Names = SHOP): Section[] {
         const workload = sampleWorkload(names, { ...sample, ...situation, status });
         return eventsOf(sampleName(reason, variant), (reporter) =>
           reporter.writeWarnings([workload], 0),
-        );
+        ).map((message) => ({ ...message, workload }));
       }),
     ),
   });

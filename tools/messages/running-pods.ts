@@ -101,7 +101,9 @@ export function runningPods(names?: readonly string[]): Section[] {
 export function expiringPod(sample: string, known: Omit<Replacement, 'noticedAt'>): Message[] {
   const replacement = { ...known, noticedAt: NOW };
   const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring: ['DB_USER', 'DB_PASSWORD'] };
-  return eventsOf(sample, [withoutSidecar({ token, usesRollouts: true }, undefined, replacement)]);
+  return withoutSidecar({ token, usesRollouts: true }, undefined, replacement)
+    .flatMap(warningOf)
+    .map((message) => ({ ...message, sample }));
 }
 
 function withSidecar(expiry: Expiry): PodProblem[] {

@@ -1,5 +1,7 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import type { PodProblem } from '../../src/controller/freshness/problems.ts';
+import type { Writer } from '../../src/controller/freshness/writers/writer-checker.ts';
+import type { TrackedWorkload } from '../../src/controller/rollouts/tracked-workload.ts';
 import type { Logger } from '../../src/shared/base/logger.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';
@@ -13,6 +15,10 @@ export interface Message {
   readonly report?: DeliveryReport;
   /** What has caused the Event of a running pod. */
   readonly problem?: PodProblem;
+  /** What a warning about rollouts is about. */
+  readonly workload?: TrackedWorkload;
+  /** The writer that is missing. */
+  readonly writer?: Writer;
 }
 
 export interface Section {

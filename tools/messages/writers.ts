@@ -31,9 +31,11 @@ export const WRITERS: readonly Section[] = [
   {
     title: 'A writer of real Secrets is missing, and comes back',
     messages: [
-      ...keysOf(CAUSES).flatMap((cause) =>
-        eventsOf(cause, [[explainAbsence({ ...WRITER, ...CAUSES[cause] })]]),
-      ),
+      ...keysOf(CAUSES).flatMap((cause) => {
+        const deployment = { ...WRITER, ...CAUSES[cause] };
+        const writer = { deployment, absence: explainAbsence(deployment), downSince: 0, pods: [] };
+        return eventsOf(cause, [[writer.absence]]).map((message) => ({ ...message, writer }));
+      }),
       ...eventsOf('recovered', [[explainAbsence(WRITER)], []]).slice(1),
     ],
   },

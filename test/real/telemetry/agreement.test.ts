@@ -1,4 +1,4 @@
-/** Takes each cause of test/messages.md in a starting or running pod through `status`, the metrics, the dashboard and the alerts. */
+/** Takes each cause of test/messages.md through `status`, the metrics, the dashboard and the alerts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -6,15 +6,20 @@ import {
   type WaitingPod,
   waitReasonOf,
 } from '../../../src/controller/delivery/reporters/delivery-report.ts';
-import { measureWaiting } from '../../../src/controller/delivery/reporters/metrics-reporter.ts';
+import {
+  measureWaiting,
+  metricsReporter,
+} from '../../../src/controller/delivery/reporters/metrics-reporter.ts';
 import type { Findings } from '../../../src/controller/freshness/checker.ts';
 import { registerFreshnessMetrics } from '../../../src/controller/freshness/metrics.ts';
+import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
 import { groupPods, listWaiting } from '../../../src/controller/status/collect/causes.ts';
 import { listRunning } from '../../../src/controller/status/collect/running.ts';
+import { listWorkloads } from '../../../src/controller/status/collect/workloads.ts';
+import { listWriterStatuses } from '../../../src/controller/status/collect/writers.ts';
 import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
-import { POD_REPORTS } from '../../../tools/messages/pod-reports.ts';
-import { runningPods } from '../../../tools/messages/running-pods.ts';
-import { STARTING_PODS } from '../../../tools/messages/starting-pods.ts';
+import type { Message } from '../../../tools/messages/section.ts';
+import { SECTIONS } from '../../../tools/messages/sections.ts';
 import { aPod } from '../../support/delivery/pods.ts';
 import { leading } from '../../support/delivery/rig.ts';
 import { promtool } from '../../support/real/prometheus.ts';
@@ -24,6 +29,20 @@ import { readSamples } from '../../support/telemetry/read-metrics.ts';
 
 type Samples = ReturnType<typeof readSamples>;
 type Labels = Readonly<Record<string, string>>;
+
+const MESSAGES = SECTIONS.flatMap(({ messages }) => messages);
+
+/** The messages that leave nothing to compare, as patterns of `SECTION: SAMPLE`, each with the reason. */
+const EXCUSED: readonly (readonly [RegExp, string])[] = [
+  [/^A pod starts: (delivered|after a wait)|: recovered$/, 'nothing is wrong'],
+  [/^A rollout takes its course:/, 'nothing is wrong'],
+  [/^A pod starts: (manifest-warning|old-kubelet)$/, 'it is advice, and no state of the pod'],
+  [/^A pod heals: (replaced|expiring|revoked|no-replacement)$/, 'the pod is gone'],
+  [/^The kubelet repeats/, 'the causes are those of the section before it'],
+  [/^A leader steps aside:/, 'another controller takes over, so only repeated changes alert'],
+];
+
+const NO_FINDINGS: Findings = { podsWithProblems: [], unchecked: 0, notYetPolled: 0, checkedAt: 0 };
 
 const { clock } = await leading([]);
 const sinceMs = clock.now() - 180_000;
@@ -69,7 +88,8 @@ async function scraped(register: (metrics: Metrics) => void): Promise<Samples> {
   const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
   register(metrics);
   return readSamples(await metrics.expose()).filter(
-    ({ name, value }) => value > 0 && /_(pods|oldest|app)_/.test(name),
+    ({ name, value }) =>
+      value > 0 && /_(pods|oldest|app|rollout|writers|interceptions)_/.test(name),
   );
 }
 
@@ -83,13 +103,11 @@ async function observe(sample: string, pod: WaitingPod, isRefused: boolean) {
 }
 
 const observed = await Promise.all(
-  [...STARTING_PODS, ...POD_REPORTS]
-    .flatMap(({ messages }) => messages)
-    .flatMap(({ sample, report }) =>
-      report
-        ? podsAfter(report).map((pod) => observe(sample, pod, report.kind === 'ineligible'))
-        : [],
-    ),
+  MESSAGES.flatMap(({ sample, report }) =>
+    report
+      ? podsAfter(report).map((pod) => observe(sample, pod, report.kind === 'ineligible'))
+      : [],
+  ),
 );
 /** Each case is a cluster of its own, so that one run of promtool tests them all. */
 const cases = observed.map((one, at) => ({ ...one, cluster: `${at} ${one.sample}` }));
@@ -99,17 +117,17 @@ function braces(labels: Labels): string {
   return `{${pairs.map(([key, value]) => `${key}="${value}"`).join()}}`;
 }
 
-function firing(alert: string, by: string, expected: readonly Labels[]): object {
+function firing(alert: string, by: string, expected: readonly Labels[], after = '6m'): object {
   return {
     expr: `count by (${by}) (ALERTS{alertname=~"KubernetesVault${alert}",alertstate="firing"})`,
-    eval_time: '6m',
+    eval_time: after,
     exp_samples: expected.map((labels) => ({ labels: braces(labels), value: 1 })),
   };
 }
 
 function showing(panel: string, value: number): object {
   const { expr = '0' } = dashboardExpressions().find(({ name }) => name === panel) ?? {};
-  return { expr, eval_time: '6m', exp_samples: [{ labels: '{}', value }] };
+  return { expr: `sum(${expr})`, eval_time: '6m', exp_samples: [{ labels: '{}', value }] };
 }
 
 async function evaluate(
@@ -119,7 +137,7 @@ async function evaluate(
   const series = clusters.flatMap(({ cluster, samples }) =>
     samples.map(({ name, labels, value }) => ({
       series: name + braces({ ...labels, cluster, namespace: 'kubernetes-vault' }),
-      values: `${value}x12`,
+      values: name.endsWith('_total') ? `0 ${value}x31` : `${value}x32`,
     })),
   );
   const tests = [{ interval: '30s', input_series: series, promql_expr_test: queries }];
@@ -172,9 +190,7 @@ test("an app's mistake goes to its team, and an outage does not", () => {
 });
 
 test("an alert fires for a running pod unless status shows only a notice, and names the namespace of an app's mistake", async () => {
-  const problems = runningPods().flatMap(({ messages }) =>
-    messages.flatMap(({ problem }) => problem ?? []),
-  );
+  const problems = MESSAGES.flatMap(({ problem }) => problem ?? []);
   const pod = {
     kind: 'no-sidecar',
     uid: 'u',
@@ -188,10 +204,8 @@ test("an alert fires for a running pod unless status shows only a notice, and na
   const running = await Promise.all(
     problems.map(async (problem, at) => {
       const findings: Findings = {
+        ...NO_FINDINGS,
         podsWithProblems: [{ pod, problems: [problem] }],
-        unchecked: 0,
-        notYetPolled: 0,
-        checkedAt: 0,
       };
       const monitor = { findings: () => findings, writers: () => undefined };
       const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
@@ -204,6 +218,7 @@ test("an alert fires for a running pod unless status shows only a notice, and na
   const alarming = running.filter(({ severity }) => severity !== 'notice');
   assert.ok(alarming.length > 20);
   await evaluate(running, [
+    showing('Pods with stale secrets, by reason', running.length),
     firing(
       'Secrets(Broken|AtRisk)',
       'cluster, reason',
@@ -218,4 +233,87 @@ test("an alert fires for a running pod unless status shows only a notice, and na
       ]),
     ],
   );
+});
+
+test('a rollout that status lists as a problem alerts, with the namespace if its team can fix it', async () => {
+  const workloads = await Promise.all(
+    MESSAGES.flatMap(({ workload }) => workload ?? []).map(async (workload, at) => ({
+      cluster: String(at),
+      samples: await scraped((metrics) =>
+        registerRolloutMetrics(metrics, { workloads: () => [workload] }),
+      ),
+      ...(listWorkloads([workload])[0] ?? assert.fail()).cause,
+    })),
+  );
+  const problems = workloads.filter(({ severity }) => severity === 'problem');
+  const ofApps = problems.filter(
+    ({ reason }) => !/^(refused|unguarded|halted|read-again|pod-not-running)$/.test(reason),
+  );
+  assert.ok(ofApps.length > 20);
+  await evaluate(workloads, [
+    showing('Workloads with rollouts, by state', workloads.length),
+    firing(
+      'WorkloadsOutdated',
+      'cluster',
+      problems.map(({ cluster }) => ({ cluster })),
+      '16m',
+    ),
+    firing(
+      'AppWorkloadsOutdated',
+      'cluster, reason, namespace, fixed_by',
+      ofApps.map(({ cluster, reason }) => ({
+        cluster,
+        reason,
+        namespace: 'shop',
+        fixed_by: 'app',
+      })),
+      '16m',
+    ),
+  ]);
+});
+
+test('a writer that status lists as missing is on the dashboard, and alerts', async () => {
+  const missing = await Promise.all(
+    MESSAGES.flatMap(({ writer }) => writer ?? []).map(async (writer, at) => {
+      const found = { writers: [writer], skipped: 0, failure: undefined };
+      const monitor = { findings: () => NO_FINDINGS, writers: () => found };
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const [listed] = listWriterStatuses(found, () => true, true).deployments;
+      assert.equal(listed?.state, 'missing');
+      return { cluster: String(at), samples, reason: listed.problems[0]?.reason ?? '' };
+    }),
+  );
+  await evaluate(missing, [
+    showing('Pods with stale secrets, by reason', missing.length),
+    firing(
+      'SecretsAtRisk',
+      'cluster, reason',
+      missing.map(({ cluster, reason }) => ({ cluster, reason })),
+    ),
+  ]);
+});
+
+test('an interception alerts only if it is suspected', async () => {
+  const reports = MESSAGES.flatMap(({ report }) => (report?.kind === 'interception' ? report : []));
+  const counted = await Promise.all(
+    reports.map(async (report) => ({
+      cluster: report.certainty,
+      samples: await scraped(({ delivery }) => metricsReporter(delivery, clock)(report)),
+    })),
+  );
+  await evaluate(counted, [firing('InterceptionSuspected', 'cluster', [{ cluster: 'suspected' }])]);
+});
+
+function isCompared({ report, problem, workload, writer }: Message): boolean {
+  if (report) return report.kind === 'interception' || podsAfter(report).length > 0;
+  return (problem ?? workload ?? writer) !== undefined;
+}
+
+test('every message is compared here, or excused with a reason', () => {
+  const others = SECTIONS.flatMap(({ title, messages }) =>
+    messages.filter((one) => !isCompared(one)).map(({ sample }) => `${title}: ${sample}`),
+  );
+  const unexcused = others.filter((one) => !EXCUSED.some(([pattern]) => pattern.test(one)));
+  const unused = EXCUSED.filter(([pattern]) => !others.some((one) => pattern.test(one)));
+  assert.deepEqual({ unexcused, unused }, { unexcused: [], unused: [] });
 });

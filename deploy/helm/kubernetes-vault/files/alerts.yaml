@@ -257,6 +257,20 @@ groups:
             `kubernetes-vault status` and the Events of the
             workloads say why, and what to do.
 
+      - alert: KubernetesVaultAppWorkloadsOutdated
+        expr: |
+          max by (cluster, namespace, reason) (
+            label_replace(max_over_time(kubernetesvault_app_outdated_workloads[3m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+        for: 15m
+        labels:
+          severity: warning
+          fixed_by: app
+        annotations:
+          summary: 'Workloads{{ with $labels.namespace }} in {{ . }}{{ end }} stay on an old version of a secret: {{ $value }} ({{ $labels.reason }})'
+          description: >-
+            Their rollout is stuck, was undone, or cannot start. The Events of the workloads say why, and what to do.
+
       - alert: KubernetesVaultCertificateExpiring
         expr: |
           (kubernetesvault_metrics_certificate_not_after_timestamp_seconds - time())

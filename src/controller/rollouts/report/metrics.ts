@@ -1,4 +1,6 @@
+import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
+import type { Progress } from '../decide/workload-status.ts';
 import type { RolloutController } from '../rollout-controller.ts';
 import { conditionsOf } from './conditions.ts';
 
@@ -8,6 +10,15 @@ import { conditionsOf } from './conditions.ts';
  */
 const STATES = ['current', 'waiting', 'rolling', 'stuck', 'outdated', 'unfollowed'] as const;
 
+/** These can come from the cluster, Vault or another team's secret. A pod that waits for a secret has an alert of its own. */
+const PLATFORM_REASONS: readonly Extract<Progress, { reason: string }>['reason'][] = [
+  'halted',
+  'pod-not-running',
+  'read-again',
+  'refused',
+  'unguarded',
+];
+
 /**
  * Counts the workloads by rollout state at each scrape. A workload with several conditions counts only under the first.
  * Only the leading controller exports samples.
@@ -16,15 +27,24 @@ export function registerRolloutMetrics(
   metrics: Pick<Metrics, 'rollouts' | 'onScrape'>,
   rollouts: Pick<RolloutController, 'workloads'>,
 ): void {
-  const gauge = metrics.rollouts.workloads;
+  const { workloads: gauge, appMistakes } = metrics.rollouts;
   metrics.onScrape(() => {
     const workloads = rollouts.workloads();
     gauge.reset();
+    appMistakes.reset();
     if (workloads === undefined) return;
     const byState = Map.groupBy(
       workloads,
       (workload) => conditionsOf(workload)[0]?.state ?? 'current',
     );
     for (const state of STATES) gauge.set({ state }, byState.get(state)?.length ?? 0);
+    const labelOf = namespaceLabeler();
+    const oldestFirst = workloads.toSorted((a, b) => a.lastTransitionAt - b.lastTransitionAt);
+    for (const { owner, status } of oldestFirst) {
+      const { progress } = status;
+      const needsHelp = progress.state === 'stuck' || progress.state === 'outdated';
+      if (needsHelp && !PLATFORM_REASONS.includes(progress.reason))
+        appMistakes.inc({ reason: progress.reason, app_namespace: labelOf(owner.namespace) });
+    }
   });
 }

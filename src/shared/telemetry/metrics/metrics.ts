@@ -235,6 +235,11 @@ function rolloutMetrics() {
       'Workloads with vault-on-change: rollout. current: up to date; waiting or rolling: being updated; stuck: the rollout has stalled; outdated: no rollout can start; unfollowed: a change would not start a rollout',
       ['state'],
     ),
+    appMistakes: gauge(
+      'app_outdated_workloads',
+      "Workloads whose rollout is stuck or cannot start, for a reason that the app's team can fix",
+      ['reason', 'app_namespace'],
+    ),
   };
 }
 
