@@ -41,7 +41,7 @@ function ofKubernetes(name: string, takes: string, how: Partial<GoSource> = {}):
 }
 
 /** A newer version of a program, for `make e2e-newer`. Its variable has a prefix: `NEWER_KUBELET`. */
-function ofNewerCluster(name: string, takes = 'a minute or two after kube-apiserver'): Server {
+function ofNewerCluster(name: string, takes = 'a few minutes after kube-apiserver'): Server {
   const server = ofKubernetes(name, takes, { folder: 'kubernetes-newer', isUnoptimized: true });
   return { ...server, env: `NEWER_${server.env}` };
 }
@@ -281,7 +281,7 @@ export const servers = {
   'older-kube-proxy': ofOlderCluster('kube-proxy', 'kubernetes-node'),
   'older-kubectl': ofOlderCluster('kubectl', 'kubernetes-client'),
   'older-helm': ofOlderCluster('helm', 'kubernetes-helm'),
-  'newer-kube-apiserver': ofNewerCluster('kube-apiserver', 'about 6 minutes the first time'),
+  'newer-kube-apiserver': ofNewerCluster('kube-apiserver', 'about 10 minutes the first time'),
   'newer-kube-controller-manager': ofNewerCluster('kube-controller-manager'),
   'newer-kube-scheduler': ofNewerCluster('kube-scheduler'),
   'newer-kubelet': ofNewerCluster('kubelet'),
