@@ -14,19 +14,17 @@ import {
 
 type Reason = WaitReason | IneligibleReason | FailureReason;
 
-export type WaitCause = {
-  readonly reason: Reason;
-  readonly isStuck: boolean;
-} & /** The controllers will not serve the pod as it is. */
-(
+export type WaitCause = { readonly reason: Reason; readonly isStuck: boolean } & Evidence;
+
+type Evidence =
+  /** The controllers will not serve the pod as it is. */
   | { readonly kind: 'refused'; readonly ineligible: Ineligible }
   /** The controllers have run into a problem with the delivery. */
   | { readonly kind: 'delayed'; readonly problem: DelayReason }
   /** The init container has reported a problem, and has exited or keeps trying. */
   | { readonly kind: 'failed'; readonly failure: Failure }
   /** No problem is known. */
-  | { readonly kind: 'starting' }
-);
+  | { readonly kind: 'starting' };
 
 /** After this long, what is normal while a pod starts is a problem. */
 const NORMAL_FOR_MS = 120_000;
