@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { messageFor } from '../../test/support/messages.ts';
-import { readyControllers } from '../support/controllers.ts';
+import { scrapeControllers } from '../support/controllers.ts';
 import { imageOf } from '../support/images.ts';
 import { annotatedPod, app, healed, STUCK } from '../support/missed-pods.ts';
-import { type PodSeen, readyPods } from '../support/pods.ts';
+import { readyPods } from '../support/pods.ts';
 import type { Team } from './team.ts';
 
 /** Creates workloads before the chart is installed. */
@@ -39,9 +39,7 @@ export function healing(team: Team): void {
   });
 
   test('the metric counts each replaced pod', async () => {
-    const scrape = ({ status }: PodSeen) =>
-      fetch(`http://${status.podIP}:9102/metrics`).then((response) => response.text());
-    const texts = await Promise.all((await readyControllers(3)).map(scrape));
+    const texts = await scrapeControllers();
     const counts = texts.map((text) =>
       Number(/^kubernetesvault_missed_pods_replaced_total (\d+)/m.exec(text)?.[1] ?? 0),
     );

@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { parse } from 'yaml';
 import { blocksIn } from '../../test/support/docs/markdown.ts';
+import { scrapeControllers } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
+import { podsOf } from '../support/pods.ts';
 import { passage } from '../support/reader.ts';
 import { environmentOf, guide, IDLE_APP } from '../support/shop.ts';
 import { Team } from './team.ts';
@@ -68,5 +70,20 @@ export function promotion(staging: Team): void {
     const users = await staging.developer.typed(`kubernetes-vault uses ${staging.folder}/db`);
     assert.match(users, /Deployment\/web .* by a rollout .* 2$/m);
     assert.equal(await production.hasEvent('web', /^Vault/), false);
+  });
+
+  test("a pod that crashes in Init on a missing secret counts as its own team's mistake", async () => {
+    staging.developer.writes('web.yaml', MANIFEST.replace('./db', './absent'));
+    await staging.developer.typed('kubectl apply -f web.yaml');
+    await eventually('the init container has been restarted', async () =>
+      (await podsOf('staging', 'app=web')).some(
+        ({ status }) => status.initContainerStatuses?.[0]?.restartCount,
+      ),
+    );
+    const stuck =
+      /^kubernetesvault_pods_stuck\{(?=.*"secret-missing")(?=.*fixed_by="app")(?=.*"staging").* 1$/m;
+    await eventually('the metric has the namespace', async () =>
+      stuck.test((await scrapeControllers()).join('')),
+    );
   });
 }

@@ -43,3 +43,10 @@ export async function killLeader(meanwhile?: () => Promise<void>): Promise<void>
   if (meanwhile) await kill(...container, 'SIGSTOP').then(meanwhile);
   await kill(...container, 'SIGKILL');
 }
+
+/** The metrics of each of the three controllers. */
+export async function scrapeControllers(): Promise<string[]> {
+  const scrape = async ({ status }: PodSeen) =>
+    (await fetch(`http://${status.podIP}:9102/metrics`)).text();
+  return await Promise.all((await readyControllers(3)).map(scrape));
+}
