@@ -5,7 +5,7 @@
  */
 
 import { formatTime } from '../base/duration.ts';
-import { type Explanation, inSentences, quoted } from '../base/explanation.ts';
+import { asHeadline, capitalized, type Explanation, quoted } from '../base/explanation.ts';
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { A_REAL_SECRET } from './from-vault.ts';
@@ -201,8 +201,11 @@ export const PROBE_WARNING_PREFIX = 'kubernetes-vault: ';
 /** The kubelet counts a probe with this HTTP status as successful, but records the response body in a Warning Event. */
 export const PROBE_WARNING_STATUS = 300;
 
+/** Only the leader's Event adds whom to ask, so that no pod has to load the rules for that. */
 export function encodeProbeWarning(problems: readonly SecretProblem[]): string {
-  const lines = problems.map(describeProblem).map(inSentences);
+  const lines = problems
+    .map(describeProblem)
+    .map(({ message, remedy }) => `${asHeadline(message)}. ${capitalized(String(remedy))}.`);
   return `${PROBE_WARNING_PREFIX}${lines.join('\n')}`;
 }
 
