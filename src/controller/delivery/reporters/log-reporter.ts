@@ -6,7 +6,7 @@ import { isNormalAtStart } from '../eligibility.ts';
 import { explainDelay } from '../explain/delays.ts';
 import { explain } from '../explain/explain.ts';
 import { qualifiedName } from '../role.ts';
-import type { DeliveryReport, PodRef } from './delivery-report.ts';
+import { type DeliveryReport, type PodRef, waitReasonOf } from './delivery-report.ts';
 
 export function logDeliveryReport(
   logger: Logger,
@@ -32,6 +32,8 @@ function logPodReport(
       if (isNormalAtStart(report.reason)) return logger.debug(fields, explain(report).message);
       return warn(logger, fields, explain(report, setup));
     case 'waiting':
+      if (waitReasonOf(report.reason) === 'busy')
+        return logger.info(fields, explain(report).message);
       return warn(logger, { ...fields, reason: report.reason.kind }, explain(report, setup));
     case 'minted':
       // Vault's audit log names a pod only by its address, unless `vault.secretIdMetadata` is set.

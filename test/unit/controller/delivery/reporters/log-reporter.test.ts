@@ -117,3 +117,8 @@ test("the log line of a mint has the pod's address, by which Vault's audit log k
   await rig.mints(pod);
   assert.match(String(logged(...rig.reports('minted'))[0]?.['ips']), /^\d+\.\d+\.\d+\.\d+$/);
 });
+
+test('a pod that is busy with its login is no reason for a warning', async () => {
+  const rig = await answered('busy');
+  assert.partialDeepStrictEqual(logged(...rig.reports('waiting')), [{ level: 'info' }]);
+});
