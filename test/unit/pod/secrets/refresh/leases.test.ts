@@ -12,7 +12,10 @@ for (const [whose, uses, json] of [
   test(`the check for a revocation spends no use of ${whose} token, if its uses are limited`, async () => {
     const vault = new ModelVault(virtualClock());
     const access = { vault: vault.client, login: { ...vault.logIn(), uses }, role: 'shop' };
-    const answer = { json } as Partial<SecretAnswer> as SecretAnswer;
+    const answer = {
+      json,
+      request: { path: 'database/creds/shop', query: '', args: undefined },
+    } as Partial<SecretAnswer> as SecretAnswer;
     assert.deepEqual([await isLeaseRevoked(access, answer), vault.requests], [false, []]);
   });
 }
