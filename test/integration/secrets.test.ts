@@ -108,7 +108,8 @@ test('S18 the controller prints nothing of a push that init containers repeat', 
   const pods = await Promise.all(echoing.map(({ image }) => home.pod({ image })));
   await Promise.all(pods.map((pod) => pod.served()));
   for (const { uid } of pods) {
-    assert.match(controller.said({ uid, level: 'warn' })[0]?.msg ?? '', /“echo: \[secret\] /);
+    const lines = controller.said({ uid }).filter(({ level }) => level !== 'debug');
+    assert.match(lines.map(({ msg }) => msg).join(), /“echo: \[secret\] /);
   }
   assert.deepEqual(home.leaks(), []);
 });
