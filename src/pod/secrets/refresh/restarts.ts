@@ -45,6 +45,8 @@ interface AppContainer extends RestartableContainer {
   readonly probeApp: AppProbe;
   /** When its last liveness probe arrived. */
   probedAt: number;
+  /** If a dead secret held the app back until the last change, when that began. Otherwise Infinity. */
+  heldBackSince: number;
   /** Set while the container runs with old secrets and its probes have not started to fail. */
   pendingRestart?: PendingRestart | undefined;
   /** The container's liveness probes fail until this time. */
@@ -82,6 +84,7 @@ export class Restarts {
         failsUntil: Number.NEGATIVE_INFINITY,
         failuresLeft: 0,
         probedAt: Number.NEGATIVE_INFINITY,
+        heldBackSince: Number.POSITIVE_INFINITY,
       };
     });
     this.#folder = folder;
@@ -114,9 +117,9 @@ export class Restarts {
     const now = clock.now();
     const jitter = random();
     for (const container of containers) {
-      if (this.#isHeldBack(container)) {
-        container.pendingRestart = undefined;
-        this.#removeMarker(container.name);
+      container.heldBackSince = this.#heldBackSince();
+      if (this.#hasStopped(container)) {
+        this.#cancelRestart(container);
         continue;
       }
       // The old secret should work until the kubelet has seen enough failures, and the app has shut down.
@@ -144,15 +147,27 @@ export class Restarts {
     const now = this.#deps.clock.now();
     if (now - this.#kubelet.until > MAX_KUBELET_GAP_MS) this.#kubelet.from = now;
     this.#kubelet.until = now;
+    for (const container of this.#containers)
+      if (container.pendingRestart && this.#hasStopped(container)) this.#cancelRestart(container);
+  }
+
+  #cancelRestart(container: AppContainer): void {
+    const { name } = container;
+    const message =
+      'the container needs no restart, because it has stopped and starts with the new secrets';
+    this.#deps.log.info({ container: name }, message);
+    container.pendingRestart = undefined;
+    this.#removeMarker(name);
   }
 
   /**
    * Whether the container has stopped, and can only start with the new secrets. That shows in a working kubelet which
    * leaves out two of its probes. In doubt the answer is no, because a needless restart is better than a dead secret.
    */
-  #isHeldBack({ hasProbeTimes, probedAt, startMs, periodMs, timeoutMs }: AppContainer): boolean {
+  #hasStopped(container: AppContainer): boolean {
+    const { heldBackSince, hasProbeTimes, probedAt, startMs, periodMs, timeoutMs } = container;
     // A container gets no liveness probes while it starts, and slow startup probes can stretch that time.
-    const startedBy = this.#heldBackSince() + 2 * startMs;
+    const startedBy = heldBackSince + 2 * startMs;
     const silentMs = this.#kubelet.until - Math.max(this.#kubelet.from, startedBy, probedAt);
     return hasProbeTimes && silentMs > 2 * periodMs + timeoutMs;
   }
@@ -170,6 +185,7 @@ export class Restarts {
     const now = this.#deps.clock.now();
     const container = this.#containers.find((candidate) => candidate.name === name);
     if (container === undefined) return 'RESTART_CONTAINERS has no such container';
+    this.recordKubelet();
     container.probedAt = now;
     // The failures start with the first probe after the due time, because the kubelet sends no liveness probes while
     // the app is starting. A request from another client can only start a restart that is due anyway.

@@ -253,3 +253,13 @@ for (const [why, options, readinessProbes, count] of [
     assert.equal((await restartsUntil(restarts, 200)).length, count);
   });
 }
+
+test('after a short hold, an app is not restarted if its probes stay away until it has started', async () => {
+  const { sidecar, restartsUntil, clock } = rig({ heldBackSince: 0 });
+  const restarts = sidecar();
+  for (const second of [0, 10, 20]) clock.callAt(second * 1_000, () => restarts.recordKubelet());
+  clock.advance(5_000);
+  restarts.schedule(0, ['A']);
+  clock.advance(25_000);
+  assert.deepEqual(await restartsUntil(restarts, 200), []);
+});
