@@ -63,6 +63,7 @@ const MISTAKES: Readonly<
   'lease-quota': [{ path: creds }],
   'rate-limit': [{ path }],
   'engine-error': [{ path: creds }],
+  'engine-timeout': [{ path: creds }],
   'no-answer': [{ path }],
   'port-in-use': [{}],
   'value-too-large': [{ name }],

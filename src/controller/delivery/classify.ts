@@ -76,6 +76,7 @@ const APP_REASONS: readonly Reason[] = [
 /** A pod answers a push with `write-failed` for any problem with a secret, so only these details tell an outage from a mistake. */
 const OUTAGES: readonly MistakeKind[] = [
   'engine-error',
+  'engine-timeout',
   'lease-quota',
   'no-answer',
   'no-controller',

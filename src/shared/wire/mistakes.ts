@@ -119,6 +119,10 @@ const WORDINGS = {
     'failing with an error in Vault',
     "read the error in the init container's log, and check the system behind the engine, such as its database",
   ),
+  'engine-timeout': pathIs(
+    'taking Vault too long',
+    'check that Vault can reach the system behind the engine, such as its database, and that neither hangs',
+  ),
   'no-answer': pathIs(
     'unavailable, because Vault does not serve the pod',
     'check Vault, and the network between it and the pod',

@@ -183,7 +183,7 @@ test("an app's mistake goes to its team, and an outage does not", () => {
   ]);
   assert.deepEqual(
     teamsOf(
-      /^(vault-un|no-answer|not-listening|mount-missing|engine-error|rate-limit|lease-quota|no-controller)/,
+      /^(vault-un|no-answer|not-listening|mount-missing|engine-error|engine-timeout|rate-limit|lease-quota|no-controller)/,
     ),
     ['platform'],
   );

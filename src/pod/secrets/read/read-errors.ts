@@ -94,13 +94,20 @@ export function explainReadError(
   }
   if (isOverLeaseQuota(error))
     return new InitError('secret-rejected', diagnose({ kind: 'lease-quota', path }));
-  return new InitError('vault-unavailable', explainOutage(error, path));
+  return new InitError('vault-unavailable', explainOutage(error, path, engine));
 }
 
-function explainOutage(error: VaultError, path: string): Diagnosis {
+/** Vault has answered the lookup of the engine, and any engine but KV may be waiting for another system. */
+export function explainSlowEngine(path: string, engine: Engine | undefined): Diagnosis | undefined {
+  return engine && !engine.kvVersion ? diagnose({ kind: 'engine-timeout', path }) : undefined;
+}
+
+function explainOutage(error: VaultError, path: string, engine: Engine | undefined): Diagnosis {
   const { kind, detail, cause } = error;
   if (saysSealed(detail)) return { text: 'Vault is sealed: unseal it' };
   const { problem, detail: step } = failedConnection(cause);
+  const slowEngine = problem === 'response-timeout' && explainSlowEngine(path, engine);
+  if (slowEngine) return slowEngine;
   if (isTimeout(problem)) {
     const advice = timeoutRemedy(problem, 'the pod', 'Vault');
     return { text: `Vault did not deliver ${sanitize(path)}: ${step}; ${advice}`, cause: problem };

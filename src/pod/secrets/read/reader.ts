@@ -8,6 +8,7 @@ import {
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
+import { EXCHANGE_BUDGET_MS } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { RetryDeps } from '../../base/retry.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
@@ -16,7 +17,13 @@ import { isRotationPending, kvVersionOf, type SecretAnswer } from './answer.ts';
 import { type Engine, isReservedInKvV2, pathsToRead } from './engine.ts';
 import { type KeptVersions, readKeptVersion } from './kept-versions.ts';
 import { Mounts } from './mounts.ts';
-import { didYouMean, EngineChangedError, engineMismatch, explainReadError } from './read-errors.ts';
+import {
+  didYouMean,
+  EngineChangedError,
+  engineMismatch,
+  explainReadError,
+  explainSlowEngine,
+} from './read-errors.ts';
 import {
   type RequestedSecret,
   requestKey,
@@ -32,6 +39,8 @@ const RETRY_BACKOFF = { baseMs: 100, capMs: 2_000 };
 const STANDBY_LAG_MS = 2_000;
 /** An engine that fails for this long is reported, although the request is still retried. */
 const ENGINE_GRACE_MS = 2_000;
+/** The same for an engine that doesn't answer. The controller is then still waiting for the answer to its push. */
+const SLOW_ENGINE_MS = EXCHANGE_BUDGET_MS / 2;
 /** While a secret has yet to be written, its engine is looked up again only this often. */
 const MOUNT_RECHECK_MS = 60_000;
 
@@ -77,8 +86,12 @@ export class SecretReader {
     let giveUpAt = Number.POSITIVE_INFINITY;
     let reportAt = clock.now() + ENGINE_GRACE_MS;
     for (let failures = 1; ; failures += 1) {
+      const cancelReport = clock.callAt(clock.now() + SLOW_ENGINE_MS, () =>
+        this.#reportSlowEngine(request),
+      );
       try {
-        const answer = await this.read(requested, deadlineAt && deadlineAt - clock.now());
+        const timeoutMs = deadlineAt && deadlineAt - clock.now();
+        const answer = await this.read(requested, timeoutMs).finally(cancelReport);
         this.answers.set(requestKey(request), answer);
         this.onLoad?.(answer);
         this.#loggedErrors.delete(request.path);
@@ -107,6 +120,13 @@ export class SecretReader {
         await pause(clock, delay);
       }
     }
+  }
+
+  #reportSlowEngine({ path }: SecretRequest): void {
+    const diagnosis = explainSlowEngine(path, this.mounts.cached(path));
+    if (diagnosis === undefined) return;
+    this.warnOnce(path, diagnosis.text);
+    this.access.reportWait?.(diagnosis);
   }
 
   #logError({ path }: SecretRequest, error: VaultError, reason: string): void {

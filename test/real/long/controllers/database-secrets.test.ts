@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { test } from 'node:test';
 import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
 import { appRoleOn } from '../../../support/init/app-role.ts';
@@ -183,35 +185,58 @@ test('a variable is announced with the max TTL of its lease, and the lease keeps
   assert.ok(data.ttl <= 3_600, `${data.ttl}`);
 });
 
+function connect(name: string, to: string) {
+  return vault.request('POST', `database/config/${name}`, {
+    plugin_name: 'postgresql-database-plugin',
+    allowed_roles: ['*'],
+    verify_connection: false,
+    connection_url: `postgresql://${to}/postgres?sslmode=disable`,
+  });
+}
+
+async function podOfDatabase(name: string, at: string) {
+  await connect(name, at);
+  await vault.request('POST', `database/roles/${name}`, {
+    db_name: name,
+    creation_statements: [CREATE],
+  });
+  const environment = {
+    VAULT_ROLE_ID: approle.roleId('shop'),
+    VAULT_SECRETS: `db.json = database/creds/${name}`,
+  };
+  return await InitContainer.listening({ environment });
+}
+
+async function mistakesOf(container: InitContainer) {
+  const reply = await container.push(await approle.push('shop'));
+  return reply.kind === 'answered' && reply.diagnosis?.mistakes;
+}
+
+test('a new pod names the path of a database that hangs', async (t) => {
+  const silent = createServer((socket) => t.after(() => socket.destroy()));
+  t.after(() => silent.close());
+  const port = await freePort('127.0.0.1');
+  await once(silent.listen(port, '127.0.0.1'), 'listening');
+  await using container = await podOfDatabase('silent', `admin:hunter2@127.0.0.1:${port}`);
+  assert.deepEqual(await mistakesOf(container), [
+    { kind: 'engine-timeout', path: 'database/creds/silent' },
+  ]);
+});
+
 for (const [name, login, port, words] of [
   ['down', 'admin:hunter2', undefined, /connection refused/],
   ['wrong', 'admin:hunter2', database.port, /password authentication failed/],
   ['malformed', 'admin:hunter2/x', database.port, /cannot parse/],
 ] as const) {
   test(`a new pod reports the engine's error at once, and starts after the repair (${name})`, async () => {
-    const connect = (to: string) =>
-      vault.request('POST', `database/config/${name}`, {
-        plugin_name: 'postgresql-database-plugin',
-        allowed_roles: ['*'],
-        verify_connection: false,
-        connection_url: `postgresql://${to}/postgres?sslmode=disable`,
-      });
-    await connect(`${login}@127.0.0.1:${port ?? (await freePort('127.0.0.1'))}`);
-    await vault.request('POST', `database/roles/${name}`, {
-      db_name: name,
-      creation_statements: [CREATE],
-    });
-    const path = `database/creds/${name}`;
-    const environment = {
-      VAULT_ROLE_ID: approle.roleId('shop'),
-      VAULT_SECRETS: `db.json = ${path}`,
-    };
-    await using container = await InitContainer.listening({ environment });
-    const reply = await container.push(await approle.push('shop'));
-    assert.deepEqual(reply.kind === 'answered' && reply.diagnosis?.mistakes, [
-      { kind: 'engine-error', path },
+    await using container = await podOfDatabase(
+      name,
+      `${login}@127.0.0.1:${port ?? (await freePort('127.0.0.1'))}`,
+    );
+    assert.deepEqual(await mistakesOf(container), [
+      { kind: 'engine-error', path: `database/creds/${name}` },
     ]);
-    await connect(`admin:${database.admin.password}@127.0.0.1:${database.port}`);
+    await connect(name, `admin:${database.admin.password}@127.0.0.1:${database.port}`);
     assert.equal(await container.ended(), 0);
     assert.match(container.printed, words);
     assert.doesNotMatch(container.printed, /hunter2/);
