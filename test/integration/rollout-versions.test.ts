@@ -181,6 +181,8 @@ test("a revoked lease shows with setup's policy, though the report has no lease 
       const pod = decodePodWithTokenClaim(json) ?? assert.fail();
       findings.push(...(await examinePodLeases(leader, settings, { pod, json })));
     }
+    for (const { result, reason } of findings.slice(1))
+      if (result === 'ok') assert.match(reason, /the database .* is not checked/);
     return findings.map(({ result }) => result).join(' ');
   };
   assert.equal(await resultsWith(), 'warning skipped skipped');

@@ -1,10 +1,11 @@
-/** Rollouts and healing together, on a Deployment with leases that has one trouble after another. */
+/** Rollouts and healing together, on a workload with leases that has one trouble after another. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { pick, seededRandom } from '../support/seeded-random.ts';
 import { forEachSeed } from './seeds.ts';
 
+const KINDS = ['Deployment', 'StatefulSet', 'Deployment', 'DaemonSet'];
 const LIFE = 3_600;
 /** How long after a revocation or an outage the pods may take to be replaced, and the leader to report a dead lease. */
 const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
@@ -15,12 +16,16 @@ test('in a storm, no pod that could be replaced outlives its lease, and no dead 
     const any = <T>(items: readonly T[]) => pick(items, random());
     const world = new RolloutWorld(60, { heals: true });
     const { kv } = world;
+    const kind = KINDS[seed % KINDS.length] ?? assert.fail();
     const web = world.add({
+      kind,
       leaseSeconds: LIFE,
       replicas: any([1, 2, 4]),
       probesDatabase: any([true, false]),
     });
     await world.passes(100);
+    const pause =
+      kind === 'Deployment' ? { paused: true } : { updateStrategy: { type: 'OnDelete' } };
     const story: string[] = [];
     const troubles = Object.entries({
       'a broken release': () => web.deploy(`broken-${story.length}`),
@@ -29,7 +34,7 @@ test('in a storm, no pod that could be replaced outlives its lease, and no dead 
       'a good value': () => kv.put(API, `good-${story.length}`),
       'an undo': () => web.history.length > 0 && web.undo(),
       'a pause begins or ends': () =>
-        Object.assign(web.spec, { spec: web.spec.spec ? undefined : { paused: true } }),
+        Object.assign(web.spec, { spec: web.spec.spec ? undefined : pause }),
       'the nodes fill up': () => Object.assign(web, { room: web.spec.replicas }),
       'the nodes have room': () => Object.assign(web, { room: Infinity }),
       'one revocation': () => kv.leases.delete(any(web.pods).name),
@@ -52,7 +57,14 @@ test('in a storm, no pod that could be replaced outlives its lease, and no dead 
         const isCrowdedOut =
           web.pods.some(({ state }) => state === 'pending') &&
           web.pods.some(({ state }) => state === 'crashing');
-        if (kv.isDown || kv.isDatabaseDown || isCrowdedOut) excusedAt = second;
+        // Only a Deployment recreates a pod with its own template, rather than one that differs or fails.
+        const wouldDiffer =
+          kind !== 'Deployment' &&
+          web.pods.some(
+            ({ template, state }) =>
+              state === 'crashing' || template.release !== web.template.release,
+          );
+        if (kv.isDown || kv.isDatabaseDown || isCrowdedOut || wouldDiffer) excusedAt = second;
         if (kv.isDown) blindAt = second;
         story.push(...world.events().map((event) => `  ${second}: ${event.slice(0, 160)}`));
         for (const pod of web.pods.filter((one) => one.init && !kv.hasLease(one.name))) {

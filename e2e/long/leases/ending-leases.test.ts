@@ -4,7 +4,8 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventsIn } from '../../support/events.ts';
-import { kubectl } from '../../support/kubectl.ts';
+import { eventually } from '../../support/eventually.ts';
+import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
@@ -30,6 +31,7 @@ import {
 import { REPLICAS } from '../../support/rotation/settings.ts';
 import { environmentOf, existingVault, guide, SHOP, uninstall } from '../../support/shop.ts';
 
+const BUDGETED = appWithLease('budgeted');
 const PAUSED = appWithLease('paused');
 const RECREATED: App = { ...appWithLease('recreated'), spec: { strategy: { type: 'Recreate' } } };
 const STATEFUL: App = { ...appWithLease('stateful'), kind: 'StatefulSet', readinessPath: '/' };
@@ -47,7 +49,7 @@ describe('two replicas with a database user each', {
 }, () => {
   before(
     diagnosed(async () => {
-      const apps = [CRASHING, PAUSED, RECREATED, REVOKED, STATEFUL, UNDONE, WEB];
+      const apps = [BUDGETED, CRASHING, PAUSED, RECREATED, REVOKED, STATEFUL, UNDONE, WEB];
       vault = await existingVault(reader);
       rig = await RotationRig.start(
         reader,
@@ -86,6 +88,35 @@ describe('two replicas with a database user each', {
     outlivesUsers(t, rig, PAUSED, 1, () => pause(PAUSED)));
 
   test('fail no request with the strategy Recreate', (t) => outlivesUsers(t, rig, RECREATED, 1));
+
+  test("are left alone behind a disruption budget, and the warning's command replaces one", async () => {
+    const { name } = BUDGETED;
+    const spec = { minAvailable: REPLICAS, selector: { matchLabels: { app: name } } };
+    await applyObjects({
+      apiVersion: 'policy/v1',
+      kind: 'PodDisruptionBudget',
+      metadata: { name, namespace: 'shop' },
+      spec,
+    });
+    const lifetime = 2 * rig.pace.leaseSeconds;
+    await rig.setLifetime(BUDGETED, lifetime);
+    await using load = await rig.serve(BUDGETED);
+    await pause(BUDGETED);
+    const advised = async () =>
+      /PodDisruptionBudget .* run: (kubectl .*)/.exec(
+        (await eventsIn('shop', 'reason=VaultSecretStale')).join('\n'),
+      )?.[1];
+    const command = await eventually(
+      'a warning names the budget',
+      advised,
+      lifetime * 1_000,
+      1_000,
+    );
+    assert.equal(load.users().length, REPLICAS);
+    await reader.typed(command);
+    await eventually('a new user answers', async () => load.users().length > REPLICAS);
+    await rig.remove(BUDGETED);
+  });
 
   test('keep a wrong value undone when their users are rotated', async (t) => {
     const [secret, key] = ['secret/apps/shop/api', 'pod.boostport.com/vault-env'];
