@@ -177,7 +177,7 @@ for (const [title, [spec, trouble, advice]] of Object.entries(HARMFUL)) {
   });
 }
 
-test('a replacement that gets no node, no quota or no user costs one pod, whoever leads', async () => {
+test('a replacement that gets no node, no quota or no user costs one pod, even across leaders', async () => {
   for (const trouble of [{ hasNoNode: true }, { isOverQuota: true }, undefined]) {
     const { world, web, kv } = await aLeasedWorkload({ replicas: 4, ...PAUSED });
     Object.assign(web, trouble);
@@ -245,6 +245,16 @@ test('after vault-refresh-at, the replacement for a revoked lease starts within 
     await world.passes(15);
     const started = [...world.patches, ...world.deleted.map(({ name }) => name)];
     assert.deepEqual(started, [spec === PAUSED ? 'web-2' : 'shop/web']);
+  }
+});
+
+test("a pod with vault-role is replaced after a revocation, unless the controllers' Vault may not be its own", async () => {
+  const rollouts = { 'https://vault.test/': 1, 'https://other.test': 0, '$(ADDRESS)': 0 };
+  for (const [logsInAt, count] of Object.entries(rollouts)) {
+    const { world, kv } = await aLeasedWorkload({ logsInAt });
+    kv.leases.clear();
+    await world.passes(120);
+    assert.equal(world.patches.length, count, logsInAt);
   }
 });
 

@@ -244,11 +244,15 @@ function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: numbe
   };
 }
 
+function expiringNames({ token }: PodWithoutSidecar): string {
+  return listNames(fitNames(token.expiring ?? [], MAX_NAMES_BYTES));
+}
+
 function revokedLease(
   pod: PodWithoutSidecar,
   { noticedAt, remedy, isExpected }: Replacement,
 ): PodProblem {
-  const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
+  const names = expiringNames(pod);
   return {
     reason: 'revoked',
     impact: 'broken',
@@ -270,7 +274,7 @@ function expiringSecret(
   if (lifetimeMs === Infinity) return [];
   const expiresAt = pod.deliveredAt + lifetimeMs;
   const date = formatTime(expiresAt);
-  const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
+  const names = expiringNames(pod);
   const verb = expiresAt <= now ? 'expired' : 'expires';
   const why = pod.usesRollouts
     ? 'no rollout has replaced the pod yet'

@@ -1,7 +1,10 @@
+import { bounded } from '../../shared/base/bounded.ts';
 import type { Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
+import { pinnedVaultUrl } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { PodSpec } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { namespacePath } from '../../shared/wire/vault-address.ts';
@@ -12,7 +15,7 @@ import {
 } from '../../shared/wire/versions.ts';
 
 export interface GrantSettings extends Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'> {
-  readonly vault: Pick<ControllerSettings['vault'], 'namespace'>;
+  readonly vault: Pick<ControllerSettings['vault'], 'namespace' | 'url'>;
 }
 
 export interface GrantedVersion extends SecretVersion {
@@ -26,6 +29,17 @@ export interface GrantedLease {
   /** The Vault path that lists the lease, such as `sys/leases/lookup/database/creds/web/`. */
   readonly listPath: string;
   readonly digest: string;
+}
+
+export interface LeaseHolder {
+  readonly versionReport: VersionReport | undefined;
+  /** Where a pod with `vault-role` has logged in, or '' if that is unknown. Other pods use the controllers' Vault. */
+  readonly ownVaultUrl: string | undefined;
+}
+
+export function ownVaultUrlOf(facts: PodFacts, spec: PodSpec | undefined): string | undefined {
+  if (facts.vaultRole === undefined) return undefined;
+  return bounded(pinnedVaultUrl(facts.initContainer, spec)?.href ?? '');
 }
 
 /** Matches a path with an empty, `.` or `..` segment, which could lead outside of a granted prefix. */
@@ -53,16 +67,14 @@ export function grantedVersions(
   });
 }
 
-/**
- * The same for the pod's leases. Each cluster of Vault lists only its own leases, and only a pod that has unwrapped the
- * controllers' secret_id is known to use theirs.
- */
+/** The same for the pod's leases. Each cluster of Vault lists only its own, so the pod must use that of the controllers. */
 export function grantedLeases(
   settings: GrantSettings,
-  { namespace, vaultRole }: Pick<PodFacts, 'namespace' | 'vaultRole'>,
-  report: VersionReport | undefined,
+  namespace: string,
+  { versionReport: report, ownVaultUrl }: LeaseHolder,
 ): GrantedLease[] {
-  if (report?.leaseMarks === undefined || vaultRole !== undefined) return [];
+  const isSameVault = ownVaultUrl === undefined || ownVaultUrl === settings.vault.url.href;
+  if (report?.leaseMarks === undefined || !isSameVault) return [];
   const prefix = relativeVaultNamespace(settings.vault.namespace ?? '', report.vaultNamespace);
   if (prefix === undefined) return [];
   const granted = grantedPaths(settings, namespace);

@@ -14,7 +14,7 @@ export function isLeaseListPath(path: string): boolean {
 }
 
 /**
- * Returns the digests of the leases. Whoever knows a lease's ID can end the lease, so the IDs go no further.
+ * Returns the digests of the leases. A lease's ID is enough to end the lease, so the IDs go no further.
  * @throws VaultError; the signal's reason
  */
 export async function listLeases(

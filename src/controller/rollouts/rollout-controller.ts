@@ -53,7 +53,7 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
       grantedVersions: pod.versionReport
         ? grantedVersions(settings, namespace, pod.versionReport)
         : [],
-      grantedLeases: grantedLeases(settings, facts, pod.versionReport),
+      grantedLeases: grantedLeases(settings, namespace, pod),
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });
     this.work?.markPodsChanged();

@@ -29,11 +29,16 @@ import {
   parseVersions,
 } from '../../shared/wire/versions.ts';
 import type { PodWithTokenClaim } from '../tokens/claim.ts';
-import type { GrantedLease, GrantedVersion } from './granted-paths.ts';
+import {
+  type GrantedLease,
+  type GrantedVersion,
+  type LeaseHolder,
+  ownVaultUrlOf,
+} from './granted-paths.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
 /** Times are in milliseconds since the Unix epoch, unless noted otherwise. */
-export interface RolloutPod {
+export interface RolloutPod extends LeaseHolder {
   readonly uid: string;
   readonly name: string;
   readonly owner: Owner;
@@ -159,6 +164,7 @@ export function decodeRolloutPod(
     // for replacement, so the pod's creation time is the lower limit.
     initFinishedAt: initSucceeded ? Math.max(time(initEnd?.finishedAt) ?? 0, createdAt) : undefined,
     versionReport,
+    ownVaultUrl: ownVaultUrlOf(facts, spec),
   };
 }
 
@@ -173,6 +179,11 @@ function certificateSeconds(
     : (report?.replaceAfterSeconds ?? Infinity) * 1.5;
 }
 
+/** A secret is rotated after two thirds of its life, which leaves time for a slow rollout. */
+export function rotationTime(start: number, lifetimeMs: number): number {
+  return start + Math.round((lifetimeMs * 2) / 3);
+}
+
 /** When the pod's first lease or certificate is due for rotation, and when it ends. Undefined if the pod has none. */
 export function lifeOf({
   initFinishedAt: start,
@@ -182,7 +193,7 @@ export function lifeOf({
   | undefined {
   if (start === undefined || lifetimeMs === undefined) return undefined;
   return {
-    rotateAt: start + Math.round((lifetimeMs * 2) / 3),
+    rotateAt: rotationTime(start, lifetimeMs),
     endsAt: start + lifetimeMs,
     lifetimeMs,
   };

@@ -231,6 +231,16 @@ export function findByName<T extends { readonly name: string }>(
   return name ? list?.find((entry) => entry.name === name) : undefined;
 }
 
+/** The init container's VAULT_ADDR, if the pod's spec shows its value. */
+export function pinnedVaultUrl(
+  initContainer: string | undefined,
+  spec: PodSpec | undefined,
+): URL | undefined {
+  const env = findByName(initContainer, spec?.initContainers)?.env;
+  // The kubelet takes the last of several entries.
+  return URL.parse(env?.findLast(({ name }) => name === 'VAULT_ADDR')?.value ?? '') ?? undefined;
+}
+
 function tcpPorts({ ports }: Container): number[] {
   return (ports ?? [])
     .filter(({ protocol }) => (protocol || 'TCP') === 'TCP')

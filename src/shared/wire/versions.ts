@@ -48,7 +48,7 @@ export const OWN_TOKEN_PATH = 'auth/token/lookup-self';
 /** A lease of this length ends only with its token. Its end must still be a valid date. */
 export const MAX_LEASE_SECONDS = 100 * 365 * 24 * 3_600;
 
-/** Whoever knows a lease's ID can end the lease, so a pod reports only where Vault lists it, and a digest. */
+/** A lease's ID is enough to end the lease, so a pod reports only where Vault lists it, and a digest. */
 export interface LeaseMark {
   readonly path: string;
   readonly digest: string;

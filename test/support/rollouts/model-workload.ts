@@ -22,6 +22,8 @@ export interface WorkloadSpec {
   readonly readyAfterMs: number;
   /** Each pod gets a lease of this length, which has the pod's name as its key. */
   readonly leaseSeconds?: number;
+  /** The pods have `vault-role`, and log in at this address. */
+  readonly logsInAt?: string;
   /** A pod is ready only while its lease works. */
   readonly probesDatabase?: boolean;
   /** Replaces parts of what the init containers report. */
@@ -71,8 +73,6 @@ const STARTERS = {
   restartedAt: 'kubectl.kubernetes.io/restartedAt',
 };
 type Starter = keyof typeof STARTERS;
-
-const LOGIN = { [ANNOTATION.approle]: 'web', [ANNOTATION.initContainer]: 'kubernetes-vault' };
 
 const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
@@ -316,7 +316,10 @@ export class ModelWorkload {
         },
         annotations: {
           ...annotationsOf(template),
-          ...(isOurs && LOGIN),
+          ...(isOurs && {
+            [ANNOTATION.initContainer]: 'kubernetes-vault',
+            [this.spec.logsInAt ? ANNOTATION.role : ANNOTATION.approle]: 'web',
+          }),
           [ANNOTATION.refreshAt]: pod.refreshAt,
         },
         ownerReferences:
@@ -324,7 +327,9 @@ export class ModelWorkload {
       },
       spec: {
         nodeName: state === 'pending' ? undefined : 'node',
-        initContainers: isOurs ? [{ name: 'kubernetes-vault' }] : [],
+        initContainers: isOurs
+          ? [{ name: 'kubernetes-vault', env: [{ name: 'VAULT_ADDR', value: this.spec.logsInAt }] }]
+          : [],
         containers: [{ name: 'app', envFrom }],
       },
       status: {

@@ -40,7 +40,7 @@ export function grants(vaultNamespace?: string): GrantSettings {
   const names = { mount: 'pods', policy: 'own-folder', loginMount: 'accounts', audience: 'ours' };
   const paths = [{ namespaces: ALL, prefixes: ['secret/shared', 'team/secret/shared', CREDS] }];
   return {
-    vault: { namespace: vaultNamespace },
+    vault: { namespace: vaultNamespace, url: new URL('https://vault.test') },
     namespaceRoles: {
       ...names,
       folder: 'secret/apps',

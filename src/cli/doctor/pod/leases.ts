@@ -1,4 +1,8 @@
-import { type GrantSettings, grantedLeases } from '../../../controller/rollouts/granted-paths.ts';
+import {
+  type GrantSettings,
+  grantedLeases,
+  ownVaultUrlOf,
+} from '../../../controller/rollouts/granted-paths.ts';
 import { listLeases } from '../../../controller/rollouts/lease-list.ts';
 import { terminationMessageOf } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
@@ -18,7 +22,8 @@ export async function examinePodLeases(
 ): Promise<Finding[]> {
   const report = parseVersions(terminationMessageOf(pod, json.status));
   if (!report?.leases?.paths.some((path) => path !== OWN_TOKEN_PATH)) return [];
-  const leases = grantedLeases(settings, pod, report);
+  const ownVaultUrl = ownVaultUrlOf(pod, json.spec);
+  const leases = grantedLeases(settings, pod.namespace, { versionReport: report, ownVaultUrl });
   const unseen = 'a revoked lease would go unnoticed';
   for (const { listPath, digest } of leases) {
     const listed = await listLeases(vault, listPath).catch(vaultFailure);

@@ -110,12 +110,13 @@ export function pace<Workload extends EvaluatedWorkload>(
     );
     // Certificates and leases are exempt from the limits, because they could expire while waiting for other workloads.
     // But their rollout would also bring a version that has been halted, so then healing has to replace the pods.
+    const bringsHaltedVersion = triggers.some(
+      ({ secret, id }) => secret && counterOf(id).isHalted(),
+    );
     const isHalted = (change: Change) =>
-      (isRotation(change) ? triggers.filter(({ secret }) => secret) : [change]).some(({ id }) =>
-        counterOf(id).isHalted(),
-      );
+      isRotation(change) ? bringsHaltedVersion : counterOf(change.id).isHalted();
     const mayStart = (change: Change) =>
-      isRotation(change) ? !isHalted(change) : counterOf(change.id).hasRoomFor(namespace);
+      isRotation(change) ? !bringsHaltedVersion : counterOf(change.id).hasRoomFor(namespace);
     if (started < MAX_STARTS_PER_SECOND && triggers.some(mayStart)) {
       started += 1;
       for (const { id } of changes) counterOf(id).add(namespace, 'active');

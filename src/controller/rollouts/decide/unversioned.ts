@@ -4,7 +4,7 @@
  */
 import { formatDuration } from '../../../shared/base/duration.ts';
 import type { SecretChange } from '../../../shared/wire/secret-changes.ts';
-import type { RolloutPod } from '../rollout-pod.ts';
+import { type RolloutPod, rotationTime } from '../rollout-pod.ts';
 import {
   annotationLines,
   type Change,
@@ -47,7 +47,7 @@ export function unversionedChanges(
     const replaceAfterMs = (versionReport?.replaceAfterSeconds ?? Infinity) * 1_000;
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
 
-    const dueAt = initFinishedAt + Math.round((leaseLifetimeMs * 2) / 3);
+    const dueAt = rotationTime(initFinishedAt, leaseLifetimeMs);
     const isDue = leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || known.isRevoked(pod));
     if (isDue && dueAt < (lease?.dueAt ?? Infinity)) lease = { dueAt, pod };
 

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { count, text } from '../../../../shared/base/json.ts';
-import { findByName } from '../../../../shared/kube/init-facts.ts';
+import { pinnedVaultUrl } from '../../../../shared/kube/init-facts.ts';
 import type { Namespace, Pod, Service, StringMap } from '../../../../shared/wire/kubernetes.ts';
 import { NAMESPACE_LABEL, type NeededConnection } from './allowing-policy.ts';
 import type { ClusterObjects } from './cluster-objects.ts';
@@ -88,19 +88,13 @@ export async function findNeeds(
       },
     );
   }
-  const url = ownVaultUrl(json, initContainer) ?? vaultUrl;
+  const url = pinnedVaultUrl(initContainer, json.spec) ?? vaultUrl;
   if (ipOf(url) === undefined) {
     const connections = fromPod(await findDns(objects, json));
     needs.push({ subject: 'dns', words: 'the pod from reaching DNS', connections });
   }
   const connections = fromPod(await findVault(objects, url, namespace));
   return [...needs, { subject: 'vault', words: 'the pod from reaching Vault', connections }];
-}
-
-function ownVaultUrl(pod: Pod, initContainer: string | undefined): URL | undefined {
-  const container = findByName(initContainer, pod.spec?.initContainers);
-  const address = findByName('VAULT_ADDR', container?.env)?.value;
-  return URL.parse(address ?? '') ?? undefined;
 }
 
 function ipOf({ hostname }: URL): string | undefined {
