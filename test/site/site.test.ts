@@ -78,6 +78,15 @@ for (const [query, wanted] of [
   ['VaultSecretFailed', 'troubleshooting'],
   ['vault-on-change', 'annotations'],
   ['istio', 'meshes'],
+  ['CronJob', 'jobs'],
+  ['config file', 'config-file'],
+  ['TLS certificate', 'certificates'],
+  ['Java keystore', 'certificates'],
+  ['AWS credentials', 'aws'],
+  ['call Vault token', 'vault-token'],
+  ['check CI', 'check-in-ci'],
+  ['second cluster', 'second-cluster'],
+  ['preview environment', 'preview-namespaces'],
 ] as const) {
   test(`a search for ${query} finds ${wanted}, and only pages of the manual`, async () => {
     const { page } = await windowOf(1400);
