@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path/posix';
 
-/** The former pages below docs/ that released versions name in their messages, each with the page that replaces it. */
+/** Former pages below docs/, each with the page or section that now has its subject. */
 export const REDIRECTS: Readonly<Record<string, string>> = {
   'guide/agent-injector.md': 'how-to/from-agent-injector.md',
   'guide/annotations.md': 'reference/annotations.md',
@@ -22,7 +22,7 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'how-to/shared-secrets.md': 'how-to/access.md',
 };
 
-const onSite = (page: string): string => page.replace(/md$/, 'html');
+const onSite = (page: string): string => page.replace('.md', '.html');
 
 /** A static site can't answer with a redirect, so each former address gets a page that sends the browser on. */
 export function writeRedirects(site: string): void {
@@ -36,10 +36,11 @@ export function writeRedirects(site: string): void {
 
 /** Only the script can keep the heading in the address. The rest is for browsers that run no scripts. */
 function pageLeadingTo(address: string): string {
+  const [page] = address.split('#');
   return `<!doctype html>
 <meta charset="utf-8">
 <title>Redirect</title>
-<script>location.replace('${address}' + location.hash)</script>
+<script>location.replace(location.hash ? '${page}' + location.hash : '${address}')</script>
 <noscript><meta http-equiv="refresh" content="0; url=${address}"></noscript>
 <a href="${address}">${address}</a>
 `;
