@@ -2,6 +2,7 @@
 import type { Command, Option } from 'commander';
 import { defineProgram } from '../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
+import { ALL_OPTIONS } from '../../src/cli/setup/options/options.ts';
 import { replacePart } from './replace-part.ts';
 
 /** The program, and every command that its help lists. */
@@ -60,8 +61,18 @@ function summaryOf(command: Command): string {
   return sentence(command.description()).replace(/\.$/, '');
 }
 
+/** setup.md explains the keys of the access file, so a flag that only repeats a key needs no row here. */
+function repeatsKey(command: Command, { long, short }: Option): boolean {
+  const isKey = ALL_OPTIONS.some(({ key, name }) => key && long === `--${name}`);
+  return command.name() === 'setup' && isKey && short === undefined;
+}
+
 function section(command: Command): string {
-  const flags = command.options.filter((option) => !choosesCluster(option));
+  const keys = command.options.filter((option) => repeatsKey(command, option));
+  const keyFlags = keys.map(({ long }) => `\`${long}\``).join(', ');
+  const flags = command.options.filter(
+    (option) => !(choosesCluster(option) || keys.includes(option)),
+  );
   const notes = notesOf(command).filter((text) => !text.startsWith(EXIT_CODES));
   const usage = fenced('text', [command.createHelp().commandUsage(command)]);
   const parts = [
@@ -69,6 +80,9 @@ function section(command: Command): string {
     `${summaryOf(command)}.`,
     ...(command.registeredArguments.length > 0 ? [usage] : []),
     ...(flags.length > 0 ? [flagTable(flags)] : []),
+    ...(keys.length > 0
+      ? [`These flags set [the keys of the same name](setup.md#keys): ${keyFlags}.`]
+      : []),
     ...notes.map(paragraph),
   ];
   return `${parts.join('\n\n')}\n`;

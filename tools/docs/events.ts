@@ -10,8 +10,6 @@ export function withEventTables(page: string): string {
 function tableOf(object: EventDescription['object']): string {
   const rows = Object.entries(EVENT_REASONS)
     .filter(([, event]) => event.object === object)
-    .map(([reason, { type, meaning, advice = 'Nothing' }]) => {
-      return `| \`${reason}\` | ${type} | ${meaning} | ${advice} |\n`;
-    });
-  return `| Reason | Type | When | What to do |\n|---|---|---|---|\n${rows.join('')}`;
+    .map(([reason, { type, meaning }]) => `| \`${reason}\` | ${type} | ${meaning} |\n`);
+  return `| Reason | Type | When |\n|---|---|---|\n${rows.join('')}`;
 }

@@ -33,7 +33,7 @@ export interface WrittenAnnotation {
   readonly content: string;
 }
 
-/** `references` are the variables and volumes that name a Secret from Vault. */
+/** `references` are the variables and volumes that name a virtual Secret. */
 export type Request = 'login' | 'secrets' | 'references';
 
 const TABLE = {
@@ -85,7 +85,7 @@ const TABLE = {
     name: 'vault-as-secret',
     topic: 'secrets',
     value: 'Lines of `SECRET/ = PATH`',
-    effect: 'Defines [a Secret from Vault](from-vault.md#any-name-and-any-path) for this pod',
+    effect: 'Defines [a virtual Secret](from-vault.md#any-name-and-any-path) for this pod',
     asksFor: 'references',
   },
   folder: {

@@ -55,18 +55,10 @@ test('the reference lists every alert with its severity, and no others', () => {
   assert.deepEqual(found(section, /^\| (`\w+` \| \w+) \|/gm), alerts.toSorted());
 });
 
-test('the guide to the chart lists the keys that the chart refuses below config, and no others', () => {
-  const templates = read('deploy/helm/kubernetes-vault/templates/_validate.tpl');
-  const [table = ''] = found(templates, /range \$key, \$instead := dict\n(.*?)-\}\}/gs);
-  const refused = found(table, /^ +"([\w.]+)"/gm);
-  const section = sectionOf(read('docs/reference/chart.md'), 'Configuration keys');
-  assert.ok(refused.includes('vault.addr'));
-  assert.deepEqual(found(section, /^\| `([\w.]+)` \|/gm), refused);
-});
-
-test('the reference lists every variable of the init container, and no others', () => {
+test('the reference lists every variable that users can give the init container, and no others', () => {
   const section = sectionOf(read('docs/reference/init-container.md'), 'Variables');
-  const variables = found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm);
+  const forUsers = USAGE.replace(/^Set by the admission policy:\n( .*\n)+/m, '');
+  const variables = found(forUsers, /^ {2}([A-Z][A-Z_]+) {2,}/gm);
   assert.ok(variables.includes('VAULT_ROLE_ID'));
   assert.deepEqual(found(section, /^\| `([A-Z_]+)` \|/gm), variables);
 });

@@ -9,10 +9,8 @@ export interface EventDescription {
   readonly type: EventType;
   /** What the Event is written on. An Event for a workload that is missing or unreadable goes to one of its pods. */
   readonly object: 'pod' | 'workload';
-  /** When the Event is written. This and `advice` are Markdown, with links relative to docs/reference. */
+  /** When the Event is written, in Markdown with links relative to docs/reference. */
   readonly meaning: string;
-  /** What the reader should do, if anything. */
-  readonly advice?: string;
   /** The Event says whether the pod has got its credential. `doctor pod` shows the latest of these. */
   readonly isAboutDelivery?: true;
 }
@@ -27,16 +25,15 @@ const TABLE = {
   VaultSecretFailed: {
     type: 'Warning',
     object: 'pod',
-    meaning: "The pod can't get its credential or its secrets",
-    advice: 'See [Fix a pod that is stuck in Init](../how-to/stuck-in-init.md)',
+    meaning:
+      "The pod [can't get its credential or its secrets](../how-to/stuck-in-init.md), or someone may have intercepted the credential",
     isAboutDelivery: true,
   },
   VaultAnnotationIgnored: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      "Part of the pod's manifest has no effect. The pod starts anyway, unless it is a Windows pod",
-    advice: 'Correct the manifest. See the [warnings](annotations.md#warnings)',
+      "Part of the pod's manifest [has no effect](annotations.md#warnings). The pod starts anyway, unless it is a Windows pod",
   },
   VaultPodReplaced: {
     type: 'Normal',
@@ -48,15 +45,12 @@ const TABLE = {
     type: 'Warning',
     object: 'workload',
     meaning: 'The workload has created no pod in place of one that the leader has deleted',
-    advice:
-      "Make room for [the init container's resources](annotations.md#resources) in the namespace's quota",
   },
   VaultSecretStale: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'A secret of a running pod is stale. For a missing writer of real Secrets, the Event is on its Deployment',
-    advice: 'See [Fix an app that has an old secret](../how-to/old-secret.md)',
+      'A secret of a running pod is [stale](../how-to/old-secret.md). For a missing writer of real Secrets, the Event is on its Deployment',
   },
   VaultSecretCurrent: {
     type: 'Normal',
@@ -78,55 +72,46 @@ const TABLE = {
     type: 'Warning',
     object: 'workload',
     meaning:
-      'A new pod keeps crashing, or no new pod has been created or become ready for 10 minutes',
-    advice: '[Undo the wrong value](../how-to/wrong-value.md)',
+      'A new pod [keeps crashing](../how-to/wrong-value.md), or no new pod has been created or become ready for 10 minutes',
   },
   VaultRolloutBlocked: {
     type: 'Warning',
     object: 'workload',
     meaning:
       'The pods have an old version, and no rollout can start or the new version is held back',
-    advice: 'Remove the cause that the message names',
   },
   VaultVersionKept: {
     type: 'Normal',
     object: 'workload',
     meaning:
       'The workload is back on an earlier revision, and its pods keep a newer version that has worked',
-    advice: 'If the value is wrong, correct it in Vault',
   },
   VaultVersionLost: {
     type: 'Warning',
     object: 'workload',
     meaning: 'Vault has lost a version that pods still use, and no rollout is replacing them',
-    advice: 'Make sure that the latest value is good',
   },
   VaultSecretDeleted: {
     type: 'Warning',
     object: 'workload',
     meaning: 'The latest version of a secret is deleted or destroyed',
-    advice: 'Restore the secret, or write a new version',
   },
   VaultSecretNotFollowed: {
     type: 'Warning',
     object: 'workload',
     meaning: "A change of one of the workload's secrets would start no rollout",
-    advice: 'Add the grant, or use `vault-on-change: restart`',
   },
   VaultVersionsNotRecorded: {
     type: 'Warning',
     object: 'workload',
     meaning:
       "The leader can't write the namespace's record, so every new pod reads the latest versions",
-    advice: 'Remove the cause that the message names',
   },
   VaultLeaderReplaced: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'The controller in this pod was the leader and could not do the work, so another one has taken over',
-    advice:
-      'Repair its node. See [A leader steps aside](../explanation/elections.md#a-leader-steps-aside)',
+      'The controller in this pod was the leader and [could not do the work](../explanation/elections.md#a-leader-steps-aside), so another one has taken over',
   },
 } satisfies Record<`Vault${string}`, EventDescription>;
 
