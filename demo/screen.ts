@@ -2,7 +2,7 @@ import { styleText } from 'node:util';
 import { atEnd } from '../test/support/real/process/at-end.ts';
 import { controllerNews, controllerRows } from './controllers-view.ts';
 import type { Scene } from './stage.ts';
-import { LEAST_WIDTH, news, type Paint, table } from './view.ts';
+import { MIN_WIDTH, news, type Paint, table } from './view.ts';
 
 /** Where the demo is shown. */
 export interface Screen {
@@ -20,11 +20,11 @@ const HIDE_CURSOR = '\x1b[?25l';
 const SHOW_CURSOR = '\x1b[?25h';
 const CLEAR_BELOW = '\x1b[J';
 /** The controllers, the table, and most of what stands above them. */
-const LEAST_ROWS = 24;
+const MIN_ROWS = 24;
 
 /** A live table where the output is a terminal that is large enough, else a line for each piece of news. */
 export function createScreen(output: Output): Screen {
-  const isLarge = output.rows >= LEAST_ROWS && output.columns >= LEAST_WIDTH;
+  const isLarge = output.rows >= MIN_ROWS && output.columns >= MIN_WIDTH;
   const live = output.isTTY && process.env['TERM'] !== 'dumb' && isLarge;
   // Minds NO_COLOR, and that a pipe wants none.
   const paint: Paint = (style, text) => styleText(style, text, { stream: output });

@@ -10,9 +10,9 @@ const SPINNER = ['⠋', '⠙', '⠹', '⠸', '⠼', '⠴', '⠦', '⠧', '⠇', 
 /** What stands before the bar. */
 const INDENT = 4;
 const BEFORE_BAR = INDENT + COLUMNS.pod + COLUMNS.role + 3 * COLUMNS.time + 2;
-const LONGEST_BAR = 30;
+const MAX_BAR_LENGTH = 30;
 /** The narrowest terminal that a row fits into. */
-export const LEAST_WIDTH = BEFORE_BAR + 11;
+export const MIN_WIDTH = BEFORE_BAR + 11;
 
 /** How the table is drawn. */
 export interface Drawing {
@@ -29,7 +29,7 @@ export function table(pods: readonly Progress[], drawing: Drawing): string[] {
     1,
     ...pods.map(({ token, corrected }) => (corrected ? 0 : (token ?? 0))),
   );
-  const cellsPerMs = Math.min(LONGEST_BAR, width - BEFORE_BAR) / slowest;
+  const cellsPerMs = Math.min(MAX_BAR_LENGTH, width - BEFORE_BAR) / slowest;
   const titles = ['MINTED', 'LISTENING', 'TOKEN'].map((title) => title.padStart(COLUMNS.time));
   const names = 'POD'.padEnd(COLUMNS.pod) + 'ROLE'.padEnd(COLUMNS.role);
   const heading = `${' '.repeat(INDENT)}${names}${titles.join('')}`;

@@ -80,9 +80,9 @@ export function manifest(...objects: readonly object[]): string {
 }
 
 /** No command takes long, because the program itself does the waiting. One that hangs is killed. */
-const LONGEST_MS = 120_000;
+const MAX_MS = 120_000;
 
-export function spawnKubectl(program: string, context?: string, timeout = LONGEST_MS): Kubectl {
+export function spawnKubectl(program: string, context?: string, timeout = MAX_MS): Kubectl {
   const always = context === undefined ? [] : ['--context', context];
   const options = { timeout, windowsHide: true, maxBuffer: Number.POSITIVE_INFINITY };
   const run: Kubectl = (args, input) =>
@@ -182,11 +182,11 @@ const KNOWN = [
   },
 ];
 
-const MOST_LINES = 12;
+const MAX_LINES = 12;
 
 /** Without control characters, blank lines and noise. */
 export function readable(text: string): string {
   const lines = text.split(/\r?\n/).map((line) => line.replace(/[\p{Cc}\p{Cf}]/gu, ' ').trimEnd());
   const telling = lines.filter((line) => line.trim() !== '' && !/^(Warning|Defaulted)/.test(line));
-  return telling.slice(-MOST_LINES).join('\n');
+  return telling.slice(-MAX_LINES).join('\n');
 }

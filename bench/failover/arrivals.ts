@@ -12,7 +12,7 @@ const ENDING_AT_ONCE = 32;
 const SERVED_WITHIN_MS = 30_000;
 const SETTLE_MS = 1_000;
 
-export interface ArrivalParts {
+export interface ArrivalDeps {
   readonly kubelet: Kubelet;
   readonly receiver: Receiver;
   /** Creates a new pod. */
@@ -37,7 +37,7 @@ interface Arrived {
   readonly pushes: { readonly at: number; readonly by: string }[];
 }
 
-export function startArrivals({ kubelet, receiver, nextPod, everyMs }: ArrivalParts): Arrivals {
+export function startArrivals({ kubelet, receiver, nextPod, everyMs }: ArrivalDeps): Arrivals {
   const arrived = new Map<string, Arrived>();
   const pods: Arrived[] = [];
   const failure = Promise.withResolvers<never>();

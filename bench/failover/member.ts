@@ -13,7 +13,7 @@ const READY_WITHIN_MS = 60_000;
 /** The time limit of a readiness request. */
 const ANSWER_WITHIN_MS = 1_000;
 
-export interface MemberParts {
+export interface MemberDeps {
   readonly rig: Rig;
   readonly subject: Subject;
   readonly machine: Machine;
@@ -47,8 +47,8 @@ export interface Member {
   readonly failed: Promise<never>;
 }
 
-export function createMember(parts: MemberParts): Member {
-  const { rig, subject, machine, setListed, raft, folder } = parts;
+export function createMember(deps: MemberDeps): Member {
+  const { rig, subject, machine, setListed, raft, folder } = deps;
   const { name, address, enter } = machine;
   const readyUrl = `http://${address}:${PORTS.health}/readyz`;
   const failure = Promise.withResolvers<never>();

@@ -156,7 +156,7 @@ others:
     kind: ConfigMap
     metadata: { name: templates, namespace: tools }
     data: { netrc: "login {{ .user }}\npassword {{ .token }}\n" }
-  # This one is left. Any change to it would generate another password.
+  # This one is skipped. Any change to it would generate another password.
   - apiVersion: external-secrets.io/v1
     kind: ExternalSecret
     metadata: { name: cookie, namespace: shop }

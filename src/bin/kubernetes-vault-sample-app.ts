@@ -13,7 +13,7 @@ Usage: kubernetes-vault-sample-app [version | --help]
 Environment:
   CREDENTIALS_PATH   directory of the credential files (/var/run/secrets/boostport.com)
 `;
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 function readIn(directory: string, name: string): string | undefined {
   try {
@@ -46,7 +46,7 @@ function showAndWait(): void {
     console.error(`No credential in ${directory}: ${error.message}`);
     process.exit(1);
   }
-  setInterval(() => {}, LONGEST_TIMER_MS);
+  setInterval(() => {}, MAX_TIMER_MS);
 }
 
 const [command, ...rest] = process.argv.slice(2);

@@ -94,9 +94,9 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
 
 /** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
 function logInAsConfigured(pod: OwnPod, server: Server): Promise<Login> {
-  const { serviceAccountLogin, pinnedVault } = pod.settings;
-  return serviceAccountLogin?.gets === 'token' && pinnedVault !== undefined
-    ? logInByServiceAccount(pod, server, serviceAccountLogin, pinnedVault)
+  const { serviceAccountLogin, fixedVault } = pod.settings;
+  return serviceAccountLogin?.gets === 'token' && fixedVault !== undefined
+    ? logInByServiceAccount(pod, server, serviceAccountLogin, fixedVault)
     : logInByPush(pod, server);
 }
 

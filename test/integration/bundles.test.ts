@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { InitContainer } from '../support/init/init-container.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 
-const LARGEST_INIT_BYTES = 230_000;
+const MAX_INIT_BYTES = 230_000;
 
 for (const name of ['kubernetes-vault', 'kubernetes-vault-init'] as const) {
   test(`the bundle ${name} runs by itself`, () => {
@@ -36,7 +36,7 @@ function withStaticImports(file: string, loaded = new Set<string>()): string {
 test('a pod without secrets loads little code: none for secrets, and no package', () => {
   const code = withStaticImports('kubernetes-vault-init.mjs');
   assert.match(code, /waiting for the controller/);
-  assert.ok(code.length <= LARGEST_INIT_BYTES, `${code.length} bytes`);
+  assert.ok(code.length <= MAX_INIT_BYTES, `${code.length} bytes`);
   assert.doesNotMatch(code, SECRETS_CODE);
 });
 

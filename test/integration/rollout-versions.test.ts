@@ -39,18 +39,18 @@ import { realReader } from '../support/secrets/real-reader.ts';
 import { Administrator } from '../support/setup.ts';
 import { until } from '../support/until.ts';
 
-const it = await shared(secretsVault());
-const post = (path: string, body: object = {}) => it.vault.request('POST', path, body);
+const rig = await shared(secretsVault());
+const post = (path: string, body: object = {}) => rig.vault.request('POST', path, body);
 const folder = new ScratchFolder('versions');
 const { signal } = new AbortController();
 const REPORTING = { REPORT_VERSIONS: 'true' };
 let pods = 0;
-await until('KV is ready', () => it.put('shared/first', { a: 'one' }));
+await until('KV is ready', () => rig.put('shared/first', { a: 'one' }));
 
 /** The termination message of an init container with these lines. */
 async function messageOf(VAULT_SECRETS: string, more: Record<string, string> = REPORTING) {
   const { VAULT_NAMESPACE: namespace } = more;
-  using pod = await realReader(it.vault, namespace ? { namespace } : {});
+  using pod = await realReader(rig.vault, namespace ? { namespace } : {});
   const { vault, login } = pod.reader.access;
   const CREDENTIALS_PATH = folder.file(`pod-${++pods}`);
   mkdirSync(CREDENTIALS_PATH);
@@ -68,7 +68,7 @@ async function reportOf(lines: string) {
 /** Reads with the controllers' policy, which allows only the metadata. */
 async function latestAt(path: string) {
   const allowed = ['secret/metadata/shared/*', 'team/secret/metadata/shared/*'];
-  using leader = await realReader(it.vault, { allowed });
+  using leader = await realReader(rig.vault, { allowed });
   const { vault, login } = leader.reader.access;
   const client = {
     ...vault,
@@ -81,9 +81,9 @@ async function latestAt(path: string) {
 const latestOf = (name: string) => latestAt(`secret/metadata/shared/${name}`);
 
 test('the leader finds the version that the pod has read, however the path was written', async () => {
-  await it.put('shared/data/a b', { a: 'one' });
-  await it.put('shared/data/a b', { a: 'two' });
-  await it.put('shared/db', { a: 'hunter2' });
+  await rig.put('shared/data/a b', { a: 'one' });
+  await rig.put('shared/data/a b', { a: 'two' });
+  await rig.put('shared/db', { a: 'hunter2' });
   const message = await messageOf(`
     a = secret/shared/db#a
     b = secret/data/shared/db?version=0#a
@@ -131,18 +131,19 @@ test("a revoked lease shows with setup's policy, though the report has no lease 
   const path = 'pki/issue/leased';
   const line = `a = ${path}#certificate common_name=a.test ttl=2h`;
   const first = await messageOf(line);
-  const [key] = (await it.vault.request<KubeObject>('LIST', `sys/leases/lookup/${path}`)).data.keys;
+  const [key] = (await rig.vault.request<KubeObject>('LIST', `sys/leases/lookup/${path}`)).data
+    .keys;
   assert.ok(!first.includes(key.slice(0, 8)));
   const messages = [first, await messageOf(line)];
 
   const granting = (write: string[]) => [{ namespaces: ['shop'], read: [], write }];
   const roles = { ...(grants().namespaceRoles ?? assert.fail()), grants: granting([path]) };
   const settings = { ...grants(), namespaceRoles: roles };
-  const { auth } = await it.vault.request<KubeObject>('POST', 'auth/token/create', {
+  const { auth } = await rig.vault.request<KubeObject>('POST', 'auth/token/create', {
     policies: ['leader'],
   });
   const leader = createVaultClient(
-    { address: it.vault.addr, token: () => new Secret(auth.client_token) },
+    { address: rig.vault.addr, token: () => new Secret(auth.client_token) },
     systemClock,
   );
   t.after(() => leader.close());
@@ -203,7 +204,7 @@ test("the pod's own token is reported as a lease, and not as a secret without ve
 test('a version is gone when it is deleted or destroyed, but not while its deletion is only planned', async () => {
   await post('secret/metadata/shared/key', { delete_version_after: '1h' });
   assert.partialDeepStrictEqual(await latestOf('key'), { version: 0, isDeleted: true });
-  await it.put('shared/key', { a: 'one' });
+  await rig.put('shared/key', { a: 'one' });
   const first = await latestOf('key');
   assert.ok(!first.isDeleted && first.ageMs < 60_000);
   for (const [verb, isDeleted] of [
@@ -214,9 +215,9 @@ test('a version is gone when it is deleted or destroyed, but not while its delet
     await post(`secret/${verb}/shared/key`, { versions: [1] });
     assert.partialDeepStrictEqual(await latestOf('key'), { version: 1, isDeleted }, verb);
   }
-  await it.vault.request('DELETE', 'secret/metadata/shared/key');
+  await rig.vault.request('DELETE', 'secret/metadata/shared/key');
   assert.ok((await latestOf('key')).isDeleted);
-  await it.put('shared/key', { a: 'anew' });
+  await rig.put('shared/key', { a: 'anew' });
   const anew = await latestOf('key');
   assert.deepEqual([anew.version, isSameVersion(anew, first)], [1, false]);
 });
@@ -236,9 +237,10 @@ for (const [name, settings, harm, command] of [
 ] as const) {
   test(`for a version that is ${name}, the Event has ${command ? 'a command that restores it' : 'no command'}`, async () => {
     const path = `secret/shared/restore-${name}`;
-    const types = (commands: string) => new Administrator(it.vault).types(`S=${path}; ${commands}`);
+    const types = (commands: string) =>
+      new Administrator(rig.vault).types(`S=${path}; ${commands}`);
     if (settings) await types(`vault kv metadata put ${settings} $S`);
-    await it.put(`shared/restore-${name}`, { a: 'good' });
+    await rig.put(`shared/restore-${name}`, { a: 'good' });
     const inUse = { ...(await latestOf(`restore-${name}`)), path };
     await types(`vault kv ${harm}`);
     const metadata = await until("Vault's clock has passed the write", async () => {
@@ -295,7 +297,7 @@ async function start(
   VAULT_SECRETS: string,
   { record, faults = [], ...options }: StartOptions = {},
 ) {
-  using pod = await realReader(it.vault, options.token);
+  using pod = await realReader(rig.vault, options.token);
   const { vault: client, login } = pod.reader.access;
   const queries: string[] = [];
   const vault: VaultClient = {
@@ -356,15 +358,15 @@ async function recordAfter(lines: string) {
 
 /** A secret whose version 1, `good`, is recorded, and whose latest version is `wrong`. */
 async function changedSecret(name: string) {
-  await it.put(`shared/${name}`, { a: 'good' });
+  await rig.put(`shared/${name}`, { a: 'good' });
   const line = `a = secret/shared/${name}#a`;
   const record = await recordAfter(line);
-  await it.put(`shared/${name}`, { a: 'wrong' });
+  await rig.put(`shared/${name}`, { a: 'wrong' });
   return { line, record };
 }
 
 test('a later pod reads and reports the versions of its revision, unless a line names a version', async () => {
-  for (const a of ['one', 'two']) await it.put('shared/kept', { a });
+  for (const a of ['one', 'two']) await rig.put('shared/kept', { a });
   const lines = `
     line = secret/shared/kept#a
     zero = secret/data/shared/kept?version=0#a
@@ -373,8 +375,8 @@ test('a later pod reads and reports the versions of its revision, unless a line 
     absent [optional] = secret/shared/absent#a`;
   const record = await recordAfter(lines);
   const first = await start(lines);
-  await it.put('shared/kept', { a: 'three' });
-  await it.put('shared/absent', { a: 'created' });
+  await rig.put('shared/kept', { a: 'three' });
+  await rig.put('shared/absent', { a: 'created' });
 
   const byLabel = { POD_TEMPLATE_HASH: '', CONTROLLER_REVISION_HASH: HASH };
   for (const environment of [{}, byLabel]) {
@@ -420,11 +422,11 @@ test('if the kept version is gone, the latest is read at once, with a warning', 
     destroyed: (path) => post(`secret/destroy/${path}`, { versions: [1] }),
     async displaced(path) {
       await post(`secret/metadata/${path}`, { max_versions: 1 });
-      await it.put(path, { a: 'wrong' });
+      await rig.put(path, { a: 'wrong' });
     },
     async recreated(path) {
-      await it.vault.request('DELETE', `secret/metadata/${path}`);
-      for (const a of ['another first', 'wrong']) await it.put(path, { a });
+      await rig.vault.request('DELETE', `secret/metadata/${path}`);
+      for (const a of ['another first', 'wrong']) await rig.put(path, { a });
     },
   };
   for (const [name, remove] of Object.entries(removals)) {

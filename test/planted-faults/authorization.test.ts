@@ -14,7 +14,7 @@ noticedBy('unit/pod/login/push/target', {}, [
   {
     title: 'lets a push choose the Vault despite VAULT_ADDR',
     file: 'src/pod/login/push/target.ts',
-    from: 'pinnedVault === undefined',
+    from: 'fixedVault === undefined',
     to: 'true',
   },
 ]);

@@ -155,11 +155,11 @@ test('a failing workload shows its revisions and the way back, as text, also on 
     world.add({ secrets: [markup, API] }),
     world.add({ name: 'api', secrets: [markup] }),
   ];
-  await world.passes(20);
+  await world.advanceSeconds(20);
   for (const workload of all) workload.deploy('second');
-  await world.passes(40);
+  await world.advanceSeconds(40);
   world.kv.put(API, 'bad');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const revisions = listRevisions(world.followed(), () => true);
   const tab = await open(aStatus('kv-1', 'kv-1', { revisions }));
   const text = await region('Revisions', tab).innerText();
@@ -181,7 +181,7 @@ test('the writers are shown with their releases and problems, as text, also on a
   const refused = aWriter({ release: 'tls', status: unavailable(0, markup) });
   for (const writer of [aWriter(), refused]) rig.kube.server.put(KINDS.deployments, writer);
   rig.leads();
-  await rig.passes(20);
+  await rig.advanceSeconds(20);
   const writers = listWriterStatuses(rig.monitor.writers(), () => true, true);
   const tab = await open(aStatus('kv-1', 'kv-1', { writers }));
   assert.match(await tab.getByRole('status').innerText(), /1 writer of real Secrets is missing/);

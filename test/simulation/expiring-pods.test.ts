@@ -14,13 +14,13 @@ const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } };
 async function aLeasedWorkload(spec: Partial<WorkloadSpec> = {}) {
   const world = new RolloutWorld(60, { heals: true });
   const web = world.add({ replicas: 2, leaseSeconds: LIFE, ...spec });
-  await world.passes(100);
+  await world.advanceSeconds(100);
   const working = () =>
     web.pods.filter(({ name, state }) => state === 'ready' && world.kv.hasLease(name));
   /** No ready pod has a dead lease, and at most one pod is out of service. */
   const servesFor = async (seconds: number, atLeast = web.spec.replicas - 1) => {
     for (let second = 0; second < seconds; second += 4) {
-      await world.passes(4);
+      await world.advanceSeconds(4);
       assert.equal(working().length, web.serving().length, 'a lease has ended under its pod');
       assert.ok(working().length >= atLeast, `only ${working().length} pods serve`);
     }
@@ -37,7 +37,7 @@ type Trouble = (web: ModelWorkload, world: RolloutWorld) => unknown;
 const writeWrongValue: Trouble = (_, { kv }) => kv.put(API, 'bad');
 const undoWrongValue: Trouble = async (web, world) => {
   world.kv.put(API, 'bad');
-  await world.passes(200);
+  await world.advanceSeconds(200);
   web.undo();
 };
 const breakRelease: Trouble = (web) => web.deploy('broken');
@@ -72,7 +72,7 @@ test('while rollouts work, nothing is deleted, not even after a revocation', asy
     const { world, kv, servesFor } = await aLeasedWorkload({ kind, replicas: 20 });
     await servesFor(LIFE * 0.8);
     kv.leases.clear();
-    await world.passes(300);
+    await world.advanceSeconds(300);
     await servesFor(4, 20);
     assert.deepEqual([world.deleted, world.patches.length], [[], 2], kind);
   }
@@ -83,7 +83,7 @@ test("an app's only pod goes five minutes before the end, and its warning says s
   await servesFor(LIFE - 100 - 310, 1);
   const { isStranded, remedy } = world.problemOf(web) ?? assert.fail();
   assert.match(String(remedy), adviceFor('VaultSecretStale', 'healing-last-call'));
-  await world.passes(20);
+  await world.advanceSeconds(20);
   assert.deepEqual([isStranded, world.deleted.length], [undefined, 1]);
 });
 
@@ -106,7 +106,7 @@ const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
     { kind: 'StatefulSet', ...ON_DELETE },
     async (web, world) => {
       // The leader's last look at the workload is older than this change.
-      await world.passes((LIFE * 5) / 6 - 102);
+      await world.advanceSeconds((LIFE * 5) / 6 - 102);
       web.deploy('next');
     },
     ofExpiring('other-release'),
@@ -151,7 +151,7 @@ const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
       world.budgets = [NO_DISRUPTION];
       web.hasNoNode = true;
       web.deploy('next');
-      await world.passes(LIFE - 100 - 8 * 60 - 10);
+      await world.advanceSeconds(LIFE - 100 - 8 * 60 - 10);
       web.evict(web.pods.at(-1));
     },
     /PodDisruptionBudget web/,
@@ -167,9 +167,9 @@ for (const [title, [spec, trouble, advice]] of Object.entries(HARMFUL)) {
   test(`with ${title}, no working pod is deleted, and the alert comes in time`, async () => {
     const { world, web, assertStranded } = await aLeasedWorkload(spec);
     await trouble(web, world);
-    await world.passes(LIFE - 8 * 60 - world.clock.now() / 1_000);
+    await world.advanceSeconds(LIFE - 8 * 60 - world.clock.now() / 1_000);
     assertStranded(advice);
-    await world.passes(8 * 60 - 5);
+    await world.advanceSeconds(8 * 60 - 5);
     assert.deepEqual(
       world.deleted.filter(({ state }) => state === 'ready'),
       [],
@@ -182,10 +182,10 @@ test('a replacement that gets no node, no quota or no user costs one pod, even a
     const { world, web, kv } = await aLeasedWorkload({ replicas: 4, ...PAUSED });
     Object.assign(web, trouble);
     kv.isDatabaseDown = trouble === undefined;
-    await world.passes(LIFE - 100 - 490);
+    await world.advanceSeconds(LIFE - 100 - 490);
     for (let leader = 0; leader < 4; leader += 1) {
       world.newLeader();
-      await world.passes(120);
+      await world.advanceSeconds(120);
     }
     assert.deepEqual([world.deleted.length, world.problemOf(web)?.isStranded], [1, true]);
   }
@@ -195,7 +195,7 @@ test("if a broken release takes a deleted pod's room, the next pod makes room wh
   const { world, web, working } = await aLeasedWorkload();
   web.room = 2;
   web.deploy('broken');
-  await world.passes(LIFE - 100 + 30);
+  await world.advanceSeconds(LIFE - 100 + 30);
   assert.equal(working().length, 1);
 });
 
@@ -205,7 +205,7 @@ test('a lost pod keeps those with dead leases only if their StatefulSet would no
     const { world, web, kv } = await aLeasedWorkload({ kind: 'StatefulSet', replicas: 3, spec });
     web.loseNodeOf();
     kv.leases.clear();
-    await world.passes(400);
+    await world.advanceSeconds(400);
     assert.equal(world.deleted.length, count, podManagementPolicy);
   }
 });
@@ -213,7 +213,7 @@ test('a lost pod keeps those with dead leases only if their StatefulSet would no
 test('with a short lease, a new pod that is stuck is named before the end', async () => {
   const { world, kv, assertStranded } = await aLeasedWorkload({ leaseSeconds: 300, ...PAUSED });
   kv.isDatabaseDown = true;
-  await world.passes(180);
+  await world.advanceSeconds(180);
   assertStranded(ofMissed('not-ready'));
 });
 
@@ -221,7 +221,7 @@ test("a budget doesn't keep a pod whose lease is dead", async () => {
   const { world, kv, working } = await aLeasedWorkload(PAUSED);
   world.budgets = [NO_DISRUPTION];
   kv.leases.clear();
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.equal(working().length, 2);
 });
 
@@ -232,17 +232,17 @@ test('a StatefulSet whose readiness needs the database recovers from a revocatio
     probesDatabase: true,
   });
   kv.leases.clear();
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual([working().length, world.conditions()], [3, ['current']]);
 });
 
 test('after vault-refresh-at, the replacement for a revoked lease starts within 15 seconds', async () => {
   for (const spec of [{}, PAUSED]) {
     const { world, web, kv } = await aLeasedWorkload(spec);
-    await world.passes(25);
+    await world.advanceSeconds(25);
     kv.leases.delete('web-2');
     web.setRefreshAt('now');
-    await world.passes(15);
+    await world.advanceSeconds(15);
     const started = [...world.patches, ...world.deleted.map(({ name }) => name)];
     assert.deepEqual(started, [spec === PAUSED ? 'web-2' : 'shop/web']);
   }
@@ -253,7 +253,7 @@ test("a pod with vault-role is replaced after a revocation, unless the controlle
   for (const [logsInAt, count] of Object.entries(rollouts)) {
     const { world, kv } = await aLeasedWorkload({ logsInAt });
     kv.leases.clear();
-    await world.passes(120);
+    await world.advanceSeconds(120);
     assert.equal(world.patches.length, count, logsInAt);
   }
 });
@@ -262,13 +262,13 @@ test('Vault gets one request for each role, and neither a refusal nor an outage 
   const { world, kv } = await aLeasedWorkload({ replicas: 50 });
   world.add({ name: 'api', namespace: 'other', leaseSeconds: LIFE, secrets: [] });
   kv.requests.length = 0;
-  await world.passes(590);
+  await world.advanceSeconds(590);
   assert.equal(kv.requests.filter(({ path }) => path === LIST).length, 10);
   kv.isDown = true;
-  await world.passes(200);
+  await world.advanceSeconds(200);
   kv.isDown = false;
   kv.denied.add(LIST);
-  await world.passes(200);
+  await world.advanceSeconds(200);
   assert.deepEqual([world.patches, world.deleted, world.events()], [[], [], []]);
 });
 
@@ -280,7 +280,7 @@ test('neither a lease of seconds nor endless revocations cause endless deletions
   const { world, kv } = await aLeasedWorkload(PAUSED);
   for (let second = 0; second < LIFE; second += 5) {
     kv.leases.clear();
-    await world.passes(5);
+    await world.advanceSeconds(5);
   }
   assert.ok(world.deleted.length <= 20 + 3 * 6, `${world.deleted.length} deletions`);
 });
@@ -288,8 +288,8 @@ test('neither a lease of seconds nor endless revocations cause endless deletions
 test('a certificate counts like a lease', async () => {
   const world = new RolloutWorld(60, { heals: true });
   world.add({ ...PAUSED, report: { replaceAfterSeconds: (LIFE * 2) / 3 } });
-  await world.passes((LIFE * 5) / 6 - 5);
+  await world.advanceSeconds((LIFE * 5) / 6 - 5);
   assert.equal(world.deleted.length, 0);
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.equal(world.deleted.length, 3);
 });

@@ -23,7 +23,7 @@ test('in a storm, no pod that could be replaced outlives its lease, and no dead 
       replicas: any([1, 2, 4]),
       probesDatabase: any([true, false]),
     });
-    await world.passes(100);
+    await world.advanceSeconds(100);
     const pause =
       kind === 'Deployment' ? { paused: true } : { updateStrategy: { type: 'OnDelete' } };
     const story: string[] = [];
@@ -52,7 +52,7 @@ test('in a storm, no pod that could be replaced outlives its lease, and no dead 
       if (name.includes('revocation')) excusedAt = second;
       if (/revocation|leader/.test(name)) blindAt = second;
       for (const end = second + any([10, 200, 600, 1_500]); second < end; second += 10) {
-        await world.passes(10);
+        await world.advanceSeconds(10);
         // A pod is replaced only while its replacement would get a user, and a node that a failing pod doesn't take.
         const isCrowdedOut =
           web.pods.some(({ state }) => state === 'pending') &&

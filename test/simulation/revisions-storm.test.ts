@@ -136,7 +136,7 @@ class Storm {
 
   async #pass(seconds: number): Promise<void> {
     for (const end = this.#second + seconds; this.#second < end; this.#second += 1) {
-      await this.#world.passes(1);
+      await this.#world.advanceSeconds(1);
       this.#checkValues();
       this.#checkNoneRetired();
       for (const event of this.#world.events()) this.#checkEvent(event);

@@ -18,23 +18,23 @@ const revisionsOf = (world: RolloutWorld) =>
 async function stuckOn(value: string, kind = 'Deployment') {
   const running = await aRunningWorkload({ kind }, 5);
   running.kv.put(API, value);
-  await running.passes(90);
+  await running.advanceSeconds(90);
   return running;
 }
 
 for (const value of ['bad', 'unusable', 'silent']) {
   test(`while the value "${value}" is stuck, old pods come back with the old one, and undo keeps it`, async () => {
-    const { world, web, kv, passes } = await stuckOn(value);
+    const { world, web, kv, advanceSeconds } = await stuckOn(value);
     for (const disturb of [() => web.evict(), () => web.reboot(), () => world.newLeader()]) {
       disturb();
-      await passes(90);
+      await advanceSeconds(90);
       assert.deepEqual(web.serving(), three('first'));
     }
     web.undo();
-    await passes(value === 'bad' ? HOUR + 300 : 700);
+    await advanceSeconds(value === 'bad' ? HOUR + 300 : 700);
     world.newLeader();
     web.reboot();
-    await passes(60);
+    await advanceSeconds(60);
     assert.deepEqual(
       [web.serving(), web.pods.length, world.patches.length],
       [three('first'), 3, 1],
@@ -45,21 +45,21 @@ for (const value of ['bad', 'unusable', 'silent']) {
       /Blocked .*version 2\b.*kv rollback -version=1 secret\/apps\/shop\/api;/,
     );
     kv.put(API, 'good');
-    await passes(60);
+    await advanceSeconds(60);
     assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
   });
 }
 
 for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   test(`the command in the Event takes a ${kind} back past two wrong values`, async () => {
-    const { world, web, kv, passes } = await stuckOn('bad', kind);
+    const { world, web, kv, advanceSeconds } = await stuckOn('bad', kind);
     const deleteFailedPods = async () => {
-      await passes(10);
+      await advanceSeconds(10);
       const [, name] =
         /kubectl delete pod (\S+) -n shop$/.exec(world.notices.at(-1)?.message ?? '') ?? [];
       assert.equal(name !== undefined, kind === 'StatefulSet');
       web.pods = web.pods.filter((pod) => pod.name !== name);
-      await passes(60);
+      await advanceSeconds(60);
     };
     kv.put(API, 'bad');
     await deleteFailedPods();
@@ -80,13 +80,16 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
 
 test('a version that is held back is not named as the cause of another secret’s rollout', async () => {
   const MAIL = `${API}-mail`;
-  const { world, web, kv, passes } = await aRunningWorkload({ secrets: [API, `${MAIL}?`] }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload(
+    { secrets: [API, `${MAIL}?`] },
+    5,
+  );
   kv.put(API, 'bad');
-  await passes(90);
+  await advanceSeconds(90);
   web.undo();
-  await passes(60);
+  await advanceSeconds(60);
   kv.put(MAIL, 'first');
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(
     world.events().findLast((event) => event.includes('VaultRolloutStarted')) ?? '',
     adviceFor(
@@ -98,15 +101,15 @@ test('a version that is held back is not named as the cause of another secret’
 });
 
 test('restart takes a version that is held back at once', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.revoked.add('early');
   kv.put(API, 'early');
-  await passes(60);
+  await advanceSeconds(60);
   web.undo();
   kv.revoked.clear();
-  await passes(60);
+  await advanceSeconds(60);
   web.restart();
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual(
     [web.serving(), world.conditions(), world.patches.length],
     [three('early'), ['current'], 1],
@@ -114,16 +117,16 @@ test('restart takes a version that is held back at once', async () => {
 });
 
 test('an app that crashes late is reported for as long as it does, and undo repairs it', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ replicas: 2 }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ replicas: 2 }, 5);
   kv.put(API, 'late');
-  await passes(90);
+  await advanceSeconds(90);
   for (let second = 0; second < HOUR + 300; second += 7) {
     assert.deepEqual(world.conditions(), ['stuck pod-unready'], `after ${second} s`);
-    await passes(7);
+    await advanceSeconds(7);
   }
   assert.equal(world.events().filter((event) => event.includes('Complete')).length, 1);
   web.undo();
-  await passes(900);
+  await advanceSeconds(900);
   assert.deepEqual(
     [web.serving(), world.conditions()],
     [['first', 'first'], ['outdated held-back']],
@@ -135,55 +138,55 @@ test('a first deployment with a wrong value heals when Vault is corrected', asyn
   world.kv.put(API, 'bad');
   const web = world.add({ replicas: 0 });
   web.spec = { ...web.spec, replicas: 3 };
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(
     revisionsOf(world).map(({ hasWorked }) => hasWorked),
     [false],
   );
   world.kv.put(API, 'good');
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(web.serving(), three('good'));
 });
 
 test('a password that is revoked before its successor is written still gets that successor', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.revoked.add('first');
-  await passes(900);
+  await advanceSeconds(900);
   kv.put(API, 'second');
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
 test('a version that is held back is tried again when the earlier one stops working', async () => {
-  const { web, kv, passes } = await aRunningWorkload({}, 5);
+  const { web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.revoked.add('early');
   kv.put(API, 'early');
-  await passes(60);
+  await advanceSeconds(60);
   web.undo();
-  await passes(700);
+  await advanceSeconds(700);
   kv.revoked.clear();
   kv.revoked.add('first');
-  await passes(700);
+  await advanceSeconds(700);
   assert.deepEqual(web.serving(), three('early'));
 });
 
 test('a revision is forgotten an hour after the next is complete, so undo brings no old password back', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'second');
-  await passes(HOUR - 60);
+  await advanceSeconds(HOUR - 60);
   assert.equal(revisionsOf(world).length, 2);
-  await passes(120);
+  await advanceSeconds(120);
   assert.equal(revisionsOf(world).length, 1);
   web.undo();
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([web.serving(), world.patches.length], [three('second'), 1]);
 });
 
 test('without a leader, the record expires, and with one it does not', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ replicas: 1 }, HOUR);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ replicas: 1 }, HOUR);
   for (let half = 0; half < 2; half += 1) {
     world.skippedMs += 13 * HOUR * 1_000;
-    await passes(310);
+    await advanceSeconds(310);
   }
   // Each write has two requests.
   assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3 * 2);
@@ -191,29 +194,29 @@ test('without a leader, the record expires, and with one it does not', async () 
   kv.put(API, 'second');
   for (const expected of ['first', 'second']) {
     web.evict();
-    await passes(10);
+    await advanceSeconds(10);
     assert.deepEqual(web.serving(), [expected]);
     world.skippedMs += 24 * HOUR * 1_000;
   }
 });
 
 test('the record of a workload goes an hour after its last pod, also under a leader that never saw it', async () => {
-  const { world, web, passes } = await aRunningWorkload();
+  const { world, web, advanceSeconds } = await aRunningWorkload();
   Object.assign(web, { pods: [], isOverQuota: true });
   world.newLeader();
-  await passes(HOUR - 60);
+  await advanceSeconds(HOUR - 60);
   assert.equal(revisionsOf(world).length, 1);
-  await passes(600);
+  await advanceSeconds(600);
   assert.deepEqual(revisionsOf(world), []);
 });
 
 test('a good secret waits behind a failing release, and follows the return to the last good one', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual([world.events(), world.conditions()], [[], ['current']]);
   kv.put(API, 'second');
-  await passes(900);
+  await advanceSeconds(900);
   const [event = '', ...more] = world.events();
   assert.match(
     event,
@@ -227,41 +230,41 @@ test('a good secret waits behind a failing release, and follows the return to th
   );
   assert.deepEqual([world.patches, more], [[], []]);
   web.undo(event);
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([web.serving(), web.template.release], [three('second'), 'first']);
 });
 
 test('a secret waits for a release that is under way, or whose pods cannot be created', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 40_000 }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ readyAfterMs: 40_000 }, 5);
   web.deploy('slow');
-  await passes(10);
+  await advanceSeconds(10);
   kv.put(API, 'second');
-  await passes(20);
+  await advanceSeconds(20);
   assert.deepEqual([world.patches, world.conditions()], [[], ['waiting release']]);
-  await passes(300);
+  await advanceSeconds(300);
   assert.deepEqual(web.serving(), three('second'));
   web.isOverQuota = true;
   web.deploy('large');
   kv.put(API, 'third');
-  await passes(900);
+  await advanceSeconds(900);
   assert.deepEqual([world.patches.length, world.conditions()], [1, ['stuck no-new-pod']]);
 });
 
 test('a release that fails soon after a rotation is not blamed on the secret', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'second');
-  await passes(60);
+  await advanceSeconds(60);
   world.events();
   web.deploy('broken');
-  await passes(900);
+  await advanceSeconds(900);
   assert.deepEqual([world.events(), world.conditions()], [[], ['current']]);
 });
 
 test('if a release and a secret fail together, undo tries the secret by itself', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   kv.put(API, 'second');
   web.deploy('broken');
-  await passes(120);
+  await advanceSeconds(120);
   const event = world.events().at(-1) ?? '';
   assert.match(
     event,
@@ -274,22 +277,22 @@ test('if a release and a secret fail together, undo tries the secret by itself',
   );
   assert.doesNotMatch(event, /kv rollback/);
   web.undo(event);
-  await passes(120);
+  await advanceSeconds(120);
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
 test('the record of a deleted workload goes at once', async () => {
-  const { world, passes } = await aRunningWorkload();
+  const { world, advanceSeconds } = await aRunningWorkload();
   world.workloads.pop();
-  await passes(5);
+  await advanceSeconds(5);
   assert.deepEqual(revisionsOf(world), []);
 });
 
 test('a tool that removes the annotation at each sync does not bring the old version back for ever', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'second');
   for (let sync = 0; sync < 12; sync += 1) {
-    await passes(180);
+    await advanceSeconds(180);
     if (web.template.versionsAnnotation) web.setVersionsAnnotation(undefined);
   }
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
@@ -298,17 +301,20 @@ test('a tool that removes the annotation at each sync does not bring the old ver
 
 test('an operator’s workload gets one try, and deleting its pods gives them the new version', async () => {
   const metadata = { ownerReferences: [{ kind: 'Kafka', name: 'main', controller: true }] };
-  const { world, web, kv, passes } = await aRunningWorkload({ kind: 'DaemonSet', metadata }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload(
+    { kind: 'DaemonSet', metadata },
+    5,
+  );
   kv.put(API, 'second');
   for (let second = 0; second < 1_300; second += 1) {
-    await passes(1);
+    await advanceSeconds(1);
     if (web.template.versionsAnnotation && web.pods.some(({ state }) => state !== 'ready'))
       web.undo();
   }
   assert.equal(world.patches.length, 1);
   assert.match(world.events().at(-1) ?? '', /Blocked .*Kafka\/main/);
   for (const pod of web.pods) web.evict(pod);
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
@@ -323,31 +329,31 @@ const cannotRoll: Record<string, (running: Awaited<ReturnType<typeof aRunningWor
 for (const [what, hinder] of Object.entries(cannotRoll)) {
   test(`in a workload that ${what}, a replaced pod reads the latest version`, async () => {
     const running = await aRunningWorkload({ replicas: 1 }, 5);
-    const { web, kv, passes } = running;
+    const { web, kv, advanceSeconds } = running;
     hinder(running);
     kv.put(API, 'second');
-    await passes(30);
+    await advanceSeconds(30);
     web.evict();
-    await passes(10);
+    await advanceSeconds(10);
     assert.deepEqual(web.serving(), ['second']);
   });
 }
 
 test('a Deployment that is paused because it fails keeps its old value', async () => {
-  const { web, passes } = await stuckOn('bad');
+  const { web, advanceSeconds } = await stuckOn('bad');
   web.spec = { ...web.spec, spec: { paused: true } };
-  await passes(60);
+  await advanceSeconds(60);
   web.reboot();
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual(web.serving(), three('first'));
 });
 
 test('an optional secret stays missing in the revision that has worked without it', async () => {
-  const { web, kv, passes } = await aRunningWorkload({ secrets: [API, 'shared/flag?'] }, 5);
+  const { web, kv, advanceSeconds } = await aRunningWorkload({ secrets: [API, 'shared/flag?'] }, 5);
   kv.put('shared/flag', 'bad');
-  await passes(60);
+  await advanceSeconds(60);
   web.reboot();
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual(web.serving(), three('first,missing'));
 });
 
@@ -371,36 +377,36 @@ for (const [code, message, remedy] of [
     };
     world.newLeader();
     const web = world.add();
-    await world.passes(20);
+    await world.advanceSeconds(20);
     const [event = '', ...more] = world.events();
     assert.match(event, /^Deployment\/web VaultVersionsNotRecorded /);
     assert.match(event, remedy);
     assert.deepEqual(more, []);
     world.kv.put(API, 'second');
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.deepEqual(web.serving(), three('second'));
     world.intercept = () => {};
-    await world.passes(10);
+    await world.advanceSeconds(10);
     assert.deepEqual([world.conditions(), revisionsOf(world).length], [['current'], 2]);
   });
 }
 
 test('a new leader that cannot list the records yet starts no rollout', async () => {
-  const { world, web, passes } = await stuckOn('bad');
+  const { world, web, advanceSeconds } = await stuckOn('bad');
   web.undo();
-  await passes(10);
+  await advanceSeconds(10);
   world.intercept = ({ name }) => {
     if (name === 'list configmaps') throw refusalError(name, { code: 503, status: {} });
   };
   world.newLeader();
-  await passes(60);
+  await advanceSeconds(60);
   world.intercept = () => {};
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([world.patches.length, world.conditions()], [1, ['outdated held-back']]);
 });
 
 test('a record that someone has deleted or damaged is written again', async () => {
-  const { world, passes } = await aRunningWorkload();
+  const { world, advanceSeconds } = await aRunningWorkload();
   const before = revisionsOf(world);
   for (const damaged of [
     '',
@@ -408,7 +414,7 @@ test('a record that someone has deleted or damaged is written again', async () =
     `${world.records.get('shop')}{"workload":"a","revision":"b"}`,
   ]) {
     world.records.set('shop', damaged);
-    await passes(310);
+    await advanceSeconds(310);
     assert.deepEqual(revisionsOf(world), before);
   }
 });
@@ -417,7 +423,7 @@ test('a namespace with more revisions than a record holds gets a warning for the
   const world = new RolloutWorld(HOUR);
   const secrets = Array.from({ length: 17 }, (_, at) => `apps/shop/${String(at).repeat(90)}`);
   for (let at = 0; at < 220; at += 1) world.add({ name: `web-${at}`, replicas: 1, secrets });
-  await world.passes(30);
+  await world.advanceSeconds(30);
   assert.ok(Buffer.byteLength(world.records.get('shop') ?? '') <= MAX_RECORD_BYTES);
   const full = world.conditions().filter((one) => one === 'unfollowed record-full').length;
   assert.ok(full > 0);
@@ -425,10 +431,10 @@ test('a namespace with more revisions than a record holds gets a warning for the
 });
 
 test('a workload’s share of the record is bounded, and keeps the last good revision', async () => {
-  const { world, web, passes } = await aRunningWorkload({}, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
   for (let release = 0; release < 20; release += 1) {
     web.deploy(`broken-${release}`);
-    await passes(10);
+    await advanceSeconds(10);
   }
   assert.deepEqual(
     revisionsOf(world).map(({ hasWorked }) => hasWorked),
@@ -440,57 +446,57 @@ test('idle workloads cost the API server one list in five minutes', async () => 
   const world = new RolloutWorld();
   for (let at = 0; at < 50; at += 1)
     world.add({ namespace: `team-${at % 10}`, name: `web-${at}`, secrets: ['shared/db'] });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   world.requests.length = 0;
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual(world.requests, ['list configmaps', 'list configmaps']);
 });
 
 test('each pod that a StatefulSet does not replace is named as soon as the one before it is deleted', async () => {
-  const { world, web, kv, passes } = await stuckOn('bad', 'StatefulSet');
+  const { world, web, kv, advanceSeconds } = await stuckOn('bad', 'StatefulSet');
   web.spec = { ...web.spec, replicas: 4 };
-  await passes(20);
+  await advanceSeconds(20);
   kv.put(API, 'good');
   for (let failed = 0; failed < 2; failed += 1) {
-    await passes(20);
+    await advanceSeconds(20);
     const [, name] = /delete pod (\S+)/.exec(world.events().at(-1) ?? '') ?? assert.fail();
     web.pods = web.pods.filter((pod) => pod.name !== name);
   }
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual(web.serving(), [...three('good'), 'good']);
 });
 
 test('a reboot of the pods that serve lets no rollout start on top of a failing release', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 20_000 }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ readyAfterMs: 20_000 }, 5);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   kv.put(API, 'second');
-  await passes(30);
+  await advanceSeconds(30);
   web.evict(web.pods[0]);
   for (const pod of web.pods.filter(({ state }) => state === 'ready')) web.evict(pod);
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([world.patches, world.conditions()], [[], ['outdated failing-release']]);
   kv.revoked.add('first');
-  await passes(30);
+  await advanceSeconds(30);
   assert.equal(world.patches.length, 1);
 });
 
 test('a restart that fails again with a version that was held back is reported as stuck', async () => {
-  const { world, web, passes } = await stuckOn('unusable');
+  const { world, web, advanceSeconds } = await stuckOn('unusable');
   web.undo();
-  await passes(30);
+  await advanceSeconds(30);
   web.restart();
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual([world.patches.length, world.conditions()], [1, ['stuck pod-unready']]);
 });
 
 test('a release whose init container fails on a new version is not said to lack it', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'second');
-  await passes(60);
+  await advanceSeconds(60);
   kv.put(API, 'unusable');
   web.deploy('next');
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(
     world.events().at(-1) ?? '',
     messageFor('VaultRolloutStuck', 'pod-unready, new release', 'VaultRolloutStuck', 'version 3'),
@@ -498,49 +504,49 @@ test('a release whose init container fails on a new version is not said to lack 
 });
 
 test('the old pods are not taken for a release whose first pod comes late', async () => {
-  const { world, web, passes } = await aRunningWorkload({}, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
   world.records.clear();
   web.isOverQuota = true;
   web.deploy('broken');
   world.newLeader();
-  await passes(10);
+  await advanceSeconds(10);
   web.isOverQuota = false;
-  await passes(30);
+  await advanceSeconds(30);
   const { hash, hasFailed } = revisionsOf(world).at(-1) ?? assert.fail();
   assert.deepEqual([hash, hasFailed], [web.hashOf(web.template), true]);
 });
 
 test('a revision is recognised even if the workload’s status is late to count its first pod', async () => {
-  const { world, web, passes } = await aRunningWorkload();
+  const { world, web, advanceSeconds } = await aRunningWorkload();
   const json = web.json.bind(web);
   web.json = () => ({ ...json(), status: { replicas: 3 } });
   web.deploy('broken');
-  await passes(3);
+  await advanceSeconds(3);
   web.json = json;
-  await passes(10);
+  await advanceSeconds(10);
   assert.equal(revisionsOf(world).at(-1)?.hasFailed, true);
 });
 
 test('the leader notices the undo of a failing release, even if no pod changes', async () => {
-  const { world, web, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   web.undo();
-  await passes(10);
+  await advanceSeconds(10);
   assert.equal(revisionsOf(world).at(-1)?.hash, web.hashOf(web.template));
 });
 
 test('pods of more revisions than are kept do not make the leader write the record again and again', async () => {
-  const { world, web, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
   const good = web.hashOf(web.template);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   web.spec = { ...web.spec, replicas: 20 };
   web.isOverQuota = true;
   for (let release = 0; release < 10; release += 1) web.addPod({ release: `broken-${release}` });
-  await passes(30);
+  await advanceSeconds(30);
   const record = world.records.get('shop');
-  await passes(60);
+  await advanceSeconds(60);
   assert.equal(world.records.get('shop'), record);
   assert.equal(revisionsOf(world)[0]?.hash, good);
 });
@@ -551,26 +557,26 @@ test('an owner’s name that a tenant has made up does not get into a command', 
     if (name === 'get a DaemonSet') throw refusalError(name, { code: 403, status: {} });
   };
   world.add({ kind: 'DaemonSet', name: 'web$(id)' });
-  await world.passes(20);
+  await world.advanceSeconds(20);
   assert.match(world.events().at(-1) ?? '', /kubectl rollout restart daemonset\/NAME -n shop$/);
 });
 
 test('an undo to a revision that has never worked is not said to keep the earlier value', async () => {
-  const { world, web, kv, passes } = await stuckOn('unusable');
+  const { world, web, kv, advanceSeconds } = await stuckOn('unusable');
   kv.put(API, 'unusable');
-  await passes(30);
+  await advanceSeconds(30);
   web.undo();
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual([world.patches.length, world.conditions()], [2, ['stuck pod-unready']]);
 });
 
 test('whoever corrects a value behind a failing release is told that the correction waits too', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   for (const version of [2, 3]) {
     kv.put(API, 'good');
-    await passes(30);
+    await advanceSeconds(30);
     assert.match(
       world.events().join(),
       messageFor('VaultRolloutBlocked', 'failing-release', `version ${version}`),
@@ -579,28 +585,28 @@ test('whoever corrects a value behind a failing release is told that the correct
 });
 
 test('a workload that is deleted and created again soon after a rollout does not wait for the new version', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'second');
-  await passes(60);
+  await advanceSeconds(60);
   web.pods = [];
-  await passes(5);
+  await advanceSeconds(5);
   web.spec = { ...web.spec, metadata: { uid: 'another' } };
   web.setTemplate({ release: 'first' });
-  await passes(90);
+  await advanceSeconds(90);
   assert.deepEqual([web.serving(), world.conditions()], [three('second'), ['current']]);
 });
 
 test('an undo is no success, although its pods are newer than the last poll', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   kv.put(API, 'late');
   // The leader has just polled Vault, so the undo is over before the next poll.
-  await passes(215);
+  await advanceSeconds(215);
   world.events();
   web.undo();
-  await passes(10);
+  await advanceSeconds(10);
   for (let second = 0; second < 120; second += 1) {
     assert.deepEqual(world.conditions(), ['outdated held-back']);
-    await passes(1);
+    await advanceSeconds(1);
   }
   assert.doesNotMatch(world.events().join(), /VaultRolloutComplete/);
 });

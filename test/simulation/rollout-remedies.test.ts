@@ -41,10 +41,10 @@ const CASES: Record<string, Case> = {
     follow: respecify({ spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } }),
   },
   'too-often': {
-    async cause({ world, kv, passes }) {
+    async cause({ world, kv, advanceSeconds }) {
       while (!world.conditions().includes('outdated too-often')) {
         kv.put(API);
-        await passes(25);
+        await advanceSeconds(25);
       }
     },
     remedy: /kubectl rollout restart deployment\/web -n shop$/,
@@ -93,43 +93,43 @@ const CASES: Record<string, Case> = {
 for (const [reason, { spec, cause, remedy, follow }] of Object.entries(CASES)) {
   test(`the remedy for ${reason} brings the latest value to all pods`, async () => {
     const running = await aRunningWorkload({ replicas: 2, ...spec }, 5);
-    const { world, web, kv, passes } = running;
+    const { world, web, kv, advanceSeconds } = running;
     await cause?.(running);
     kv.put(API, 'second');
-    await passes(reason === 'no-new-pod' ? 700 : 60);
+    await advanceSeconds(reason === 'no-new-pod' ? 700 : 60);
     const condition = world
       .followed()
       .flatMap(conditionsOf)
       .find((one) => one.reason === reason);
     assert.match(String(condition?.remedy ?? world.conditions().join()), remedy);
     await follow(running);
-    await passes(60);
+    await advanceSeconds(60);
     const values = web.serving().map((value) => value.split(',')[0]);
     assert.deepEqual([values, world.conditions()], [['second', 'second'], ['current']]);
   });
 }
 
 test('the remedy for halted lets one workload take the version anyway', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ secrets: ['shared/db'] }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ secrets: ['shared/db'] }, 5);
   web.spec = { ...web.spec, spec: { paused: true } };
   for (const namespace of ['a', 'b', 'c']) world.add({ namespace, secrets: ['shared/db'] });
-  await passes(10);
+  await advanceSeconds(10);
   kv.revoked.add('second');
   kv.put('shared/db', 'second');
-  await passes(60);
+  await advanceSeconds(60);
   web.spec = { ...web.spec, spec: {} };
   kv.revoked.clear();
-  await passes(10);
+  await advanceSeconds(10);
   assert.match(world.events().at(-1) ?? '', /kubectl rollout restart deployment\/web -n shop$/);
   web.restart();
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual(web.serving(), ['second', 'second', 'second']);
 });
 
 /** A wrong value has stopped its rollout, and then a tool has returned to an earlier release, which keeps our annotation. */
 async function afterRollbackOfRelease() {
   const running = await aRunningWorkload({ replicas: 2 }, 5);
-  const { world, web, kv, passes } = running;
+  const { world, web, kv, advanceSeconds } = running;
   web.isSyncedByFlux = true;
   for (const step of [
     () => web.deploy('earlier'),
@@ -138,27 +138,27 @@ async function afterRollbackOfRelease() {
     () => web.deploy('earlier'),
   ]) {
     step();
-    await passes(60);
+    await advanceSeconds(60);
   }
   assert.deepEqual(world.conditions(), ['stuck pod-unready']);
   return { ...running, event: world.events().at(-1) ?? '' };
 }
 
 test('after the rollback of a release, the Event leads back to the last good revision', async () => {
-  const { world, web, passes, event } = await afterRollbackOfRelease();
+  const { world, web, advanceSeconds, event } = await afterRollbackOfRelease();
   web.deploy('latest');
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual(world.conditions(), ['stuck pod-unready'], 'Git alone does not lead back');
   web.undo(/\bGit\b.*kubectl rollout undo .*/.exec(event)?.[0] ?? assert.fail(event));
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual(world.conditions(), ['outdated held-back']);
 });
 
 test('after the rollback of a release, the Event says how to correct the value', async () => {
-  const { world, web, kv, passes, event } = await afterRollbackOfRelease();
+  const { world, web, kv, advanceSeconds, event } = await afterRollbackOfRelease();
   assert.match(event, /vault kv rollback -version=1 .*kubectl rollout restart/);
   kv.put(API, 'second');
   web.restart();
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([web.serving(), world.conditions()], [['second', 'second'], ['current']]);
 });

@@ -94,11 +94,11 @@ async function play(seed: number): Promise<number> {
   ];
   while (clock.now() < RUN_S * 1_000) {
     pick(...troubles)();
-    await world.passes(random() * 120);
+    await world.advanceSeconds(random() * 120);
   }
 
   isStormy = false;
-  await world.passes(1_800);
+  await world.advanceSeconds(1_800);
   assert.deepEqual(setbacks, []);
   for (const name of Object.keys(entriesOf(0))) {
     for (const namespace of NAMESPACES)

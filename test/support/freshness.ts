@@ -112,7 +112,7 @@ export class FreshnessRig {
     return term;
   }
 
-  passes = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
+  advanceSeconds = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
 
   /** The Events since the last call, as `POD TYPE REASON MESSAGE`. */
   events(): string[] {

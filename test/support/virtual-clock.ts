@@ -17,7 +17,7 @@ export interface VirtualClock extends Clock {
 export const VIRTUAL_EPOCH = Date.parse('2026-01-01T00:00:00Z');
 
 /** More calls than that without any time in between mean an endless loop. */
-const MOST_AT_ONCE = 100_000;
+const MAX_AT_ONCE = 100_000;
 
 interface Timer {
   readonly at: number;
@@ -38,7 +38,7 @@ export function virtualClock(start = 0, settled = promisesSettled): VirtualClock
     if (due === undefined || due.at > until) return undefined;
     timers.pop();
     wakesAtOnce = due.at > now ? 0 : wakesAtOnce + 1;
-    if (wakesAtOnce > MOST_AT_ONCE) throw new Error(`time stands still at ${now}: something spins`);
+    if (wakesAtOnce > MAX_AT_ONCE) throw new Error(`time stands still at ${now}: something spins`);
     now = Math.max(now, due.at);
     return due;
   };

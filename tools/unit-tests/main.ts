@@ -10,7 +10,7 @@ import { affectedTests, modulesOf } from './affected-tests.ts';
 import { groupsOf } from './groups.ts';
 
 /** A file takes about a second of CPU time, and hundreds of them load a shared module. */
-const MOST_FILES_IF_BRIEF = 30;
+const MAX_FILES_IF_BRIEF = 30;
 
 const IS_BRIEF = process.env['BRIEF'] === '1';
 
@@ -28,7 +28,7 @@ async function testsForChange(): Promise<string[]> {
   const modules = await modulesOf(process.cwd(), all);
   const affected = affectedTests(all, modules, changed);
   if (!IS_BRIEF) return affected;
-  const nearest = affectedTests(all, modules, changed, MOST_FILES_IF_BRIEF);
+  const nearest = affectedTests(all, modules, changed, MAX_FILES_IF_BRIEF);
   const leftOut = affected.length - nearest.length;
   if (leftOut > 0)
     console.log(`== left to make ci, or ALL=1: ${leftOut} files that are further from the change`);

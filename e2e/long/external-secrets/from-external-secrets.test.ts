@@ -138,7 +138,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await move.grant(ACCESS);
   });
 
-  test('one namespace moves first, and neither the object that is left nor another namespace is touched', async () => {
+  test('one namespace moves first, and neither the object that is skipped nor another namespace is touched', async () => {
     for (const step of STEPS) await move.follow(step, 'shop');
     assert.deepEqual(await objectsIn('shop'), [['cookie', 1]]);
     const owned = await move.owned();

@@ -22,7 +22,7 @@ import {
 } from '../../support/shop.ts';
 
 const PODS = 20;
-const LONGEST_WAIT_MS = 15_000;
+const MAX_WAIT_MS = 15_000;
 const SEALED = 2;
 
 const reader = new Reader();
@@ -89,7 +89,7 @@ describe('one of three nodes is sealed', {
     t.diagnostic(`waits in ms: ${waits.join(' ')}; connections to the sealed node: ${toSealed}`);
     assert.ok(toSealed >= PODS);
     assert.ok(
-      waits.every((ms) => ms <= LONGEST_WAIT_MS),
+      waits.every((ms) => ms <= MAX_WAIT_MS),
       waits.join(' '),
     );
     assert.doesNotMatch(await kubectl('events', SHOP, '--types=Warning'), /\bVault[A-Z]/);

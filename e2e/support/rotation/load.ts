@@ -3,7 +3,7 @@ import { text } from 'node:stream/consumers';
 import { REQUESTS_A_SECOND, TIMEOUT_SECONDS } from './settings.ts';
 
 /** A load that nobody stops ends after an hour. */
-const MOST_REQUESTS = 3_600 * REQUESTS_A_SECOND;
+const MAX_REQUESTS = 3_600 * REQUESTS_A_SECOND;
 
 export interface Answer {
   /** When it arrived, in milliseconds since 1970. */
@@ -23,7 +23,7 @@ export class Load implements AsyncDisposable {
   constructor(serviceAddress: string) {
     this.#timer = setInterval(() => {
       const sent = this.#requests.push(this.#request(serviceAddress));
-      if (sent === MOST_REQUESTS) clearInterval(this.#timer);
+      if (sent === MAX_REQUESTS) clearInterval(this.#timer);
     }, 1_000 / REQUESTS_A_SECOND);
   }
 

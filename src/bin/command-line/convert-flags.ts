@@ -38,4 +38,4 @@ Examples:
   kubernetes-vault convert -R -f clusters/prod --access-file access.yaml --output-dir secrets
   kubernetes-vault convert -f stores.yaml shop.yaml --namespace shop --output-dir secrets
 
-Exit codes: 0 every object is converted; 1 some are left; 2 the command line or the input is wrong, or a file exists`;
+Exit codes: 0 every object is converted; 1 some are skipped; 2 the command line or the input is wrong, or a file exists`;

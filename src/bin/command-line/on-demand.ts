@@ -110,14 +110,14 @@ export function markFailedSetup(): void {
   print('echo "kubernetes-vault setup failed. Print this file again." >&2\nexit 1\n');
 }
 
-const LARGEST_FILE = 1024 * 1024;
+const MAX_FILE_BYTES = 1024 * 1024;
 
 /** Stops at the limit, because a pipe has no size that could be checked first. */
 function readSmallFile(path: string): string {
   using open = new DisposableStack();
   const file = open.adopt(openSync(path, 'r'), closeSync);
-  const bytes = Buffer.alloc(LARGEST_FILE + 1);
-  for (let length = 0; length <= LARGEST_FILE; ) {
+  const bytes = Buffer.alloc(MAX_FILE_BYTES + 1);
+  for (let length = 0; length <= MAX_FILE_BYTES; ) {
     const more = readSync(file, bytes, { offset: length });
     if (more === 0) return decodeText(bytes.subarray(0, length));
     length += more;

@@ -5,7 +5,7 @@ const SENSITIVE = /pass|pwd|secret|token|key|credential|auth/i;
 /** Such a value names a Secret or a user, which the reader needs in order to understand the message. */
 const NAMING = /(existing\w*|name|user|enabled)$/i;
 /** Replacing shorter texts would remove parts of ordinary words. */
-const SHORTEST = 3;
+const MIN_LENGTH = 3;
 
 /** @param values undefined if Helm could not merge them */
 export function withoutPasswords(
@@ -22,7 +22,7 @@ export function withoutPasswords(
   });
   const passwords = [...given, ...placesIn(values)]
     .filter(({ path }) => SENSITIVE.test(path) && !NAMING.test(path))
-    .flatMap(({ value }) => (value.length < SHORTEST ? [] : value))
+    .flatMap(({ value }) => (value.length < MIN_LENGTH ? [] : value))
     .flatMap((one) => [one, JSON.stringify(one).slice(1, -1), Buffer.from(one).toString('base64')])
     .sort((a, b) => b.length - a.length);
   return passwords

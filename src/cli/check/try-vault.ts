@@ -82,7 +82,7 @@ function connect({ variables, readFile, clock }: VaultDeps): SecretReader['acces
     variables[`VAULT_${name}`] || variables[`BAO_${name}`] || undefined;
   try {
     const address = readVaultAddress(variable('ADDR') ?? '');
-    if ('wrong' in address) throw new Error(`VAULT_ADDR ${address.wrong}`);
+    if ('message' in address) throw new Error(`VAULT_ADDR ${address.message}`);
     const home = variables['HOME'] ?? variables['USERPROFILE'] ?? '';
     const token = new Secret((variable('TOKEN') ?? readFile(join(home, '.vault-token'))).trim());
     if (token.reveal() === '') throw new Error('your token is empty');

@@ -1,4 +1,4 @@
-/** Converts all objects, and leaves those that can't be part of one installation. */
+/** Converts all objects, and skips those that can't be part of one installation. */
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import { FORMS } from '../setup/options/names.ts';
@@ -9,22 +9,22 @@ import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
 import { valuesOf } from './files.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
-import { type Use, usesOf } from './left-uses.ts';
 import {
   type InputObject,
-  LeftError,
   nameOf,
   type Objects,
   ONE_CLUSTER,
   requireNoVariable,
+  UnconvertibleError,
 } from './objects.ts';
+import { type Use, usesOf } from './skipped-uses.ts';
 import { requireNotRefused } from './status.ts';
 import { fromVaultStaticSecret } from './vault-static-secret.ts';
 
 export interface Conversion {
   readonly converted: readonly Converted[];
-  readonly left: readonly (readonly [what: string, why: LeftError])[];
-  readonly leftUses: readonly Use[];
+  readonly skipped: readonly (readonly [what: string, why: UnconvertibleError])[];
+  readonly skippedUses: readonly Use[];
   /** Each with the object that it concerns. */
   readonly differences: readonly (readonly [what: string, Difference])[];
   /** The Vault that the converted objects read. */
@@ -36,7 +36,7 @@ export interface Conversion {
 /** The limit of the chart vault-secrets. */
 const MAX_ENTRIES = 200;
 const SECRET_NAME = /^(?!from-vault\.)(?=.{1,253}$)[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
-const PUSH = new LeftError(
+const PUSH = new UnconvertibleError(
   'pushes a Secret into a store',
   'write the value with `vault kv put`, or keep the operator for it',
 );
@@ -44,19 +44,19 @@ const PUSH = new LeftError(
 /** These kinds only serve other objects. */
 const SUPPORTING =
   /^(?:(?:Cluster)?SecretStore|Vault(?:Auth(?:Global)?|Connection)|HCPAuth|SecretTransformation)$/;
-const NOT_CONVERTIBLE: ReadonlyMap<string, LeftError> = new Map(
+const NOT_CONVERTIBLE: ReadonlyMap<string, UnconvertibleError> = new Map(
   Object.entries({
     PushSecret: PUSH,
     ClusterPushSecret: PUSH,
-    ClusterExternalSecret: new LeftError(
+    ClusterExternalSecret: new UnconvertibleError(
       'makes an ExternalSecret in each of several namespaces',
       'add those to the input, as `kubectl get externalsecrets -A -o yaml` prints them',
     ),
-    VaultDynamicSecret: new LeftError(
+    VaultDynamicSecret: new UnconvertibleError(
       'may have a lease, which would end with the writer',
       FOR_LEASES,
     ),
-    VaultPKISecret: new LeftError(
+    VaultPKISecret: new UnconvertibleError(
       "holds a certificate, which can't stay the same",
       'write an entry that issues it, with takeOver: true (docs/reference/real-secrets.md#what-an-entry-can-say)',
     ),
@@ -69,14 +69,14 @@ export function convertAll(
   layout: SetupOptions,
   givenVaults: readonly string[] | undefined,
 ): Conversion {
-  const left: [string, LeftError][] = [];
+  const skipped: [string, UnconvertibleError][] = [];
   const leftObjects = new Set<InputObject>();
   const attempt = <Result>(object: InputObject, work: () => Result): Result[] => {
     try {
       return [work()];
     } catch (error) {
-      if (!(error instanceof LeftError)) throw error;
-      left.push([nameOf(object), error]);
+      if (!(error instanceof UnconvertibleError)) throw error;
+      skipped.push([nameOf(object), error]);
       leftObjects.add(object);
       return [];
     }
@@ -110,13 +110,13 @@ export function convertAll(
     return distinct.flatMap((one) =>
       attempt(one.object, () => {
         if (forms.size > 1)
-          throw new LeftError(
+          throw new UnconvertibleError(
             `writes the Secret ${one.entry.name}, as another object does`,
             `remove one of them, or ${ONE_CLUSTER}`,
           );
         if (stillWritten.has(secret))
-          throw new LeftError(
-            `shares the Secret ${one.entry.name} with an object that is left`,
+          throw new UnconvertibleError(
+            `shares the Secret ${one.entry.name} with an object that is skipped`,
             'write one entry with the keys of both by hand',
           );
         requireVault(vaultsOf(one), vaults);
@@ -134,11 +134,11 @@ export function convertAll(
   const kinds = new Set(objects.all.map(({ kind }) => kind));
   const foreign = candidates.filter((one) => !vaultsOf(one).some((it) => vaults.includes(it)));
   for (const { object } of foreign) leftObjects.delete(object);
-  const leftUses = [...leftObjects].flatMap((object) => usesOf(object, objects));
-  return { converted, left, leftUses, differences, vaults, kinds };
+  const skippedUses = [...leftObjects].flatMap((object) => usesOf(object, objects));
+  return { converted, skipped, skippedUses, differences, vaults, kinds };
 }
 
-/** @throws LeftError if the namespace's release is full */
+/** @throws UnconvertibleError if the namespace's release is full */
 function reserveEntry(
   { object, entry }: Converted,
   entriesByNamespace: Map<string, Set<string>>,
@@ -146,7 +146,7 @@ function reserveEntry(
   const entries = entriesByNamespace.get(object.namespace) ?? new Set();
   entriesByNamespace.set(object.namespace, entries.add(entry.name));
   if (entries.size <= MAX_ENTRIES) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     `is beyond the ${MAX_ENTRIES} entries of a release`,
     'convert it into another folder, for a second release',
   );
@@ -164,7 +164,8 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
   const { kind, namespace } = object;
   if (kind !== 'ExternalSecret' && kind !== 'VaultStaticSecret')
     throw (
-      NOT_CONVERTIBLE.get(kind) ?? new LeftError('has no counterpart', 'keep the operator for it')
+      NOT_CONVERTIBLE.get(kind) ??
+      new UnconvertibleError('has no counterpart', 'keep the operator for it')
     );
   requireNoVariable(namespace + object.name);
   requireWriterIn(namespace, layout);
@@ -174,10 +175,14 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
   );
   requireNoVariable(entry.name);
   if (!SECRET_NAME.test(entry.name) || entry.type === 'kubernetes.io/service-account-token')
-    throw new LeftError('makes a Secret whose name or type the writer refuses', 'choose another');
+    throw new UnconvertibleError(
+      'makes a Secret whose name or type the writer refuses',
+      'choose another',
+    );
   if (![...entry.keys.keys()].every(isSecretKey))
-    throw new LeftError("has a key that a Secret can't have", 'correct the key');
-  if (entry.from.length + entry.keys.size === 0) throw new LeftError('has no key', 'remove it');
+    throw new UnconvertibleError("has a key that a Secret can't have", 'correct the key');
+  if (entry.from.length + entry.keys.size === 0)
+    throw new UnconvertibleError('has no key', 'remove it');
   for (const { secret } of entry.reads)
     if (!splitKvPath(layout, secret.path)) requirePlainlyKv(secret);
   // This comes last, because every other reason says more than a status does.
@@ -187,19 +192,19 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
 
 function requireWriterIn(namespace: string, layout: SetupOptions): void {
   if (!FORMS.label.test(namespace)) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       'has no valid namespace',
       'pass --namespace, or convert the objects as `kubectl get` or `kustomize build` prints them',
     );
   }
   if (namespace === 'kube-system' || namespace === layout.namespace) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `is in ${namespace}, which can have no writer`,
       `write its entry for a release in another namespace, with namespaces: [${namespace}]`,
     );
   }
   if (namespaceFlaw(layout, namespace) === undefined) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     'is in a namespace that gets no role, and so can have no writer',
     'add the namespace to `namespaces` in the access file',
   );
@@ -234,7 +239,7 @@ function mostUsed(vaults: readonly string[]): string[] {
 function requireVault(needed: readonly string[], ours: readonly string[]): void {
   const other = needed.find((vault) => !ours.includes(vault));
   if (other === undefined) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     `reads from another Vault or Vault namespace, ${other}`,
     'keep the operator for it, or pass each name of the Vault that your pods use with --vault',
   );

@@ -7,11 +7,11 @@ import type { KeySource } from './kv-secret.ts';
 import {
   type InputObject,
   ignored,
-  LeftError,
   maybeText,
   maybeTexts,
   type Objects,
   specOf,
+  UnconvertibleError,
 } from './objects.ts';
 import { translate } from './template.ts';
 import { dataOfEso } from './template-data.ts';
@@ -65,10 +65,10 @@ const OWNER_MARKS = [
   /^(?:[\w.-]+\.)?external-secrets\.io\/|^force-sync$/,
 ];
 
-/** @throws LeftError */
+/** @throws UnconvertibleError */
 export function fromExternalSecret(object: InputObject, objects: Objects): Entry {
   if (!/\/v1(?:beta1)?$/.test(object.apiVersion))
-    throw new LeftError(`has the version ${object.apiVersion}`, 'change it to v1');
+    throw new UnconvertibleError(`has the version ${object.apiVersion}`, 'change it to v1');
   const spec = specOf(object, SPEC);
   const { name, deletionPolicy = 'Retain', template } = spec.target ?? {};
   const fetched = fetchedBy(spec, object, objects);
@@ -112,13 +112,13 @@ function requireFollowsVault(spec: z.infer<typeof SPEC>): void {
   const { refreshPolicy = 'Periodic', refreshInterval = '1h', target } = spec;
   const { creationPolicy = 'Owner', immutable } = target ?? {};
   if (creationPolicy === 'Merge' || creationPolicy === 'None') {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `has creationPolicy: ${creationPolicy}, and the writer only keeps whole Secrets`,
       'put the other keys into Vault too, and write its entry by hand',
     );
   }
   if (refreshPolicy !== 'Periodic' || !/[1-9]/.test(String(refreshInterval)) || immutable) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       "keeps its first value, and the writer would follow Vault's changes",
       'if that is fine, remove its refreshInterval, refreshPolicy and immutable from the input',
     );
@@ -132,7 +132,9 @@ function templatesOf(template: Template, namespace: string, objects: Objects): M
     const data = fields(objects.require('ConfigMap', namespace, configMap.name).json['data']);
     return configMap.items.map(({ key }) => {
       if (typeof data[key] === 'string') return [key, data[key]] as const;
-      throw new LeftError(`needs the key ${key}, which the ConfigMap ${configMap.name} lacks`);
+      throw new UnconvertibleError(
+        `needs the key ${key}, which the ConfigMap ${configMap.name} lacks`,
+      );
     });
   });
   return new Map([...fromConfigMaps, ...Object.entries(template?.data ?? {})]);
@@ -147,5 +149,7 @@ function metadataOfEso(part: 'labels' | 'annotations', object: InputObject, temp
   }
   const given = template.metadata?.[part] ?? {};
   if (!Object.values(given).some((value) => value.includes('{{'))) return given;
-  throw new LeftError(`has a template in its ${part}, and those of an entry are plain text`);
+  throw new UnconvertibleError(
+    `has a template in its ${part}, and those of an entry are plain text`,
+  );
 }

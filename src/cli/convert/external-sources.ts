@@ -5,7 +5,13 @@ import { fields } from '../../shared/base/json.ts';
 import type { Read } from './entry.ts';
 import { secretIn, storeFor } from './external-store.ts';
 import { FOR_LEASES, isPlainField, type KeySource, type KvSecret } from './kv-secret.ts';
-import { type InputObject, ignored, LeftError, maybeText, type Objects } from './objects.ts';
+import {
+  type InputObject,
+  ignored,
+  maybeText,
+  type Objects,
+  UnconvertibleError,
+} from './objects.ts';
 
 const STORE_REF = z.optional(
   z.strictObject({
@@ -66,7 +72,7 @@ interface FetchedKey {
   readonly source: KeySource;
   /** The expression for the secret's fields, if the key is just the field of the same name. */
   readonly namesakeIn?: string | undefined;
-  /** @throws LeftError if no template can compute the value */
+  /** @throws UnconvertibleError if no template can compute the value */
   expression(): string;
 }
 
@@ -78,7 +84,7 @@ export interface Fetched {
   readonly hasDottedProperty: boolean;
 }
 
-/** @throws LeftError */
+/** @throws UnconvertibleError */
 export function fetchedBy(
   { secretStoreRef, data = [], dataFrom = [] }: z.infer<z.ZodMiniObject<typeof SOURCES>>,
   object: InputObject,
@@ -88,14 +94,14 @@ export function fetchedBy(
   let hasDottedProperty = false;
   const locate = (ref: RemoteRef | undefined, source: z.infer<typeof SOURCE_REF>) => {
     if (source?.generatorRef !== undefined)
-      throw new LeftError(
+      throw new UnconvertibleError(
         'uses a generator',
         fields(source.generatorRef)['kind'] === 'VaultDynamicSecret'
           ? FOR_LEASES
           : 'store its value in Vault, and write an entry for that',
       );
     if (ref === undefined)
-      throw new LeftError(
+      throw new UnconvertibleError(
         'searches Vault with dataFrom.find',
         'list the secrets in an entry by hand',
       );
@@ -111,7 +117,8 @@ export function fetchedBy(
     extractedFrom(...locate(extract, sourceRef), prefixOf(rewrite)),
   );
   const keys = data.map(({ secretKey, remoteRef, sourceRef }) => {
-    if (!isSecretKey(secretKey)) throw new LeftError("has a secretKey that a Secret can't have");
+    if (!isSecretKey(secretKey))
+      throw new UnconvertibleError("has a secretKey that a Secret can't have");
     return [secretKey, fetchedKey(secretKey, ...locate(remoteRef, sourceRef))] as const;
   });
   return { extracted, keys: new Map(keys), reads, hasDottedProperty };
@@ -121,14 +128,14 @@ export function fetchedBy(
 function fieldOf({ property = '' }: RemoteRef): string | undefined {
   const field = property.replaceAll('\\.', '.');
   if (field === '' || isPlainField(field)) return field || undefined;
-  throw new LeftError('has a property with special characters');
+  throw new UnconvertibleError('has a property with special characters');
 }
 
 function fetchedKey(key: string, secret: KvSecret, ref: RemoteRef): FetchedKey {
   const { decodingStrategy: decoding = 'None' } = ref;
   const field = fieldOf(ref);
   if (decoding === 'Auto' || (decoding !== 'None' && field === undefined)) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `has decodingStrategy: ${decoding}, whose result depends on the value`,
       'name a property, and change the strategy to None or Base64',
     );
@@ -147,14 +154,17 @@ function fetchedKey(key: string, secret: KvSecret, ref: RemoteRef): FetchedKey {
     source: { ...secret.field(field), kind: 'binaryKeys' },
     expression() {
       if (decoding === 'Base64') return `(base64Decode ${value})`;
-      throw new LeftError('uses a key with decodingStrategy: Base64URL in a template');
+      throw new UnconvertibleError('uses a key with decodingStrategy: Base64URL in a template');
     },
   };
 }
 
 function extractedFrom(secret: KvSecret, ref: RemoteRef, prefix: string): Extracted {
   if ((ref.decodingStrategy ?? 'None') !== 'None')
-    throw new LeftError('decodes all fields of a secret', 'list them below binaryKeys in an entry');
+    throw new UnconvertibleError(
+      'decodes all fields of a secret',
+      'list them below binaryKeys in an entry',
+    );
   const field = fieldOf(ref);
   const members = field
     ? `(parseJSON (index (textFields ${secret.fields}) "${field}"))`
@@ -177,7 +187,7 @@ function prefixOf(rewrites: readonly z.infer<typeof REWRITE>[]): string {
   return rewrites.reduce((inner, { regexp: { source, target } }) => {
     const [, prefix] = /^([\w.-]*)\$(?:1|\{1\})$/.exec(target) ?? [];
     if (prefix !== undefined && /^\^?\(\.[*+]\)\$?$/.test(source)) return prefix + inner;
-    throw new LeftError(
+    throw new UnconvertibleError(
       'has a rewrite that does more than add a prefix',
       'list its keys in an entry by hand',
     );

@@ -5,12 +5,12 @@ import { KvSecret, namespaceIn, vaultAt, withoutEmptyParts } from './kv-secret.t
 import {
   type InputObject,
   ignored,
-  LeftError,
   maybeText,
   maybeTexts,
   nameOf,
   type Objects,
   specOf,
+  UnconvertibleError,
 } from './objects.ts';
 import { requireNoFailure, requireServed } from './status.ts';
 import { requireConditionsMet } from './store-conditions.ts';
@@ -32,7 +32,7 @@ type Store = z.infer<typeof PROVIDER> & { readonly isOpenBao: boolean };
 
 /**
  * Follows `Get` of the operator's client manager.
- * @throws LeftError unless the store is for Vault or OpenBao, and the operator lets the object use it
+ * @throws UnconvertibleError unless the store is for Vault or OpenBao, and the operator lets the object use it
  */
 export function storeFor(object: InputObject, kind: string, name: string, objects: Objects): Store {
   const isShared = kind === 'ClusterSecretStore';
@@ -40,7 +40,7 @@ export function storeFor(object: InputObject, kind: string, name: string, object
   const { provider, controller } = specOf(store, STORE);
   const settings = provider.vault ?? provider.openBao;
   if (settings === undefined) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `reads from the provider ${Object.keys(provider).join()}`,
       'keep the operator for it, or move its secret into Vault',
     );
@@ -68,7 +68,7 @@ interface Ref {
   readonly version?: string | undefined;
 }
 
-/** @throws LeftError */
+/** @throws UnconvertibleError */
 export function secretIn(store: Store, ref: Ref): KvSecret {
   const { server, namespace, headers, path, version = 'v2' } = store;
   const kvVersion = version === 'v2' ? 2 : 1;
@@ -78,7 +78,7 @@ export function secretIn(store: Store, ref: Ref): KvSecret {
   // Some stores reach into KV version 2 by hand. Their path is no mount, so the entry and its grant would be wrong.
   const unwraps = kvVersion === 1 && /^data(?:\.|$)/.test(ref.property ?? '');
   if (`${mount}/${unwraps ? name : ''}`.includes('/data/')) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       "spells out the data/ of KV version 2 in its store's path or its property",
       'in the input, give the store only the mount and version: v2, and adapt the keys and properties',
     );

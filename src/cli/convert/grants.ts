@@ -2,7 +2,7 @@
 import type { SetupOptions } from '../setup/options/options.ts';
 import { grantedPaths, ownFolderPaths, prefixCovers, splitKvPath } from '../setup/policies.ts';
 import type { Converted, Read } from './entry.ts';
-import type { Use } from './left-uses.ts';
+import type { Use } from './skipped-uses.ts';
 
 /** In the access file's format. */
 export interface MissingAccess {
@@ -20,7 +20,7 @@ function partsOf(reads: readonly Pick<Read, 'parts'>[]): Set<string | symbol> {
 
 export function missingAccess(
   converted: readonly Converted[],
-  leftUses: readonly Use[],
+  skippedUses: readonly Use[],
   layout: SetupOptions,
 ): MissingAccess {
   const engines = new Map<string, number>();
@@ -46,7 +46,7 @@ export function missingAccess(
       if (!namespacesByPath.get(path)?.push(namespace)) namespacesByPath.set(path, [namespace]);
       const taken = partsOf(reads);
       if (!taken.has(WHOLE)) {
-        const others = leftUses.filter(
+        const others = skippedUses.filter(
           (use) => use.namespace !== namespace && reads.some(({ secret }) => use.isOf(secret)),
         );
         const used = [...(partsByPath.get(path) ?? []), ...partsOf(others)];

@@ -1,6 +1,6 @@
 import { looksLikeAction } from '../../pod/secrets/read/request.ts';
 import { isGrantable } from '../../shared/wire/grant.ts';
-import { LeftError, requireNoVariable } from './objects.ts';
+import { requireNoVariable, UnconvertibleError } from './objects.ts';
 
 /** A key's value, under the name of the entry's field that takes it. */
 export interface KeySource {
@@ -54,13 +54,13 @@ export class KvSecret {
   /** The template expression for the secret's fields. */
   readonly fields: string;
 
-  /** @throws LeftError */
+  /** @throws UnconvertibleError */
   constructor({ vault, mount, kvVersion, name, version = '' }: Place) {
     [this.vault, this.mount, this.kvVersion] = [vault, mount, kvVersion];
     this.path = `${mount}/${name}`;
     requireNoVariable(this.path);
     if (!isGrantable(this.path) || !/^\d*$/.test(version)) {
-      throw new LeftError(
+      throw new UnconvertibleError(
         `reads ${this.path}, whose path or version has unusual characters`,
         'if an overlay fills the path in, convert the output of `kustomize build`. Otherwise check the path, also in its store, or write its entry by hand',
       );
@@ -90,12 +90,12 @@ const OTHER_ENDPOINT = /\/(?:static-creds?|static-account|impersonated-account|r
 /**
  * For KV version 1, both operators send a plain read, which any engine answers. The input doesn't say which engine a
  * mount has, so this goes by the usual names of the other engines and of their endpoints.
- * @throws LeftError
+ * @throws UnconvertibleError
  */
 export function requirePlainlyKv({ kvVersion, mount, path }: KvSecret): void {
   if (kvVersion === 2 || /^(?:secrets?|kv(?:-?v?1)?)$/.test(mount)) return;
   if (!OTHER_ENGINE.test(mount) && !OTHER_ENDPOINT.test(path) && !looksLikeAction(path)) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     `reads from ${mount}, which doesn't look like a KV engine, so its secret may have a lease`,
     `${FOR_LEASES}. If \`vault secrets list\` shows the type kv, add \`engines: { ${mount}: 1 }\` to the access file`,
   );

@@ -16,8 +16,8 @@ export interface InputObject {
   readonly json: ManifestObject;
 }
 
-/** Why an object is left to the user. The message completes "it …", and never quotes a template, which may hold a password. */
-export class LeftError extends Error {
+/** Why an object is skipped. The message completes "it …", and never quotes a template, which may hold a password. */
+export class UnconvertibleError extends Error {
   readonly remedy: string;
 
   constructor(reason: string, remedy = 'write its entry by hand (docs/how-to/real-secrets.md)') {
@@ -94,21 +94,24 @@ export class Objects {
     return [first, second].filter((namespace) => namespace !== undefined);
   }
 
-  /** @throws LeftError if the input has several versions of this object */
+  /** @throws UnconvertibleError if the input has several versions of this object */
   find(kind: string, namespace: string, name: string): InputObject | undefined {
     const copies = this.#byName.get(keyOf(kind, name))?.get(namespace);
     if (copies === undefined || copies.contents.size === 1) return copies?.object;
     const what = nameOf(copies.object);
-    throw new LeftError(`needs the ${what}, of which the input has several versions`, ONE_CLUSTER);
+    throw new UnconvertibleError(
+      `needs the ${what}, of which the input has several versions`,
+      ONE_CLUSTER,
+    );
   }
 
-  /** @throws LeftError unless the input has this object, and only one version of it */
+  /** @throws UnconvertibleError unless the input has this object, and only one version of it */
   require(kind: string, namespace: string, name: string): InputObject {
     const found = this.find(kind, namespace, name);
     if (found !== undefined) return found;
     // A name from a spec can be any text, so it stays out of a command that the reader will paste.
     const scope = kind === 'ConfigMap' ? `-n ${namespace}` : '-A';
-    throw new LeftError(
+    throw new UnconvertibleError(
       `needs the ${nameOf({ kind, namespace, name })}, which is not in the input`,
       `add the output of \`kubectl get ${kind.toLowerCase()}s ${scope} -o yaml\` to the input`,
     );
@@ -140,7 +143,7 @@ export const ONE_CLUSTER =
 /** Flux replaces such a variable before it applies the object. */
 export function requireNoVariable(name: string): void {
   if (!name.includes('${')) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     'has a variable in a name or a path',
     'convert the objects as `kubectl get` prints them, with the variable replaced',
   );
@@ -154,7 +157,7 @@ export const ignored = z.optional(z.unknown());
 
 /**
  * Returns the object's spec. A field that the schema lacks could change the Secret, so it is never skipped.
- * @throws LeftError
+ * @throws UnconvertibleError
  */
 export function specOf<Spec>(object: InputObject, schema: z.ZodMiniType<Spec>): Spec {
   const result = schema.safeParse(withoutNulls(object.json['spec']));
@@ -165,7 +168,7 @@ export function specOf<Spec>(object: InputObject, schema: z.ZodMiniType<Spec>): 
     ...(issue?.path ?? []).map((step) => (typeof step === 'number' ? step : String(step))),
   ];
   const where = (more: readonly string[]) => `${keyPath([...path, ...more])} in its ${object.kind}`;
-  throw new LeftError(
+  throw new UnconvertibleError(
     issue?.code === 'unrecognized_keys'
       ? `has the unknown field ${where(issue.keys.slice(0, 1))}`
       : `lacks a known value for ${where([])}`,

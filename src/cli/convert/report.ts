@@ -37,13 +37,13 @@ const EASILY_MISSED = [
 ] as const;
 
 export function report(
-  { converted, left, differences, vaults, kinds }: Conversion,
+  { converted, skipped, differences, vaults, kinds }: Conversion,
   { grants, widened }: MissingAccess,
   folder: string,
 ): string {
   const namespaces = new Set(converted.map(({ object }) => object.namespace)).size;
   const paths = new Set(grants.flatMap(({ read }) => read)).size;
-  const total = count(converted.length + left.length, 'object');
+  const total = count(converted.length + skipped.length, 'object');
   const written = [
     `Converted ${converted.length} of ${total}, into the values of ${count(namespaces, 'namespace')} in ${folder}.`,
     ...vaults
@@ -59,7 +59,7 @@ export function report(
   const changes = [...Map.groupBy([...differences, ...widenings], ([, kind]) => kind)].flatMap(
     ([kind, group]) => [`  ${DIFFERENCES[kind]}`, ...group.map(([what]) => `    - ${what}`)],
   );
-  const byReason = Map.groupBy(left, ([, { message, remedy }]) => message + remedy);
+  const byReason = Map.groupBy(skipped, ([, { message, remedy }]) => message + remedy);
   const leftovers = [...byReason.values()].flatMap((group) => [
     ...group.map(([what]) => `  ${what}`),
     `    ${group.length === 1 ? 'It' : 'Each'} ${group[0]?.[1].message}.`,
@@ -70,13 +70,13 @@ export function report(
     "  Every Secret follows Vault within a minute, whatever the object's own interval was. The chart's value refresh changes that.",
     ...changes,
   ];
-  const whatIsLeft =
-    left.length === 0 ? [] : ['What is left, and still needs the operator', ...leftovers, ''];
+  const whatIsSkipped =
+    skipped.length === 0 ? [] : ['What is skipped, and still needs the operator', ...leftovers, ''];
   const caution = `Don't delete an object before its Secret is protected, or the Secret goes with it. The next steps are in ${GUIDE}`;
   const lines =
     converted.length === 0
-      ? [`Converted none of ${total}, and wrote no entry.`, '', ...whatIsLeft]
-      : [...written, '', ...different, '', ...whatIsLeft, caution, ''];
+      ? [`Converted none of ${total}, and wrote no entry.`, '', ...whatIsSkipped]
+      : [...written, '', ...different, '', ...whatIsSkipped, caution, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
 }
 

@@ -12,7 +12,7 @@ import { SetupError } from '../setup/options/options.ts';
 import { convertAll } from './conversion.ts';
 import { filesOf } from './files.ts';
 import { missingAccess } from './grants.ts';
-import { ESO, LeftError, nameOf, Objects, VSO } from './objects.ts';
+import { ESO, nameOf, Objects, UnconvertibleError, VSO } from './objects.ts';
 import { hasOtherEntry } from './other-entry.ts';
 import { earlierIn, NOTHING_EARLIER, writeAll } from './output-folder.ts';
 import { report } from './report.ts';
@@ -36,7 +36,7 @@ interface ConvertDeps {
   readonly complain: (text: string) => void;
 }
 
-const EXIT = { converted: 0, someLeft: 1, badInput: 2 } as const;
+const EXIT = { converted: 0, someSkipped: 1, badInput: 2 } as const;
 const MAX_INPUT_MIB = 32;
 /** Parsing this much takes seconds. */
 const SLOW_INPUT_LENGTH = 2_000_000;
@@ -47,15 +47,15 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
     const layout = loadOptions({ filename: command.accessFile }, deps.readFile);
     const { objects, unreadable } = findObjects(await readInput(command, deps), command, deps);
     const conversion = convertAll(objects, layout, command.vault);
-    const left = [...unreadable, ...conversion.left];
-    if (conversion.converted.length + left.length === 0) {
+    const skipped = [...unreadable, ...conversion.skipped];
+    if (conversion.converted.length + skipped.length === 0) {
       const advice = command.recursive ? '' : '. To read subfolders, add -R';
       throw new InputError(`the input has no ExternalSecret and no VaultStaticSecret${advice}`);
     }
 
     const { converted } = conversion;
     const { outputDir, add = false, force = false } = command;
-    const access = missingAccess(converted, conversion.leftUses, layout);
+    const access = missingAccess(converted, conversion.skippedUses, layout);
     const earlier = add ? earlierIn(outputDir, objects.all, deps.readFile) : NOTHING_EARLIER;
     writeAll(outputDir, filesOf(converted, access, layout.registry, earlier), add || force);
     const kept = converted
@@ -65,8 +65,8 @@ export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Pr
       ([namespace, release]) => [`${release} in ${namespace}`, 'other-release'] as const,
     );
     const differences = [...conversion.differences, ...kept, ...releases];
-    deps.print(report({ ...conversion, left, differences }, access, outputDir));
-    return left.length === 0 ? EXIT.converted : EXIT.someLeft;
+    deps.print(report({ ...conversion, skipped, differences }, access, outputDir));
+    return skipped.length === 0 ? EXIT.converted : EXIT.someSkipped;
   } catch (error) {
     if (!(error instanceof InputError || error instanceof SetupError)) throw error;
     deps.complain(`kubernetes-vault convert: ${error.message}\n`);
@@ -115,7 +115,7 @@ function findObjects(
   deps: ConvertDeps,
 ) {
   const objects = new Objects();
-  const unreadable: [string, LeftError][] = [];
+  const unreadable: [string, UnconvertibleError][] = [];
   const isOperators = (text: string) => text.includes(`${ESO}/`) || text.includes(`${VSO}/`);
   const wanted = [...texts].filter(
     ([, text]) => isOperators(text) || /ConfigMap|kind["']?: *["']?Namespace/.test(text),
@@ -130,7 +130,10 @@ function findObjects(
       if (!(error instanceof InputError)) throw error;
       const remedy = "correct the file, or render it first if it is a chart's template";
       if (isOperators(text))
-        unreadable.push([file, new LeftError(`can't be read, because ${error.message}`, remedy)]);
+        unreadable.push([
+          file,
+          new UnconvertibleError(`can't be read, because ${error.message}`, remedy),
+        ]);
     }
   }
   return { objects, unreadable };

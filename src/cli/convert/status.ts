@@ -3,7 +3,14 @@
  * such as Vault's policies and the operator's flags. Its messages can quote a secret, so none is repeated.
  */
 import { count, type Fields, fields, listOf, text } from '../../shared/base/json.ts';
-import { exportOf, type InputObject, isFromCluster, LeftError, nameOf, VSO } from './objects.ts';
+import {
+  exportOf,
+  type InputObject,
+  isFromCluster,
+  nameOf,
+  UnconvertibleError,
+  VSO,
+} from './objects.ts';
 
 /** VSO can call an object Ready while it fails to read the secret. */
 function conditionOf({ apiVersion, json }: InputObject): Fields {
@@ -32,38 +39,41 @@ const repair = (object: InputObject) =>
   `see why with \`kubectl describe ${object.kind.toLowerCase()}s -A --show-events\`. Once that is repaired, convert the output of ${exportOf(object)}`;
 
 /**
- * An object that fails now is left even if it was served once, because someone may have withdrawn its access since.
- * @throws LeftError unless the operator serves the object, or the object comes from Git and has no status
+ * An object that fails now is skipped even if it was served once, because someone may have withdrawn its access since.
+ * @throws UnconvertibleError unless the operator serves the object, or the object comes from Git and has no status
  */
 export function requireNotRefused(object: InputObject): void {
   if (isFailing(object)) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       'fails under its operator, so Vault may deny what a grant would allow',
       repair(object),
     );
   }
   if (isServed(object) || !isFromCluster(object)) return;
-  throw new LeftError('has never been served by its operator with this spec', repair(object));
+  throw new UnconvertibleError(
+    'has never been served by its operator with this spec',
+    repair(object),
+  );
 }
 
 /**
  * For a store or a SecretTransformation, which its operator doesn't use while it fails.
- * @throws LeftError
+ * @throws UnconvertibleError
  */
 export function requireNoFailure(used: InputObject): void {
   if (isFailing(used))
-    throw new LeftError(`uses the ${nameOf(used)}, which is not ready`, repair(used));
+    throw new UnconvertibleError(`uses the ${nameOf(used)}, which is not ready`, repair(used));
 }
 
 /**
  * For a limit that the input's specs can't decide.
  * @param doubt completes "it …"
- * @throws LeftError unless the object's status shows that the operator serves it
+ * @throws UnconvertibleError unless the object's status shows that the operator serves it
  */
 export function requireServed(object: InputObject, doubt: string): void {
   requireNotRefused(object);
   if (isServed(object)) return;
-  throw new LeftError(
+  throw new UnconvertibleError(
     `${doubt}, so only its status can show whether the operator serves it`,
     `convert the output of ${exportOf(object)}`,
   );

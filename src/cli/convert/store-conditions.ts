@@ -6,12 +6,12 @@ import { checkRequirements } from '../../shared/kube/label-selector.ts';
 import type { LabelSelector } from '../../shared/wire/kubernetes.ts';
 import {
   type InputObject,
-  LeftError,
   maybeList,
   maybeTexts,
   nameOf,
   type Objects,
   specOf,
+  UnconvertibleError,
 } from './objects.ts';
 import { requireServed } from './status.ts';
 
@@ -34,7 +34,7 @@ const NAME_LABEL = 'kubernetes.io/metadata.name';
 
 /**
  * One name, expression or selector that matches is enough, in any of the conditions.
- * @throws LeftError
+ * @throws UnconvertibleError
  */
 export function requireConditionsMet(
   object: InputObject,
@@ -58,7 +58,7 @@ export function requireConditionsMet(
   if (byName.flat().some(({ key }) => key !== NAME_LABEL)) {
     const found = objects.find('Namespace', '', namespace);
     if (found === undefined) {
-      throw new LeftError(
+      throw new UnconvertibleError(
         `uses the ${nameOf(store)}, which selects namespaces by label, and its Namespace is not in the input`,
         'add the output of `kubectl get namespaces -o yaml` to the input',
       );
@@ -68,7 +68,7 @@ export function requireConditionsMet(
   }
 
   if (!matches.includes(undefined)) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `is in a namespace that the conditions of the ${nameOf(store)} exclude`,
       "remove the object. If the namespace may read this secret, add it to the store's conditions, and convert again",
     );

@@ -1,7 +1,7 @@
 /** What each operator gives to a template. */
 import type { Extracted, Fetched } from './external-sources.ts';
 import type { KvSecret } from './kv-secret.ts';
-import { LeftError } from './objects.ts';
+import { UnconvertibleError } from './objects.ts';
 import type { Data } from './template.ts';
 
 /** ESO's dot has every fetched key, as text. */
@@ -21,7 +21,7 @@ export function dataOfEso({ extracted, keys }: Fetched): Data {
       const pairs = named.map(([key, { expression }]) => `"${key}" ${expression()}`);
       if (pairs.length > 0) maps.push(`(${call('dict', pairs)})`);
       if (maps.length > 0) return call('textFields', maps);
-      throw new LeftError('has a template that uses a key which it does not fetch');
+      throw new UnconvertibleError('has a template that uses a key which it does not fetch');
     },
     line(key, mayBeAbsent) {
       const [only, other] = extracted.filter(mayHave(key));
@@ -47,7 +47,9 @@ export function dataOfVso(secret: KvSecret): Data {
     fields([first, ...rest]) {
       if (first === 'Secrets') return ['Data', ...(isVersioned ? ['data'] : []), ...rest];
       if (first === 'Metadata' && isVersioned) return ['Data', 'metadata', ...rest];
-      throw new LeftError("has a template that uses more than the secret's fields and metadata");
+      throw new UnconvertibleError(
+        "has a template that uses more than the secret's fields and metadata",
+      );
     },
     expression: () => secret.call,
   };

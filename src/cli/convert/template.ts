@@ -12,7 +12,7 @@ import {
 import { type Action, scan } from '../../pod/secrets/template/scan.ts';
 import { fromByteString, TemplateProblem } from '../../pod/secrets/template/values.ts';
 import type { KeySource } from './kv-secret.ts';
-import { LeftError } from './objects.ts';
+import { UnconvertibleError } from './objects.ts';
 
 const SAME_NAME =
   'and or not eq ne lt le gt ge len index print println printf urlquery html contains join trimPrefix trimSuffix dict list get squote nindent splitList first';
@@ -68,7 +68,7 @@ export interface Data {
   line?(key: string, mayBeAbsent: boolean): KeySource | undefined;
 }
 
-/** @throws LeftError */
+/** @throws UnconvertibleError */
 export function translate(key: string, source: string, data: Data): KeySource {
   const { nodes, actions } = parse(key, source);
   if (nodes.every((node) => node.kind === 'text'))
@@ -92,7 +92,7 @@ function parse(key: string, source: string): { nodes: Node[]; actions: Action[] 
     return { nodes: new Parser(pieces, () => true).template(), actions };
   } catch (error) {
     if (!(error instanceof TemplateProblem)) throw error;
-    throw new LeftError(`has a template for ${key} that can't be read: ${error.message}`);
+    throw new UnconvertibleError(`has a template for ${key} that can't be read: ${error.message}`);
   }
 }
 
@@ -239,6 +239,8 @@ class Editor {
   }
 
   #refuse(what: string): never {
-    throw new LeftError(`has a template for ${this.#key} that ${what}, which has no counterpart`);
+    throw new UnconvertibleError(
+      `has a template for ${this.#key} that ${what}, which has no counterpart`,
+    );
   }
 }

@@ -4,13 +4,13 @@ import { fields, text } from '../../shared/base/json.ts';
 import { namespaceIn, type Vault, vaultAt } from './kv-secret.ts';
 import {
   type InputObject,
-  LeftError,
   maybeList,
   maybeText,
   maybeTexts,
   nameOf,
   type Objects,
   specOf,
+  UnconvertibleError,
 } from './objects.ts';
 import { requireServed } from './status.ts';
 
@@ -42,7 +42,7 @@ interface Refs {
 
 /**
  * Follows `GetVaultAuthNamespaced` of the operator.
- * @throws LeftError
+ * @throws UnconvertibleError
  */
 export function vaultOf(object: InputObject, refs: Refs, objects: Objects): Vault {
   const auth = authOf(object, refs.vaultAuthRef, objects);
@@ -117,7 +117,7 @@ function globalOf(
 ): InputObject {
   const kind = 'VaultAuthGlobal';
   if (!ref.name && !ref.allowDefault) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       `uses the ${nameOf(auth)}, whose vaultAuthGlobalRef has neither a name nor allowDefault`,
       'add one of them, and convert again',
     );
@@ -126,7 +126,7 @@ function globalOf(
   if (ref.name || ref.namespace) return objects.require(kind, home, ref.name || 'default');
   const found = objects.find(kind, home, 'default') ?? referred(kind, '', home, objects);
   if (found !== undefined) return found;
-  throw new LeftError(
+  throw new UnconvertibleError(
     `uses the ${nameOf(auth)}, and the input doesn't tell which ${kind} that means`,
     "in the input, add the operator's namespace to its vaultAuthGlobalRef",
   );
@@ -139,7 +139,7 @@ function requireAllowed(object: InputObject, namespace: string, shared: InputObj
     return;
   const what = `uses the ${nameOf(shared)}, whose allowedNamespaces lack ${namespace}`;
   if (shared.name !== 'default' || allowed.length > 0) {
-    throw new LeftError(
+    throw new UnconvertibleError(
       what,
       'remove the object. If the namespace may read this secret, add it to allowedNamespaces, and convert again',
     );

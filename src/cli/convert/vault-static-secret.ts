@@ -5,11 +5,11 @@ import { type KeySource, KvSecret, withoutEmptyParts } from './kv-secret.ts';
 import {
   type InputObject,
   ignored,
-  LeftError,
   maybeText,
   maybeTexts,
   type Objects,
   specOf,
+  UnconvertibleError,
 } from './objects.ts';
 import { requireNoFailure } from './status.ts';
 import { translate } from './template.ts';
@@ -65,7 +65,7 @@ const SPEC = z.strictObject({
 
 const MATCHES_ALL = /^\^?\.[*+]\$?$|^\.$/;
 
-/** @throws LeftError */
+/** @throws UnconvertibleError */
 export function fromVaultStaticSecret(object: InputObject, objects: Objects): Entry {
   const spec = specOf(object, SPEC);
   const {
@@ -77,7 +77,9 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
     transformation = {},
   } = spec.destination;
   if (!create)
-    throw new LeftError("fills a Secret that it doesn't create, so the Secret's type is unknown");
+    throw new UnconvertibleError(
+      "fills a Secret that it doesn't create, so the Secret's type is unknown",
+    );
   const secret = new KvSecret({
     vault: vaultOf(object, spec, objects),
     mount: withoutEmptyParts(spec.mount),
@@ -117,13 +119,13 @@ function gather(own: z.infer<typeof TRANSFORMATION>, home: string, objects: Obje
     for (const { name, keyOverride } of ref.templateRefs ?? []) {
       const template = Object.hasOwn(templates, name) ? templates[name] : undefined;
       if (template === undefined)
-        throw new LeftError(`needs the template ${name}, which ${ref.name} lacks`);
+        throw new UnconvertibleError(`needs the template ${name}, which ${ref.name} lacks`);
       all.push([keyOverride || name, template]);
     }
   }
   const templates = new Map(all.map(([key, { text }]) => [key, text]));
   // The operator chooses between them by the order of their internal names.
-  if (templates.size < all.length) throw new LeftError('has two templates for one key');
+  if (templates.size < all.length) throw new UnconvertibleError('has two templates for one key');
   return { templates, includes, excludes };
 }
 
@@ -136,7 +138,7 @@ function chosenFields(
   const isAll = includes.length === 0 || includes.some((pattern) => MATCHES_ALL.test(pattern));
   if (isAll && excludes.length === 0) return undefined;
   const refuse = () => {
-    throw new LeftError(
+    throw new UnconvertibleError(
       'chooses its fields by a pattern',
       'in the input, name each field in includes, as in ^password$',
     );

@@ -36,7 +36,7 @@ type ProbeOptions = Pick<RequestOptions, 'ca' | 'servername' | 'agent'> & {
 };
 
 const HTTP_DEADLINE_MS = 10_000;
-const LARGEST_BODY = 64 * 1024;
+const MAX_BODY_BYTES = 64 * 1024;
 
 /**
  * Sends a GET request for public information. It continues with an invalid certificate, to be able
@@ -67,7 +67,7 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
         request.destroy(new LateError(timeoutAt(request.socket), HTTP_DEADLINE_MS));
       request.once('close', clock.callAt(clock.now() + HTTP_DEADLINE_MS, giveUp));
     });
-    const body = await readHead(response, LARGEST_BODY);
+    const body = await readHead(response, MAX_BODY_BYTES);
     const skewMs = skewOf(response.headers.date, (askedAt + clock.wallClock()) / 2);
     const { statusCode: status = 0 } = response;
     return { kind: 'answered', status, headers: response.headers, body, certificate, skewMs };
@@ -207,7 +207,7 @@ export function checkClock(check: string, whose: string, skewMs: number | undefi
 }
 
 /** If a load balancer chooses among three nodes at random, this many connections miss a given one in 4 % of all runs. */
-const MOST_CONNECTIONS = 8;
+const MAX_CONNECTIONS = 8;
 /** No probe begins later, so a server that never answers costs two deadlines. */
 const PROBES_MS = 15_000;
 
@@ -225,7 +225,7 @@ export async function examineNodes(
   const until = clock.now() + PROBES_MS;
   let good: Finding[] | undefined;
   let bad: Finding[] | undefined;
-  for (let left = MOST_CONNECTIONS; left > 0 && clock.now() < until; ) {
+  for (let left = MAX_CONNECTIONS; left > 0 && clock.now() < until; ) {
     // If another probe that hangs would be the last, all that are left look for a good node together.
     const isLastChance = !good && clock.now() + HTTP_DEADLINE_MS >= until;
     const length: number = isLastChance ? left : 1;

@@ -82,8 +82,8 @@ function configFindings(name: string, loaded: LoadedSettings): Finding[] {
     );
     return [about('config').ok(`${name} is valid`), ...warnings];
   }
-  return loaded.problems.map(({ at, key, wrong, write }) =>
-    about('config', key).failed(`${name}:${at.line}:${at.column}: ${wrong}`, write),
+  return loaded.problems.map(({ at, key, message, remedy }) =>
+    about('config', key).failed(`${name}:${at.line}:${at.column}: ${message}`, remedy),
   );
 }
 

@@ -66,7 +66,7 @@ export function findVault(
 
 function addressIn(source: string, written: string): VaultAddress {
   const address = readVaultAddress(written);
-  if ('wrong' in address) throw new SetupError(`${source} ${address.wrong}`);
+  if ('message' in address) throw new SetupError(`${source} ${address.message}`);
   return address;
 }
 

@@ -3,7 +3,7 @@ import {
   type DeliveredPod,
   deliveryKey,
   isOfLeader,
-  MOST_DELIVERIES,
+  MAX_DELIVERIES,
   parseFilter,
   type Status,
   unreachable,
@@ -45,7 +45,7 @@ export function clusterStatus(
     const all = [...deliveries, ...answers.flatMap((one) => one.deliveries)];
     deliveries = distinct(all, deliveryKey)
       .sort(latestFirst(({ seen, exchangedMs }) => Date.parse(seen) + exchangedMs))
-      .slice(0, MOST_DELIVERIES);
+      .slice(0, MAX_DELIVERIES);
     const controllers = [...main.controllers, ...silent, ...checked, ...own];
     return {
       ...main,

@@ -10,7 +10,7 @@ import {
 import { type Clock, pause } from '../../shared/base/clock.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import { LateError, timeoutAt } from '../../shared/base/timeouts.ts';
-import { LARGEST_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
+import { MAX_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
 import type { PushTarget } from './eligibility.ts';
 import type { ReverseConnections } from './reverse-connections.ts';
 
@@ -111,7 +111,7 @@ export function connectToPod(
         const request = httpRequest({
           ...route,
           headers: { host: hostPort(target.ip, target.port), ...headers, connection: 'close' },
-          maxHeaderSize: LARGEST_ANSWER_BYTES,
+          maxHeaderSize: MAX_ANSWER_BYTES,
           createConnection: () => winner,
         });
         winner?.on('error', reject).once('close', () => reject(new Error('connection closed')));

@@ -10,7 +10,7 @@ import { readHead } from '../../shared/base/read-head.ts';
 import { isTimeout } from '../../shared/base/timeouts.ts';
 import { encodePush, type Push } from '../../shared/wire/push.ts';
 import {
-  LARGEST_ANSWER_BYTES,
+  MAX_ANSWER_BYTES,
   PUSH_DEADLINE_MS,
   parseReply,
   type Reply,
@@ -111,7 +111,7 @@ export function httpsPusher(
       try {
         await connection.secured;
         const response = await connection.request({ method: 'GET', path: waitReasonPath(podUid) });
-        return parseFailure(await readHead(response, LARGEST_ANSWER_BYTES));
+        return parseFailure(await readHead(response, MAX_ANSWER_BYTES));
       } catch {
         return undefined;
       }
@@ -147,6 +147,6 @@ const PUSH_REQUEST = { method: 'POST', path: '/', headers: { 'content-type': 'ap
 const PROBE_REQUEST = { method: 'GET', path: '/readyz' };
 
 async function readReply(response: IncomingMessage, { secret }: WrappingToken): Promise<Reply> {
-  const text = await readHead(response, LARGEST_ANSWER_BYTES);
+  const text = await readHead(response, MAX_ANSWER_BYTES);
   return parseReply(response.statusCode ?? 0, text, [secret]);
 }

@@ -8,7 +8,7 @@ import { fieldsIn, text } from '../../shared/base/json.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import { type ListenAddress, listenOn } from '../../shared/telemetry/http-server.ts';
 
-const MOST_CONNECTIONS = 200;
+const MAX_CONNECTIONS = 200;
 /** A missing heartbeat speeds up a takeover, so this and `MISSED_HEARTBEATS` decide how fast one can be. */
 export const HEARTBEAT_MS = 400;
 /**
@@ -18,7 +18,7 @@ export const HEARTBEAT_MS = 400;
 export const ECHO_BYTES = 2_048;
 const ECHO = '\n'.repeat(ECHO_BYTES);
 /** A hello is shorter: an identity has at most 290 characters. */
-export const LONGEST_HELLO_BYTES = 1_024;
+export const MAX_HELLO_BYTES = 1_024;
 /** Detects a machine that has vanished, so that no dead connection stays open. */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const;
 
@@ -66,7 +66,7 @@ interface PeerServerDeps {
  */
 export async function startPeerServer(deps: PeerServerDeps): Promise<Disposable> {
   const { endpoint, identity, lastChange, clock, logger } = deps;
-  const connections = connectionLimit(MOST_CONNECTIONS);
+  const connections = connectionLimit(MAX_CONNECTIONS);
   const server = createServer({ ...KEEP_ALIVE, noDelay: true }, (socket) => {
     connections.add(socket);
     socket.on('error', () => {});
@@ -153,7 +153,7 @@ export const greetByTcp: Greet = (address, onReached) => {
   socket.setEncoding('utf8').on('data', (more: string) => {
     received += more;
     const end = received.indexOf('\n');
-    if (end < 0 && received.length <= LONGEST_HELLO_BYTES) return;
+    if (end < 0 && received.length <= MAX_HELLO_BYTES) return;
     if (hello === undefined) {
       hello = readHello(received.slice(0, end));
       if (hello?.echoes) socket.write(ECHO);
@@ -171,11 +171,11 @@ function helloReader({ onHello, onHeartbeat }: PeerEvents): (bytes: Buffer) => b
   return (bytes) => {
     if (received === undefined) {
       onHeartbeat();
-      return bytes.length <= LONGEST_HELLO_BYTES;
+      return bytes.length <= MAX_HELLO_BYTES;
     }
     received = Buffer.concat([received, bytes]);
     const end = received.indexOf('\n');
-    const isTooLong = received.length > LONGEST_HELLO_BYTES;
+    const isTooLong = received.length > MAX_HELLO_BYTES;
     if (end < 0 && !isTooLong) return true;
     const line = received.toString('utf8', 0, end >= 0 ? end : received.length);
     received = undefined;

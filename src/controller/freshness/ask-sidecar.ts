@@ -1,7 +1,7 @@
 import { readHead } from '../../shared/base/read-head.ts';
 import { EXPIRY_PATH, FROM_LEADER_HEADER, parseExpiry } from '../../shared/wire/expiry.ts';
-import { LARGEST_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
-import { LARGEST_LIST_BYTES, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
+import { MAX_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
+import { LIST_SECRETS_HEADER, MAX_LIST_BYTES } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type ConnectionDeps, connectToPod } from '../delivery/pod-connection.ts';
 import type { SidecarAnswer } from './problems.ts';
@@ -25,8 +25,8 @@ export async function askSidecar(
     };
     const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });
     if (response.statusCode !== 200) return undefined;
-    const listBytes = deps.listsSecrets ? LARGEST_LIST_BYTES : 0;
-    const text = await readHead(response, LARGEST_ANSWER_BYTES + listBytes);
+    const listBytes = deps.listsSecrets ? MAX_LIST_BYTES : 0;
+    const text = await readHead(response, MAX_ANSWER_BYTES + listBytes);
     return { ...parseExpiry(text), at: deps.clock.wallClock() };
   } catch {
     return undefined;

@@ -21,14 +21,14 @@ import { type ClusterKeysFile, followClusterKeys } from './election/cluster-keys
 import { raftDirectory } from './election/raft-directory.ts';
 import { type RaftElection, startRaftElection } from './election/raft-election.ts';
 import type { NodeRun } from './election/raft-host.ts';
-import type { GossipHooks, RaftElectionParts } from './election/running-election.ts';
+import type { GossipHooks, RaftElectionDeps } from './election/running-election.ts';
 import { type GossipNode, startGossipNode } from './gossip/node/gossip-node.ts';
 import { serveMembers } from './members/serve-members.ts';
 import { type ClusterReporter, reportCluster } from './reports/report-cluster.ts';
 
 export { runMembers } from './members/run-members.ts';
 
-export interface ElectByRaftParts {
+export interface ElectByRaftDeps {
   readonly settings: RaftSettings;
   /** Who this controller is among the others. */
   readonly self: {
@@ -40,9 +40,9 @@ export interface ElectByRaftParts {
   };
   /** The Service of all controllers. */
   readonly service: LeasePlace;
-  readonly followPods: RaftElectionParts['followPods'];
+  readonly followPods: RaftElectionDeps['followPods'];
   /** Starts the election by the Lease `<service>`, whose holder serves pods. */
-  readonly startLease: RaftElectionParts['startFence'];
+  readonly startLease: RaftElectionDeps['startFence'];
   readonly kube: KubeClient;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -50,7 +50,7 @@ export interface ElectByRaftParts {
 }
 
 /** What both the gossip and the Raft server need. */
-interface Common extends ElectByRaftParts {
+interface Common extends ElectByRaftDeps {
   readonly file: ClusterKeysFile;
   readonly report: ClusterReporter;
 }
@@ -69,9 +69,9 @@ const NO_MEMBERS = { cluster: undefined, epoch: undefined, term: 0, members: [] 
  * Elects a leader by Raft. The leader then takes the Lease and serves pods (docs/adr/0015).
  * @throws GossipListenError, StorageError, RaftDirInUseError
  */
-export async function electByRaft(parts: ElectByRaftParts): Promise<Election & Disposable> {
-  const { settings, self, kube, clock, logger, metrics } = parts;
-  const { namespace, name } = parts.service;
+export async function electByRaft(deps: ElectByRaftDeps): Promise<Election & Disposable> {
+  const { settings, self, kube, clock, logger, metrics } = deps;
+  const { namespace, name } = deps.service;
   using starting = new DisposableStack();
   let election: RaftElection | undefined;
   const view = () => election?.view() ?? NO_MEMBERS;
@@ -81,18 +81,18 @@ export async function electByRaft(parts: ElectByRaftParts): Promise<Election & D
     followClusterKeys(settings.keyFile, { read: readText, clock, random }, logger),
   );
   const report = reportCluster({ logger, metrics, clock });
-  const common = { ...parts, file, report };
+  const common = { ...deps, file, report };
   const directory = raftDirectory(settings.raftDir, randomUUID);
   const clusterLease = { namespace, name: `${name}-cluster` };
   election = await startRaftElection({
     settings: { ...DEFAULT_CLUSTER_TIMES, ...names(self, settings) },
     kept: await directory.newest(),
     api: createLeaseApi(CLUSTER_LEASE, kube, clusterLease, { clock, random }),
-    startFence: parts.startLease,
+    startFence: deps.startLease,
     startGossip: (hooks) => startGossip(common, `${namespace}/${name}`, hooks),
     open: (cluster) => directory.open(cluster),
     startNode: (run, changed) => startServer(common, run, changed),
-    followPods: parts.followPods,
+    followPods: deps.followPods,
     report: report.election,
     clock,
     random,
@@ -104,7 +104,7 @@ export async function electByRaft(parts: ElectByRaftParts): Promise<Election & D
 }
 
 function names(
-  { identity, pod, address }: ElectByRaftParts['self'],
+  { identity, pod, address }: ElectByRaftDeps['self'],
   { gossipPort, raftPort }: RaftSettings,
 ) {
   return {

@@ -2,7 +2,7 @@ import { bounded } from '../../shared/base/bounded.ts';
 import type { Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
-import { pinnedVaultUrl } from '../../shared/kube/init-facts.ts';
+import { fixedVaultUrl } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { PodSpec } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
@@ -39,7 +39,7 @@ export interface LeaseHolder {
 
 export function ownVaultUrlOf(facts: PodFacts, spec: PodSpec | undefined): string | undefined {
   if (facts.vaultRole === undefined) return undefined;
-  return bounded(pinnedVaultUrl(facts.initContainer, spec)?.href ?? '');
+  return bounded(fixedVaultUrl(facts.initContainer, spec)?.href ?? '');
 }
 
 /** Matches a path with an empty, `.` or `..` segment, which could lead outside of a granted prefix. */

@@ -3,7 +3,7 @@
  * line of its value identifies one change that the rollout delivers. A new leader learns from the annotation
  * what has been done.
  */
-import { LONGEST_TEXT } from '../../shared/base/bounded.ts';
+import { MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ObjectMeta } from '../../shared/wire/kubernetes.ts';
 import type { RecordedVersion } from '../../shared/wire/revision-record.ts';
@@ -108,5 +108,5 @@ export function annotationLines(versionsAnnotation: string): string[] {
  */
 export function readVersionsAnnotation(metadata: ObjectMeta = {}): string {
   const value = metadata.annotations?.[ANNOTATION.versions] ?? '';
-  return value.length > LONGEST_TEXT ? '' : value;
+  return value.length > MAX_TEXT_LENGTH ? '' : value;
 }

@@ -3,7 +3,7 @@
  * ValidatingAdmissionPolicy, called the guard, lets the controllers change only the annotation `vault-versions`.
  */
 import { hash } from 'node:crypto';
-import { bounded, LONGEST_TEXT } from '../../shared/base/bounded.ts';
+import { bounded, MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
@@ -253,7 +253,7 @@ function findAnnotationsToClaim(
   const present = [ANNOTATION.versions, RESTARTED_AT].flatMap((name) => {
     const value = template?.metadata?.annotations?.[name];
     // A longer value would be cut, and an apply of that would be a change.
-    return !value || value.length > LONGEST_TEXT ? [] : [[name, value] as const];
+    return !value || value.length > MAX_TEXT_LENGTH ? [] : [[name, value] as const];
   });
   const isOfKubectl = (name: string) => {
     const owners = managers

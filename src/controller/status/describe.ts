@@ -6,7 +6,7 @@ import {
   type ControllerStatus,
   type DeliveredPod,
   FAILURES_FOR_MS,
-  MOST_FAILURE_ROWS,
+  MAX_FAILURE_ROWS,
   type PodGroup,
   type PodGroups,
   type PodName,
@@ -196,7 +196,7 @@ export function takeover(pod: string, { leader, time }: Status): string | undefi
 /** A new leader does not know the failures from before its time. */
 export function failuresTitle({ leader, time, failures }: Status): string {
   const isNew = leader !== null && Date.parse(time) - Date.parse(leader.since) < FAILURES_FOR_MS;
-  const cut = failures.length < MOST_FAILURE_ROWS ? '' : ` (the latest ${MOST_FAILURE_ROWS} rows)`;
+  const cut = failures.length < MAX_FAILURE_ROWS ? '' : ` (the latest ${MAX_FAILURE_ROWS} rows)`;
   return `Failures ${isNew ? 'under this leader' : 'in the last hour'}${cut}`;
 }
 

@@ -179,9 +179,9 @@ export interface WorkloadRevisions extends PodName {
   /** The latest first. None is current while the workload's template has never had a pod. */
   readonly revisions: readonly RevisionStatus[];
   /** The latest revision before the current one that has worked, and has not failed since. Null if no command returns to it. */
-  readonly lastGood: WayBack | null;
+  readonly lastGood: RollbackTarget | null;
   /** The latest such revision of another release than the current one, unless that is `lastGood`. */
-  readonly previousRelease: WayBack | null;
+  readonly previousRelease: RollbackTarget | null;
 }
 
 export interface RevisionStatus {
@@ -203,7 +203,7 @@ export interface RevisionStatus {
 }
 
 /** A shell command that returns a workload to the revision with this hash. */
-export interface WayBack {
+export interface RollbackTarget {
   readonly hash: string;
   readonly command: string;
 }
@@ -230,8 +230,8 @@ export interface Failures extends PodName {
   readonly message: string;
 }
 
-export const MOST_DELIVERIES = 500;
-export const MOST_FAILURE_ROWS = 20;
+export const MAX_DELIVERIES = 500;
+export const MAX_FAILURE_ROWS = 20;
 export const FAILURES_FOR_MS = 3_600_000;
 
 export function isOfLeader({ leader, source }: Status): boolean {

@@ -11,10 +11,10 @@ import { InitError } from '../../shared/wire/termination.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { Server } from '../server/server.ts';
 import { serveWaitReason } from '../server/wait-reason.ts';
+import type { FixedVault } from '../settings/fixed-vault.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
-import type { PinnedSettings } from '../settings/pins.ts';
 import { type Login, loginWithToken } from './login.ts';
-import { connectToPinnedVault } from './vault-connection.ts';
+import { connectToFixedVault } from './vault-connection.ts';
 
 /**
  * A starting pod should log in soon after a Vault outage ends. A running app still has its files, so it can wait
@@ -71,13 +71,13 @@ export async function logInByServiceAccount(
   pod: OwnPod,
   server: Server,
   serviceAccountLogin: ServiceAccountLogin,
-  pinnedVault: PinnedSettings,
+  fixedVault: FixedVault,
 ): Promise<Login> {
   const { clock, log, settings, timeoutAt } = pod;
   const { mount } = serviceAccountLogin;
   const role = sanitize(serviceAccountLogin.role);
   log.info({ mount, role }, 'logging in with the service account');
-  const connection = connectToPinnedVault(pod, pinnedVault);
+  const connection = connectToFixedVault(pod, fixedVault);
   try {
     const token = await requestTokenWithRetries(pod, connection.vault, serviceAccountLogin, {
       timeoutAt,

@@ -11,7 +11,7 @@ import { routesOf, vaultAgents } from '../../shared/vault/client/http-agents.ts'
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import type { OwnPod } from '../context/pod.ts';
 import { type IssuingVault, rewriteOrWarn, writeCa } from '../credential/credential-files.ts';
-import { type PinnedSettings, readPemFile } from '../settings/pins.ts';
+import { type FixedVault, readPemFile } from '../settings/fixed-vault.ts';
 
 export interface VaultConnection extends IssuingVault {
   readonly vault: VaultClient;
@@ -23,20 +23,17 @@ export type ConnectionDeps = Pick<
 >;
 
 type VaultEndpoint = IssuingVault &
-  Pick<PinnedSettings, 'namespace'> &
-  Partial<Pick<PinnedSettings, 'serverName'>>;
+  Pick<FixedVault, 'namespace'> &
+  Partial<Pick<FixedVault, 'serverName'>>;
 
 export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
 /**
  * Connects to the Vault that the pod's own VAULT_ADDR names ("pins"), instead of one that a controller's push names.
  */
-export function connectToPinnedVault(
-  deps: ConnectionDeps,
-  pinnedVault: PinnedSettings,
-): VaultConnection {
-  const ca = caReloader(pinnedVault, deps);
-  return { vault: vaultConnector(deps)({ ...pinnedVault, ca }), address: pinnedVault.address, ca };
+export function connectToFixedVault(deps: ConnectionDeps, fixedVault: FixedVault): VaultConnection {
+  const ca = caReloader(fixedVault, deps);
+  return { vault: vaultConnector(deps)({ ...fixedVault, ca }), address: fixedVault.address, ca };
 }
 
 /** Returns a function that creates Vault clients. The first time that a client goes through a proxy, this is logged. */
@@ -63,7 +60,7 @@ export function vaultConnector(deps: ConnectionDeps): Connect {
  * Returns a function that gives the current CA bundle. A native sidecar can outlive Vault's CA, so it reads
  * VAULT_CACERT again for each request, and updates the app's `ca.crt` when the bundle changes.
  */
-function caReloader({ ca, caFile }: PinnedSettings, deps: ConnectionDeps): IssuingVault['ca'] {
+function caReloader({ ca, caFile }: FixedVault, deps: ConnectionDeps): IssuingVault['ca'] {
   const { files, readFile, log, settings } = deps;
   if (caFile === undefined || !settings.keepRenewing) return () => ca;
   let trusted = ca;

@@ -34,7 +34,7 @@ import {
   type Output,
   renderOutputs,
 } from './write/outputs.ts';
-import { holdAppsBack, writeFiles } from './write/write-files.ts';
+import { blockAppStarts, writeFiles } from './write/write-files.ts';
 
 /**
  * The entry point of this folder. It parses which secrets the pod requests in its variables and annotations, and
@@ -48,14 +48,14 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
     deps,
     plan.restartableContainers,
     deps.settings.credentialsPath,
-    store.heldBackSince,
+    store.blockedSince,
   );
   const envFile = plan.files.find(({ source }) => source.kind === 'variables');
   const origin = envFile?.path === KUBELET_ENV_FILE ? 'vault-env' : 'secretKeyRef';
   const kept = loadKeptVersions(deps);
   const requests = new RefreshRequests(deps);
   const writeDeps = { ...deps, plan, kept, restarts, requests, store, run: { hasWritten: false } };
-  holdAppsBack(writeDeps);
+  blockAppStarts(writeDeps);
   return {
     write: (...args) => writeSecrets(writeDeps, ...args),
     endLeasesOf: store.endLeasesOf,

@@ -5,7 +5,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import type { Logger } from '../../shared/base/logger.ts';
-import { LARGEST_PUSH_BYTES } from '../../shared/wire/push.ts';
+import { MAX_PUSH_BYTES } from '../../shared/wire/push.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { IdleConnectionLimit } from './idle-connection-limit.ts';
 import type { KeyAndCertificate } from './self-signed-certificate.ts';
@@ -16,7 +16,7 @@ const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
 /** Above this number of connections, each new one makes the server close another, preferably an idle one. */
 const MAX_CONNECTIONS = 100;
 /** An oversized body is still read and discarded up to this size, so that its sender can receive the error reply. */
-const MAX_DISCARDED_BYTES = 8 * LARGEST_PUSH_BYTES;
+const MAX_DISCARDED_BYTES = 8 * MAX_PUSH_BYTES;
 
 export type RequestBody = Buffer | 'too-large';
 
@@ -157,7 +157,7 @@ async function readBody(request: IncomingMessage): Promise<RequestBody | undefin
   try {
     for await (const chunk of request as AsyncIterable<Buffer>) {
       size += chunk.length;
-      if (size <= LARGEST_PUSH_BYTES) chunks.push(chunk);
+      if (size <= MAX_PUSH_BYTES) chunks.push(chunk);
       else chunks.length = 0;
       // Leaving the loop closes the connection.
       if (size > MAX_DISCARDED_BYTES) return undefined;
@@ -165,5 +165,5 @@ async function readBody(request: IncomingMessage): Promise<RequestBody | undefin
   } catch {
     return undefined;
   }
-  return size > LARGEST_PUSH_BYTES ? 'too-large' : Buffer.concat(chunks);
+  return size > MAX_PUSH_BYTES ? 'too-large' : Buffer.concat(chunks);
 }

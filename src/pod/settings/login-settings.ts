@@ -7,7 +7,7 @@ import { credentialProblem, type ReadFile } from '../../shared/base/user-text.ts
 import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
-import { type PinnedSettings, readPinnedSettings } from './pins.ts';
+import { type FixedVault, readFixedVault } from './fixed-vault.ts';
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /** A login with the pod's service account token, at a Kubernetes or JWT auth method. */
@@ -29,7 +29,7 @@ export interface LoginSettings {
   readonly roleId: string;
   readonly serviceAccountLogin: ServiceAccountLogin | undefined;
   /** The Vault settings that override those in a push. Without VAULT_ADDR this is undefined, and the push decides. */
-  readonly pinnedVault: PinnedSettings | undefined;
+  readonly fixedVault: FixedVault | undefined;
 }
 
 const DEFAULT_JWT_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/token';
@@ -46,16 +46,16 @@ export function readLogin(reader: EnvironmentReader, readFile: ReadFile): LoginS
   const roleId = reader.text('VAULT_ROLE_ID') ?? '';
   if (roleId !== '') checkRoleId(reader, roleId);
   const serviceAccountLogin = roleId === '' ? readServiceAccountLogin(reader) : undefined;
-  const pinnedVault = readPinnedSettings(reader, readFile);
-  if (serviceAccountLogin !== undefined && pinnedVault === undefined) {
+  const fixedVault = readFixedVault(reader, readFile);
+  if (serviceAccountLogin !== undefined && fixedVault === undefined) {
     reader.addProblem(
       'VAULT_ADDR',
       'is not set: the service account token goes only to that Vault',
     );
   }
-  return serviceAccountLogin?.gets === 'role-id' && pinnedVault !== undefined
-    ? withNamespaceRole(reader, serviceAccountLogin, pinnedVault)
-    : { roleId, serviceAccountLogin, pinnedVault };
+  return serviceAccountLogin?.gets === 'role-id' && fixedVault !== undefined
+    ? withNamespaceRole(reader, serviceAccountLogin, fixedVault)
+    : { roleId, serviceAccountLogin, fixedVault };
 }
 
 function checkRoleId(reader: EnvironmentReader, roleId: string): void {
@@ -95,9 +95,9 @@ function readServiceAccountLogin(reader: EnvironmentReader): ServiceAccountLogin
 function withNamespaceRole(
   reader: EnvironmentReader,
   serviceAccountLogin: ServiceAccountLogin,
-  pinnedVault: PinnedSettings,
+  fixedVault: FixedVault,
 ): LoginSettings {
-  const role = pinnedVault.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
+  const role = fixedVault.role ?? parseRoleName(reader.text('POD_NAMESPACE') ?? '');
   if (role === undefined) {
     reader.addProblem(
       'VAULT_APPROLE',
@@ -111,7 +111,7 @@ function withNamespaceRole(
   return {
     roleId: '',
     serviceAccountLogin: { ...serviceAccountLogin, folder },
-    pinnedVault: { ...pinnedVault, role },
+    fixedVault: { ...fixedVault, role },
   };
 }
 

@@ -6,8 +6,8 @@ import type { ClientCertificateFiles } from '../../shared/base/pem.ts';
 import { type Environment, parseBoolean, type ReadFile } from '../../shared/base/user-text.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import type { Files } from '../base/files.ts';
+import { readClientCertificate } from './fixed-vault.ts';
 import { type LoginSettings, readLogin } from './login-settings.ts';
-import { readClientCertificate } from './pins.ts';
 import {
   EnvironmentReader,
   isAllowedMode,
@@ -290,11 +290,11 @@ function checkStatePath(
   settings: Settings,
   directories: DirectoryChecks,
 ): void {
-  const { statePath, mode, pinnedVault, credentialsPath } = settings;
+  const { statePath, mode, fixedVault, credentialsPath } = settings;
   if (statePath === undefined) return;
   const addProblem = (problem: string) => reader.addProblem('STATE_PATH', problem);
   if (mode !== 'token') addProblem(`is set, but ${NO_TOKEN}`);
-  if (pinnedVault === undefined) {
+  if (fixedVault === undefined) {
     addProblem('needs VAULT_ADDR, since a restarted sidecar gets no push that names Vault');
   }
   const isShared = `${join(statePath)}/`.startsWith(join(credentialsPath, '/'));
@@ -305,9 +305,9 @@ function checkStatePath(
   }
 }
 
-function securityWarnings({ pinnedVault }: Settings): string[] {
-  if (pinnedVault === undefined) return [NO_VAULT_ADDR_WARNING];
-  if (!/^http:/i.test(pinnedVault.address)) return [];
+function securityWarnings({ fixedVault }: Settings): string[] {
+  if (fixedVault === undefined) return [NO_VAULT_ADDR_WARNING];
+  if (!/^http:/i.test(fixedVault.address)) return [];
   return ['VAULT_ADDR is http: anyone between this pod and Vault can read the credential'];
 }
 

@@ -11,7 +11,7 @@ import { errorIfTokenInvalid } from '../credential/renewal.ts';
 import { type LogIn, type Login, loginWithToken, tokenOf } from '../login/login.ts';
 import { declinePushes } from '../login/push/push-endpoint.ts';
 import { DONE, refusal } from '../login/push/push-selector.ts';
-import { connectToPinnedVault } from '../login/vault-connection.ts';
+import { connectToFixedVault } from '../login/vault-connection.ts';
 import type { Server } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
 import { appHasToken } from '../settings/settings.ts';
@@ -103,13 +103,13 @@ async function resume(pod: OwnPod, tokens: Tokens): Promise<Login | undefined> {
   if (saved === undefined) return undefined;
   const { token, role, renewedAt, isHandedOver } = saved;
   const endsAt = renewedAt + token.leaseDurationSeconds * 1_000;
-  // An ordinary init container runs before the app, so nothing uses the token any more. `pinnedVault` is the Vault that
+  // An ordinary init container runs before the app, so nothing uses the token any more. `fixedVault` is the Vault that
   // VAULT_ADDR names. Without it, only a push could tell the sidecar Vault's address.
-  if (!settings.keepRenewing || settings.pinnedVault === undefined) {
+  if (!settings.keepRenewing || settings.fixedVault === undefined) {
     tokens.setAside(token, { endsAt, isInUse: settings.keepRenewing });
     return undefined;
   }
-  const connection = connectToPinnedVault(pod, settings.pinnedVault);
+  const connection = connectToFixedVault(pod, settings.fixedVault);
   const login = loginWithToken(connection, token, role, renewedAt);
   const failure = await errorIfTokenInvalid(login.vault, token.token, {
     deadlineMs: VERIFY_TIMEOUT_MS,

@@ -14,9 +14,9 @@ export function backoffDelay(backoff: Backoff, attempt: number, random: number):
 }
 
 /** The minimum interval between renewals, however short a lifetime is. */
-const SHORTEST_RENEWAL_MS = 5_000;
+const MIN_RENEWAL_MS = 5_000;
 
 /** Renew after half of the remaining lifetime. */
 export function renewalDelay(lifeMs: number): number {
-  return Math.max(SHORTEST_RENEWAL_MS, lifeMs / 2);
+  return Math.max(MIN_RENEWAL_MS, lifeMs / 2);
 }

@@ -1,11 +1,11 @@
 import { isObject } from './json.ts';
 
 /** Room for the longest text that the controller needs, which is the annotation `vault-versions`. */
-export const LONGEST_TEXT = 4_096;
+export const MAX_TEXT_LENGTH = 4_096;
 /** More than fit into a termination message, where our longest lists are. */
-export const MOST_ELEMENTS = 256;
+export const MAX_ELEMENTS = 256;
 /** In characters of JSON. */
-const LARGEST_LIST = 4 * LONGEST_TEXT;
+const MAX_LIST_SIZE = 4 * MAX_TEXT_LENGTH;
 
 /**
  * A copy of what a decoder has made of a tenant's object, in which each text is `shortened` and each list has
@@ -14,7 +14,7 @@ const LARGEST_LIST = 4 * LONGEST_TEXT;
  * Objects keep all their fields. So a decoder picks the labels or annotations that it needs, and never returns
  * the whole map.
  */
-export function bounded<Data>(data: Data, longest = LONGEST_TEXT): Data {
+export function bounded<Data>(data: Data, longest = MAX_TEXT_LENGTH): Data {
   // A pod's UID and name are in several parts of its facts, which go on sharing one string.
   const texts = new Map<string, string>();
   const copyOf = (value: unknown): unknown => {
@@ -22,7 +22,7 @@ export function bounded<Data>(data: Data, longest = LONGEST_TEXT): Data {
       if (!texts.has(value)) texts.set(value, shortened(value, longest));
       return texts.get(value);
     }
-    if (Array.isArray(value)) return fitting(value.slice(0, MOST_ELEMENTS).map(copyOf));
+    if (Array.isArray(value)) return fitting(value.slice(0, MAX_ELEMENTS).map(copyOf));
     if (!isObject(value)) return value;
     const copy = { ...value };
     for (const key of Object.keys(copy)) copy[key] = copyOf(copy[key]);
@@ -32,7 +32,7 @@ export function bounded<Data>(data: Data, longest = LONGEST_TEXT): Data {
 }
 
 function fitting(list: readonly unknown[]): readonly unknown[] {
-  let room = LARGEST_LIST;
+  let room = MAX_LIST_SIZE;
   const firstTooMany = list.findIndex((element) => {
     room -= JSON.stringify(element ?? null).length;
     return room < 0;
@@ -41,7 +41,7 @@ function fitting(list: readonly unknown[]): readonly unknown[] {
 }
 
 /** V8 makes a slice from this length on. A slice keeps the whole text in memory from which it was taken. */
-const SHORTEST_SLICE = 13;
+const MIN_SLICE_LENGTH = 13;
 
 /**
  * A copy of a text with at most `longest` characters. A longer text is cut and ends in `…`, which no name, UID,
@@ -49,7 +49,9 @@ const SHORTEST_SLICE = 13;
  */
 export function shortened(text: string, longest: number): string {
   const short = text.length > longest ? `${headOf(text, longest - 1)}…` : text;
-  return short.length < SHORTEST_SLICE ? short : Buffer.from(short, 'utf16le').toString('utf16le');
+  return short.length < MIN_SLICE_LENGTH
+    ? short
+    : Buffer.from(short, 'utf16le').toString('utf16le');
 }
 
 /** Does not split a surrogate pair. */

@@ -23,7 +23,7 @@ export interface Timing {
   readonly random: Random;
 }
 
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** As `performance.now()`, which would load nine more of Node's modules in every pod. */
 const uptimeMs = (): number => process.uptime() * 1_000;
@@ -36,7 +36,7 @@ export const systemClock: Clock = {
     // Node's timers can fire up to a millisecond early, and have a longest time. Node also rounds a delay down,
     // so without `ceil`, nearly every timer would wake the process twice.
     const wait = () => {
-      const delay = Math.min(Math.max(0, Math.ceil(at - uptimeMs())), LONGEST_TIMER_MS);
+      const delay = Math.min(Math.max(0, Math.ceil(at - uptimeMs())), MAX_TIMER_MS);
       timer = setTimeout(() => (uptimeMs() < at ? wait() : wake()), delay);
     };
     wait();

@@ -26,7 +26,7 @@ export function createLog(level: LogLevel, clock: Clock, write: (line: string) =
 }
 
 /** Causes may be circular. */
-const LONGEST_CHAIN = 8;
+const MAX_CHAIN_LENGTH = 8;
 
 /**
  * Reduces an error to its type, message, code and causes. Libraries attach other properties,
@@ -41,7 +41,7 @@ function describeError(error: unknown, depth = 1): unknown {
     code: typeof code === 'string' ? code : undefined,
     // Only for unexpected errors, which are bugs.
     stack: isFault(error) ? error.stack : undefined,
-    cause: depth < LONGEST_CHAIN ? describeError(error.cause, depth + 1) : undefined,
+    cause: depth < MAX_CHAIN_LENGTH ? describeError(error.cause, depth + 1) : undefined,
   };
 }
 

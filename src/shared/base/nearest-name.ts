@@ -16,14 +16,14 @@ function isNear(written: string, name: string, distance: number): boolean {
 }
 
 /** Longer than any name. Comparing longer text would only take time. */
-const LONGEST = 64;
+const MAX_LENGTH = 64;
 
 /**
  * The number of insertions, deletions, substitutions and swaps of neighbours between `a` and `b`
  * (Damerau-Levenshtein).
  */
 function editDistance(a: string, b: string): number {
-  if (a.length > LONGEST || b.length > LONGEST) return Number.POSITIVE_INFINITY;
+  if (a.length > MAX_LENGTH || b.length > MAX_LENGTH) return Number.POSITIVE_INFINITY;
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, j) => j);
   for (let i = 1; i <= a.length; i += 1) {

@@ -1,16 +1,20 @@
 import { shortened } from './bounded.ts';
 import type { Secret } from './secret.ts';
 
-const LONGEST = 200;
+const MAX_LENGTH = 200;
 /** Replacing shorter secrets would remove ordinary words. Vault issues none. */
-const SHORTEST_SECRET = 8;
+const MIN_SECRET_LENGTH = 8;
 
 /**
  * Makes text from outside (Vault, init containers, annotations, the API server) safe for logs,
  * Events and responses. Replaces the given secrets in all common encodings, escapes control
  * characters, and cuts the text to `longest` characters.
  */
-export function sanitize(text: string, secrets: readonly Secret[] = [], longest = LONGEST): string {
+export function sanitize(
+  text: string,
+  secrets: readonly Secret[] = [],
+  longest = MAX_LENGTH,
+): string {
   let clean = text;
   for (const form of secrets.flatMap(encodings)) clean = clean.replaceAll(form, '[secret]');
   // Escapes only make a text longer, so the rest of a long one is not worth the time.
@@ -19,7 +23,7 @@ export function sanitize(text: string, secrets: readonly Secret[] = [], longest 
 
 function encodings(secret: Secret): string[] {
   const plain = secret.reveal();
-  if (plain.length < SHORTEST_SECRET) return [];
+  if (plain.length < MIN_SECRET_LENGTH) return [];
   const bytes = Buffer.from(plain);
   const forms = [
     plain,

@@ -71,8 +71,8 @@ function explain(error: unknown, name: string, what: string): Flaw {
   const advice = adviceOnPem(error);
   const wasRead = advice !== undefined || error instanceof ClusterKeysError;
   return {
-    wrong: `the file "${name}" ${wasRead ? messageOf(error) : whyUnreadable(error)}`,
-    write: advice ?? `name a ${what} that this process can read, and mount it into the pod`,
+    message: `the file "${name}" ${wasRead ? messageOf(error) : whyUnreadable(error)}`,
+    remedy: advice ?? `name a ${what} that this process can read, and mount it into the pod`,
   };
 }
 

@@ -56,8 +56,8 @@ function load(text: string, environment: Environment, readFile: ReadFile): Loade
 
 function noConfiguration(tree: YamlTree): Flaw | undefined {
   if (isSet(tree, 'apiVersion') && isSet(tree, 'kind')) {
-    const wrong = 'this is a Kubernetes manifest, not the configuration inside it';
-    return { wrong, write: 'write only the settings, which begin with `vault:`' };
+    const message = 'this is a Kubernetes manifest, not the configuration inside it';
+    return { message, remedy: 'write only the settings, which begin with `vault:`' };
   }
   if (tree.kind === 'mapping') return undefined;
   const nothing: YamlTree = { kind: 'mapping', at: tree.at, children: new Map() };
@@ -65,20 +65,20 @@ function noConfiguration(tree: YamlTree): Flaw | undefined {
   checkValues(CONFIGURATION, nothing, missing);
   missing.push(...contradictions(nothing));
   return {
-    wrong: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
-    write: `write at least ${missing.map(({ key }) => key).join(', ')}`,
+    message: isEmpty(tree) ? 'there are no settings' : 'the settings are not `key: value` lines',
+    remedy: `write at least ${missing.map(({ key }) => key).join(', ')}`,
   };
 }
 
 /** A key that is misspelt, misplaced or in a section that cannot be read is not missing as well. */
 export function withoutConsequences(problems: readonly ConfigProblem[]): ConfigProblem[] {
-  const explained = problems.flatMap(({ key, wrong, meant = [key] }) =>
-    wrong === MISSING ? [] : meant,
+  const explained = problems.flatMap(({ key, message, meant = [key] }) =>
+    message === MISSING ? [] : meant,
   );
   const isExplained = (key: string) =>
     explained.some((one) => key === one || key.startsWith(`${one}.`));
-  return problems.filter(({ key, wrong }) => {
-    if (wrong !== MISSING) return true;
+  return problems.filter(({ key, message }) => {
+    if (message !== MISSING) return true;
     return !(key === 'vault.token' ? TOKEN_SOURCE_KEYS : [key]).some(isExplained);
   });
 }

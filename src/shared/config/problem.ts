@@ -11,14 +11,14 @@ export interface ConfigProblem {
   readonly at: Position;
   /** Such as `vault.tls.caCert` or `authorization.rules[0].approles`. Empty for the whole file. */
   readonly key: string;
-  readonly wrong: string;
+  readonly message: string;
   /** How to fix it. */
-  readonly write: string;
+  readonly remedy: string;
   /** The keys that an unknown one may have been meant as. */
   readonly meant?: readonly string[];
 }
 
-export type Flaw = Pick<ConfigProblem, 'wrong' | 'write'>;
+export type Flaw = Pick<ConfigProblem, 'message' | 'remedy'>;
 
 export const MISSING = 'is required';
 
@@ -39,9 +39,9 @@ export function formatProblems(
   problems: readonly ConfigProblem[],
   outcome = 'nothing was started',
 ): string {
-  const lines = inFileOrder(problems).map(({ at, key, wrong, write }) => {
+  const lines = inFileOrder(problems).map(({ at, key, message, remedy }) => {
     const subject = key === '' ? '' : `${key}: `;
-    return `${fileName}:${at.line}:${at.column}: ${subject}${wrong}; ${write}`;
+    return `${fileName}:${at.line}:${at.column}: ${subject}${message}; ${remedy}`;
   });
   const count = problems.length === 1 ? '1 problem' : `${problems.length} problems`;
   return `${lines.join('\n')}\n${fileName}: ${count}; ${outcome}\n`;

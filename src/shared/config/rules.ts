@@ -29,7 +29,7 @@ const PAIRS = [['vault.tls.clientCert', 'vault.tls.clientKey'], ISSUED, OWN] as 
 
 const KEEP_ONE = 'keep one of the two';
 
-type Finding = readonly [key: string, wrong: string, write: string];
+type Finding = readonly [key: string, message: string, remedy: string];
 /** Whether a key such as `vault.tls.caCert` has a value. */
 type Has = (key: string) => boolean;
 
@@ -52,26 +52,26 @@ export function contradictions(tree: YamlTree): ConfigProblem[] {
     ...equalPorts(tree, has),
   ];
   const at = (key: string) => positionOf(tree, key.split('.'));
-  return findings.map(([key, wrong, write]) => ({ at: at(key), key, wrong, write }));
+  return findings.map(([key, message, remedy]) => ({ at: at(key), key, message, remedy }));
 }
 
 function oneToken(tree: YamlTree, has: Has): Finding[] {
   const [first, ...others] = TOKEN_SOURCE_KEYS.filter(has);
   if (first === undefined) {
-    const wrong = valueAt(tree, ['vault', 'token']) === undefined ? MISSING : 'is empty';
-    const write = 'write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`';
-    return [['vault.token', wrong, write]];
+    const message = valueAt(tree, ['vault', 'token']) === undefined ? MISSING : 'is empty';
+    const remedy = 'write `token: $VAULT_TOKEN`, or `tokenFile`, or one of the keys of `auth`';
+    return [['vault.token', message, remedy]];
   }
-  const wrong = `contradicts ${first}: the token can have only one source`;
-  return others.map((key) => [key, wrong, KEEP_ONE]);
+  const message = `contradicts ${first}: the token can have only one source`;
+  return others.map((key) => [key, message, KEEP_ONE]);
 }
 
 function fingerprintsNeedBackends(has: Has): Finding[] {
   const fingerprints = 'vault.tls.caSHA256';
   const backends = 'vault.tls.vaultCABackends';
   if (!has(fingerprints) || has(backends)) return [];
-  const write = 'remove it, or write `vaultCABackends: [root-ca]`';
-  return [[fingerprints, `has no effect without ${backends}`, write]];
+  const remedy = 'remove it, or write `vaultCABackends: [root-ca]`';
+  return [[fingerprints, `has no effect without ${backends}`, remedy]];
 }
 
 function completeCertificates(has: Has): Finding[] {
@@ -86,16 +86,16 @@ function completeCertificates(has: Has): Finding[] {
     return [[present, `also needs ${missing}`, 'write both, or neither']];
   });
   if (!isTwice) return halves;
-  const wrong = `contradicts ${issued}: the certificate comes from files or from Vault`;
-  return [...halves, [own, wrong, KEEP_ONE]];
+  const message = `contradicts ${issued}: the certificate comes from files or from Vault`;
+  return [...halves, [own, message, KEEP_ONE]];
 }
 
 function clientCasNeedCertificate(has: Has): Finding[] {
   if ([...ISSUED, ...OWN].some(has)) return [];
-  const wrong =
+  const message =
     'asks for client certificates, but without a certificate of its own the endpoint is plain http';
-  const write = 'write `certFile` and `certKey`, or `vaultCertBackend` and `vaultCertRole`';
-  return CLIENT_CAS.filter(has).map((key) => [key, wrong, write]);
+  const remedy = 'write `certFile` and `certKey`, or `vaultCertBackend` and `vaultCertRole`';
+  return CLIENT_CAS.filter(has).map((key) => [key, message, remedy]);
 }
 
 /** On a shared mount, a namespace could get the AppRole of its name without a rule that allows it. */
@@ -104,8 +104,8 @@ function separateMounts(tree: YamlTree): Finding[] {
   const mount = parseAuthMount(textAt(tree, key));
   const named = parseAuthMount(textAt(tree, 'vault.appRoleMount') || DEFAULT_APPROLE_MOUNT);
   if (mount === undefined || mount !== named) return [];
-  const write = "give the namespaces' roles a mount of their own, such as `mount: pods`";
-  return [[key, 'is also the mount of the named AppRoles (vault.appRoleMount)', write]];
+  const remedy = "give the namespaces' roles a mount of their own, such as `mount: pods`";
+  return [[key, 'is also the mount of the named AppRoles (vault.appRoleMount)', remedy]];
 }
 
 /**
@@ -118,9 +118,9 @@ function clusterNeedsKeys(tree: YamlTree, has: Has): Finding[] {
     return insecure ? [['cluster.insecure', 'contradicts cluster.keyFile', KEEP_ONE]] : [];
   }
   if (insecure || !electsByRaft(tree)) return [];
-  const write =
+  const remedy =
     'keep the output of `openssl rand -base64 32` in a Secret, mount it, and write `keyFile: /kubernetes-vault/cluster/keys`; only if no one else can reach the ports, `insecure: true`';
-  return [['cluster.keyFile', 'is required with `election: raft`', write]];
+  return [['cluster.keyFile', 'is required with `election: raft`', remedy]];
 }
 
 function electsByRaft(tree: YamlTree): boolean {

@@ -173,11 +173,11 @@ function variable(container: Container, name: string): string {
 }
 
 /** Longer than any valid value. */
-const LONGEST_SETTING = 1_024;
+const MAX_SETTING_LENGTH = 1_024;
 
 /** The value of an annotation or a variable, cleaned. An empty one is a mistake to report, so it is not undefined. */
 export function settingIn(value: string | undefined): string | undefined {
-  return value && cleanText(shortened(value, LONGEST_SETTING));
+  return value && cleanText(shortened(value, MAX_SETTING_LENGTH));
 }
 
 /** The kubelet copies the container's termination message into its status. */
@@ -232,7 +232,7 @@ export function findByName<T extends { readonly name: string }>(
 }
 
 /** The init container's VAULT_ADDR, if the pod's spec shows its value. */
-export function pinnedVaultUrl(
+export function fixedVaultUrl(
   initContainer: string | undefined,
   spec: PodSpec | undefined,
 ): URL | undefined {

@@ -40,7 +40,7 @@ const LOADING_MS = 15_000;
 const RETRY_MS = 1_000;
 /** The pods of one workload share an answer. */
 const REMEMBER_MS = 10_000;
-const MOST_REMEMBERED = 1_000;
+const MAX_REMEMBERED = 1_000;
 
 /** Sends one request at a time, however many pods there are to explain. */
 export class PolicyProbe {
@@ -48,9 +48,7 @@ export class PolicyProbe {
   readonly isInstalled: boolean;
   readonly #deps: ProbeDeps;
   readonly #loadedBy: number;
-  readonly #answers = new RecentMap<{ at: number; state: PolicyState | KubeError }>(
-    MOST_REMEMBERED,
-  );
+  readonly #answers = new RecentMap<{ at: number; state: PolicyState | KubeError }>(MAX_REMEMBERED);
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(deps: ProbeDeps) {

@@ -20,7 +20,7 @@ export interface UnservedReference {
 }
 
 /** The longest name that Kubernetes allows for a Secret. */
-const LONGEST_NAME = 253;
+const MAX_NAME_LENGTH = 253;
 
 export function unservedReference(
   annotations: StringMap,
@@ -34,7 +34,7 @@ export function unservedReference(
   );
   if (name === undefined) return undefined;
   return {
-    secret: shortened(name, LONGEST_NAME),
+    secret: shortened(name, MAX_NAME_LENGTH),
     kind: defined.has(name) ? 'defined' : 'from-vault',
   };
 }

@@ -34,7 +34,7 @@ export interface Answer {
 }
 
 /** A controller reads no more of an answer's headers, and no more of its body. */
-export const LARGEST_ANSWER_BYTES = 4096;
+export const MAX_ANSWER_BYTES = 4096;
 
 /** An exchange ends after this, or after the pushed TTL if that is shorter, with `vault-unreachable`. */
 export const EXCHANGE_BUDGET_MS = 20_000;

@@ -8,7 +8,7 @@ export const DEFAULT_REVERSE_PORT = 28_200;
 /** Both ends close a reverse connection that has been unused for this long, because the other end may be gone. */
 export const REVERSE_IDLE_MS = 60_000;
 /** The largest push an init container reads. */
-export const LARGEST_PUSH_BYTES = 1024 * 1024;
+export const MAX_PUSH_BYTES = 1024 * 1024;
 
 /** What a controller pushes to an init container: `POST /`, `content-type: application/json`. */
 export interface Push {

@@ -4,7 +4,7 @@ import { count, elements, text } from '../base/json.ts';
 /** With this header, the answer at `/expiry` lists the Secrets. Leaders up to 1.0.0-rc.2 couldn't read such a long answer. */
 export const LIST_SECRETS_HEADER = 'x-list-secrets';
 /** Room for about 4,000 Secrets. */
-export const LARGEST_LIST_BYTES = 200_000;
+export const MAX_LIST_BYTES = 200_000;
 
 export interface SecretChange {
   /** By the API server's clock, in milliseconds since the Unix epoch. It is 0 if no change is known. */
@@ -20,7 +20,7 @@ export type SecretChanges = ReadonlyMap<string, SecretChange>;
 
 /** If the list is too long, the oldest changes are left out. */
 export function encodeChanges(changes: SecretChanges): unknown[] {
-  let room = LARGEST_LIST_BYTES;
+  let room = MAX_LIST_BYTES;
   return [...changes]
     .sort(([, a], [, b]) => b.changedAt - a.changedAt)
     .map(([secret, { changedAt, isNew }]) => [secret, changedAt, Number(isNew)])

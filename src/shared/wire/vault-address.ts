@@ -13,7 +13,7 @@ const COPIED_PATH = /^(https?:\/\/[^/]+)\/(?:v1|ui(?:\/vault(?:\/.*)?)?)\/?$/i;
 
 interface WrongAddress {
   /** Continues "the address …". */
-  readonly wrong: string;
+  readonly message: string;
   /** The corrected address, where it is clear. */
   readonly meant?: string;
 }
@@ -23,17 +23,17 @@ export function readVaultAddress(written: string): VaultAddress | WrongAddress {
   const text = cleanText(written).replace(COPIED_PATH, '$1');
   // URL also accepts https:/vault and https:vault, which other programs do not.
   if (!/^https?:\/\/[^/\\]/i.test(text)) {
-    return { wrong: 'is not a URL that starts with https:// or http://' };
+    return { message: 'is not a URL that starts with https:// or http://' };
   }
   const url = URL.parse(text);
   if (url === null)
-    return missingBrackets(text) ?? { wrong: 'is not a single URL with a valid host and port' };
+    return missingBrackets(text) ?? { message: 'is not a single URL with a valid host and port' };
   if (url.username !== '' || url.password !== '') {
-    return { wrong: 'holds a user name or password, which Vault does not support' };
+    return { message: 'holds a user name or password, which Vault does not support' };
   }
-  if (/[?#\s]/.test(text)) return { wrong: 'holds a space, a query (?) or a fragment (#)' };
+  if (/[?#\s]/.test(text)) return { message: 'holds a space, a query (?) or a fragment (#)' };
   if (!/^(?:[\w.-]+|\[.+\])$/.test(url.hostname)) {
-    return { wrong: 'names a host that is neither a DNS name nor an IP address' };
+    return { message: 'names a host that is neither a DNS name nor an IP address' };
   }
   // Apps append /v1/…, and Vault 2 refuses a path with two slashes in a row.
   return { text: text.replace(/\/+$/, ''), url };
@@ -43,9 +43,9 @@ function missingBrackets(text: string): WrongAddress | undefined {
   const [, scheme, authority = '', path] = /^(\w+:\/\/)([^/]+)([^?#\s]*)$/.exec(text) ?? [];
   // The last group could also belong to the address, but is more likely a port if it looks like one.
   const [, host = '', port] = /^(.+)(:(?:80|\d{3,5}))$/.exec(authority) ?? [];
-  const wrong = 'has an IPv6 address without brackets';
-  if (isIPv6(host)) return { wrong, meant: `${scheme}[${host}]${port}${path}` };
-  return isIPv6(authority) ? { wrong, meant: `${scheme}[${authority}]${path}` } : undefined;
+  const message = 'has an IPv6 address without brackets';
+  if (isIPv6(host)) return { message, meant: `${scheme}[${host}]${port}${path}` };
+  return isIPv6(authority) ? { message, meant: `${scheme}[${authority}]${path}` } : undefined;
 }
 
 /** Whether the path ends in `/v1`, which is right only behind a proxy that expects it. */

@@ -3,7 +3,7 @@
  * message. The leader compares the report with Vault, and starts a rollout when a secret has changed.
  */
 import { hash } from 'node:crypto';
-import { LONGEST_TEXT, MOST_ELEMENTS, shortened } from '../base/bounded.ts';
+import { MAX_ELEMENTS, MAX_TEXT_LENGTH, shortened } from '../base/bounded.ts';
 import { count, elements, text, valueIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { fitNames, parseNames } from './secret-problem.ts';
@@ -86,8 +86,8 @@ export interface ParsedVersionReport extends VersionReport {
  * A certificate with a shorter lifetime would keep its workload rolling all the time. The limit is just under an hour,
  * because a one-hour certificate has slightly less left when it arrives.
  */
-export const SHORTEST_LIFE_SECONDS = 59 * 60;
-const MIN_REPLACE_AFTER_SECONDS = (SHORTEST_LIFE_SECONDS * 2) / 3;
+export const MIN_LIFE_SECONDS = 59 * 60;
+const MIN_REPLACE_AFTER_SECONDS = (MIN_LIFE_SECONDS * 2) / 3;
 
 const FIRST_LINE = '\n["versions"';
 const LAST_LINE = '["end"]';
@@ -129,8 +129,8 @@ export function hasVersions(message: string): boolean {
 /** Returns undefined if the message has no report. A pod can write anything there, so invalid lines are skipped. */
 export function parseVersions(message: string): ParsedVersionReport | undefined {
   if (!hasVersions(message)) return undefined;
-  const report = shortened(message.slice(message.indexOf(FIRST_LINE) + 1), LONGEST_TEXT);
-  const lines = report.split('\n', MOST_ELEMENTS);
+  const report = shortened(message.slice(message.indexOf(FIRST_LINE) + 1), MAX_TEXT_LENGTH);
+  const lines = report.split('\n', MAX_ELEMENTS);
   const [[, vaultNamespace, replaceAfter] = [], ...rows] = lines.map(valueIn).map(elements);
   const seconds = count(replaceAfter);
   const leases = rows.find(([kind, , life]) => kind === 'lease' && count(life) !== undefined);

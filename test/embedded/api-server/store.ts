@@ -11,7 +11,7 @@ export interface Change {
 }
 
 /** The history is bounded, as a real watch cache is. */
-const LONGEST = 20_000;
+const MAX_LENGTH = 20_000;
 
 /** Objects of all kinds under one resourceVersion, and the history of their changes. */
 export class Store {
@@ -77,7 +77,7 @@ export class Store {
     const change = { isDeleted, version, kind, object, previous: objects.get(keyOf(object)) };
     if (isDeleted) objects.delete(keyOf(object));
     else objects.set(keyOf(object), object);
-    if (this.#history.push(change) > 2 * LONGEST) this.#history.splice(0, LONGEST);
+    if (this.#history.push(change) > 2 * MAX_LENGTH) this.#history.splice(0, MAX_LENGTH);
     // A change that a listener makes waits for its turn.
     if (this.#untold.push(change) === 1) this.#tell();
     return object;

@@ -33,7 +33,7 @@ export type WatchEnd = 'closed' | 'broken' | 'expired';
 const BOOKMARK_EVERY_MS = 60_000;
 const BOOKMARK_BEFORE_END_MS = 2_000;
 /** Without `timeoutSeconds`: once to twice this. */
-const SHORTEST_DEFAULT_TIMEOUT_MS = 30 * 60_000;
+const MIN_DEFAULT_TIMEOUT_MS = 30 * 60_000;
 const INITIAL_EVENTS_END = { annotations: { 'k8s.io/initial-events-end': 'true' } };
 
 /** The functions that end the running watches. */
@@ -71,8 +71,7 @@ export function watch(tools: Tools, kind: Kind, query: WatchQuery, watcher: Watc
   }
   watches.add(end);
   store.listeners.add(hear);
-  const timeoutMs =
-    (query.timeoutSeconds ?? 0) * 1_000 || SHORTEST_DEFAULT_TIMEOUT_MS * (1 + random());
+  const timeoutMs = (query.timeoutSeconds ?? 0) * 1_000 || MIN_DEFAULT_TIMEOUT_MS * (1 + random());
   timers.push(clock.callAt(clock.now() + timeoutMs, () => end('closed')));
   for (const ms of query.allowWatchBookmarks ? bookmarkTimes(timeoutMs) : []) {
     timers.push(clock.callAt(clock.now() + ms, () => bookmark()));

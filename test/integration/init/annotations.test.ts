@@ -15,13 +15,13 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { answeringServer } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 
-const it = await shared(secretsVault());
+const rig = await shared(secretsVault());
 const folder = new ScratchFolder('annotations');
-await it.put('shop/db', { password: 'a "b" $c\\', key: 'one\ntwo\n', quoted: "it's secret" });
+await rig.put('shop/db', { password: 'a "b" $c\\', key: 'one\ntwo\n', quoted: "it's secret" });
 
 const policy = policyWith({
-  env: { VAULT_ADDR: it.vault.addr, SECRETS_REFRESH: '1s' },
-  roleIds: [{ approle: 'shop', namespaces: '', roleId: it.approle.roleId('shop') }],
+  env: { VAULT_ADDR: rig.vault.addr, SECRETS_REFRESH: '1s' },
+  roleIds: [{ approle: 'shop', namespaces: '', roleId: rig.approle.roleId('shop') }],
 });
 const shopPod = (annotations: Record<string, string>, spec = {}) =>
   ourPod({ approle: 'shop', ...annotations }, spec);
@@ -33,7 +33,7 @@ async function containerOf(pod: object, more = {}): Promise<InitContainer> {
 }
 
 async function serve(container: InitContainer): Promise<void> {
-  await container.push(await it.approle.push('shop'));
+  await container.push(await rig.approle.push('shop'));
 }
 
 async function probe({ host, port }: InitContainer, path: string, headers = {}): Promise<number> {
@@ -88,7 +88,7 @@ test('a kubelet before 1.35 starts no app with variables, and the token is revok
     await serve(container);
     assert.equal(await probe(container, '/readyz', first), 200);
   }
-  const tokens = await it.tokens();
+  const tokens = await rig.tokens();
   await using container = await containerOf(shopPod({ env: line }));
   await serve(container);
   assert.equal(await probe(container, '/readyz', old), 503);
@@ -96,7 +96,7 @@ test('a kubelet before 1.35 starts no app with variables, and the token is revok
   await probe(container, '/readyz');
   assert.equal(await container.ended(), 1);
   assert.ok(container.says(/^vault-env needs kubelet 1.35, and this node has 1.34/));
-  assert.equal(await it.tokens(), tokens);
+  assert.equal(await rig.tokens(), tokens);
 });
 
 test('without a sidecar, the push names the old kubelet, and only a pod with variables fails', async () => {
@@ -106,13 +106,13 @@ test('without a sidecar, the push names the old kubelet, and only a pod with var
     [{ env: line }, 'v1.35.0', 0],
     [{ env: line }, 'v1.34.3-eks-1', 1],
   ] as const) {
-    const tokens = await it.tokens();
+    const tokens = await rig.tokens();
     await using container = await containerOf(shopPod({ ...annotations, renew: 'false' }));
-    await container.push({ ...(await it.approle.push('shop')), kubeletVersion });
+    await container.push({ ...(await rig.approle.push('shop')), kubeletVersion });
     assert.equal(await container.ended(), exitCode);
     if (exitCode === 0) continue;
     assert.ok(container.says(/^vault-env needs kubelet 1.35, and this node has 1.34/));
-    assert.equal(await it.tokens(), tokens);
+    assert.equal(await rig.tokens(), tokens);
   }
 });
 
@@ -165,7 +165,7 @@ test('the liveness probe fails when a secret that is about to end has been repla
 });
 
 test('the annotations of the injector give its names, modes and default template', async () => {
-  await it.vault.request('POST', 'old/shop/db', { user: 'shop', port: 5432 });
+  await rig.vault.request('POST', 'old/shop/db', { user: 'shop', port: 5432 });
   const pod = agentPod({
     role: 'shop',
     'agent-pre-populate-only': 'true',

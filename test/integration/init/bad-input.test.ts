@@ -3,14 +3,14 @@ import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlain, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
-import { LARGEST_PUSH_BYTES } from '../../../src/shared/wire/push.ts';
+import { MAX_PUSH_BYTES } from '../../../src/shared/wire/push.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { goodPush, scriptedVault } from '../../support/init/scripted-vault.ts';
 import { until, within } from '../../support/until.ts';
 
 /** An init container that accepts secret_ids of the role web, and the Vault it is pinned to. */
-async function aPinnedContainer() {
+async function aContainerWithFixedVault() {
   await using starting = new AsyncDisposableStack();
   const vault = starting.use(await scriptedVault());
   const environment = { VAULT_ADDR: vault.origin, VAULT_APPROLE: 'web' };
@@ -70,13 +70,13 @@ for (const [what, body, reason] of [
     `${PUSH},"vaultCAs":"AAAA"}`,
     'vaultCAs is not base64-encoded PEM certificates',
   ],
-  ['beyond 1 MiB', 'x'.repeat(LARGEST_PUSH_BYTES + 1), 'the body is larger than 1 MiB'],
+  ['beyond 1 MiB', 'x'.repeat(MAX_PUSH_BYTES + 1), 'the body is larger than 1 MiB'],
 ] as const) {
   test(`S20 it answers a body ${what} with an error, and keeps waiting`, async () => {
-    await using it = await aPinnedContainer();
-    const reply = await it.container.post(body);
+    await using rig = await aContainerWithFixedVault();
+    const reply = await rig.container.post(body);
     assert.deepEqual(reply, { kind: 'answered', result: 'bad-push', reason, tokenUsed: false });
-    await it.succeed();
+    await rig.succeed();
   });
 }
 
@@ -104,8 +104,8 @@ for (const [what, fields, reason] of [
 }
 
 test('S20 other paths are 404, other methods 405, and a query changes nothing', async () => {
-  await using it = await aPinnedContainer();
-  const { host, port } = it.container;
+  await using rig = await aContainerWithFixedVault();
+  const { host, port } = rig.container;
   const status = async (method: string, path: string, body = '{}') =>
     (await post({ host, port, method, path, body })).status;
   assert.equal(await status('POST', '/other'), 404);
@@ -114,52 +114,52 @@ test('S20 other paths are 404, other methods 405, and a query changes nothing', 
     assert.ok([405, 400].includes(await status(method, '/', '')), method);
   }
   assert.equal(await status('POST', '/?x=1'), 400);
-  await it.succeed();
+  await rig.succeed();
 });
 
 test('S20 it drops connections that use no HTTP or no TLS', async () => {
-  await using it = await aPinnedContainer();
-  const plain = await open(it.container);
+  await using rig = await aContainerWithFixedVault();
+  const plain = await open(rig.container);
   plain.write('POST / HTTP/1.1\r\nhost: x\r\n\r\n');
-  const secret = await openTls(it.container);
+  const secret = await openTls(rig.container);
   secret.write('\x00\x01nonsense\r\n\r\n');
   await Promise.all([plain, secret].map((socket) => letGo(socket)));
-  await it.succeed();
+  await rig.succeed();
 });
 
 test('S20 nothing changes if a client disconnects during its request, or before the answer', async () => {
-  await using it = await aPinnedContainer();
+  await using rig = await aContainerWithFixedVault();
   const head = 'POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 30\r\n\r\n';
   for (const sent of ['', 'POST / HT', head, `${head}{"token`, `${head}{"a":1}${' '.repeat(23)}`]) {
-    const socket = await openTls(it.container);
+    const socket = await openTls(rig.container);
     socket.write(sent);
     socket.destroy();
   }
-  await it.succeed();
+  await rig.succeed();
 });
 
 test('S20 slow clients are disconnected, whatever makes them slow', async () => {
-  await using it = await aPinnedContainer();
+  await using rig = await aContainerWithFixedVault();
   const head = 'POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 100\r\n\r\n';
-  const silent = await open(it.container);
+  const silent = await open(rig.container);
   const [noHead, halfHead, noBody] = [
-    await openTls(it.container),
-    await openTls(it.container),
-    await openTls(it.container),
+    await openTls(rig.container),
+    await openTls(rig.container),
+    await openTls(rig.container),
   ];
   halfHead.write(head.slice(0, 20));
   noBody.write(head);
   await Promise.all([silent, noHead, halfHead, noBody].map((socket) => letGo(socket)));
-  await it.succeed();
+  await rig.succeed();
 });
 
 test('S20 a valid push is served while more than 100 connections send nothing, or too little', async () => {
-  await using it = await aPinnedContainer();
+  await using rig = await aContainerWithFixedVault();
   const held: Socket[] = [];
-  for (let opened = 0; opened < 100; opened += 1) held.push(await open(it.container));
+  for (let opened = 0; opened < 100; opened += 1) held.push(await open(rig.container));
   // Handshakes are slow on a busy machine, and after 5 s the container closes every silent connection.
   for (let opened = 0; opened < 5; opened += 1) {
-    const socket = await openTls(it.container);
+    const socket = await openTls(rig.container);
     socket.write('POST / HTTP/1.1\r\nhost: x\r\ncontent-length: 1000\r\n\r\n{');
     held.push(socket);
   }
@@ -167,7 +167,7 @@ test('S20 a valid push is served while more than 100 connections send nothing, o
   await until('those beyond 100 are closed', () => held.filter(({ closed }) => closed).length >= 5);
   const closed = held.flatMap((socket, at) => (socket.closed ? [at] : []));
   assert.deepEqual(closed, [...Array(5).keys()], 'the oldest, and no others');
-  await it.succeed();
+  await rig.succeed();
   for (const socket of held) socket.destroy();
 });
 

@@ -12,16 +12,16 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
 import { jwtMountOn } from '../../support/vault/service-accounts.ts';
 
-const it = await shared(secretsVault());
+const rig = await shared(secretsVault());
 const folder = new ScratchFolder('keep-role');
-const issuer = await jwtMountOn(it.vault, 'jwt/east');
-await it.vault.request('POST', 'auth/jwt/east/role/legacy', {
+const issuer = await jwtMountOn(rig.vault, 'jwt/east');
+await rig.vault.request('POST', 'auth/jwt/east/role/legacy', {
   role_type: 'jwt',
   user_claim: 'sub',
   bound_audiences: 'kubernetes-vault',
   token_policies: 'shop',
 });
-await it.put('shop/db', { password: 'swordfish' });
+await rig.put('shop/db', { password: 'swordfish' });
 
 // Neither the address nor the mount of the chart would work.
 const policy = policyWith({
@@ -31,7 +31,7 @@ const policy = policyWith({
 
 async function start(annotations: Record<string, string>): Promise<InitContainer> {
   const pod = rolePod({
-    service: `${it.vault.addr}/`,
+    service: `${rig.vault.addr}/`,
     'auth-path': 'auth/jwt/east/',
     ...annotations,
   });
@@ -49,20 +49,20 @@ test('an app of the injector logs in at the address and mount that it names', as
 });
 
 test('a sidecar that cannot write its files leaves no token, although it would leave one at its end', async () => {
-  const tokens = await it.tokens();
+  const tokens = await rig.tokens();
   await using container = await start({
     'agent-inject-template-db': '{{ with secret "secret/shop/db" }}{{ .Data.missing }}{{ end }}',
   });
   assert.equal(await container.ended(), 1);
   assert.ok(container.says(/there is no field missing/));
-  assert.equal(await it.tokens(), tokens);
+  assert.equal(await rig.tokens(), tokens);
 });
 
 test('a secret of KV version 1 is read again within its ttl', async () => {
-  await it.vault.request('POST', 'old/shop/brief', { key: 'first', ttl: '1s' });
+  await rig.vault.request('POST', 'old/shop/brief', { key: 'first', ttl: '1s' });
   await using sidecar = await start({ 'agent-inject-secret-db': 'old/shop/brief' });
   await until('it has its files', () => sidecar.says(/^the credential is written/));
-  await it.vault.request('POST', 'old/shop/brief', { key: 'second', ttl: '1s' });
+  await rig.vault.request('POST', 'old/shop/brief', { key: 'second', ttl: '1s' });
   await until('it has the new secret', () => sidecar.file('db').includes('second'));
 });
 

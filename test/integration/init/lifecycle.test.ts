@@ -128,22 +128,22 @@ async function exchanging(environment: Environment = {}) {
 }
 
 test('S22 during an exchange, it answers other pushes with busy', async () => {
-  await using it = await exchanging();
+  await using rig = await exchanging();
   for (let others = 0; others < 3; others += 1) {
-    const reply = await it.container.push(goodPush(it.vault.origin));
+    const reply = await rig.container.push(goodPush(rig.vault.origin));
     assert.equal(reply.kind === 'answered' && reply.result, 'busy');
   }
-  it.vault.release();
-  assert.equal(await it.answer, 'exchanged');
-  assert.equal(await it.container.ended(), 0);
+  rig.vault.release();
+  assert.equal(await rig.answer, 'exchanged');
+  assert.equal(await rig.container.ended(), 0);
 });
 
 test('S28 it finishes an exchange that is under way at TIMEOUT', async () => {
-  await using it = await exchanging({ TIMEOUT: '2s' });
-  await until('TIMEOUT is over', () => it.container.says(/^TIMEOUT has passed/));
-  it.vault.release();
-  assert.equal(await it.answer, 'exchanged');
-  assert.equal(await it.container.ended(), 0);
+  await using rig = await exchanging({ TIMEOUT: '2s' });
+  await until('TIMEOUT is over', () => rig.container.says(/^TIMEOUT has passed/));
+  rig.vault.release();
+  assert.equal(await rig.answer, 'exchanged');
+  assert.equal(await rig.container.ended(), 0);
 });
 
 /** A connection that has sent a valid push. */
@@ -185,11 +185,11 @@ test('S29 SIGTERM ends it at once while it waits and during an exchange, and it 
   await using waiting = await InitContainer.listening();
   waiting.signal('SIGTERM');
   assert.equal(await waiting.ended(), 143);
-  await using it = await exchanging();
-  it.container.signal('SIGTERM');
-  assert.equal(await it.container.ended(), 143);
-  assert.equal(await it.answer, 'no answer');
-  assert.deepEqual(it.container.files(), []);
+  await using rig = await exchanging();
+  rig.container.signal('SIGTERM');
+  assert.equal(await rig.container.ended(), 143);
+  assert.equal(await rig.answer, 'no answer');
+  assert.deepEqual(rig.container.files(), []);
 });
 
 for (const [what, address, reached, missed] of [

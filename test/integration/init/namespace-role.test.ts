@@ -15,12 +15,12 @@ import {
   tokenIssuer,
 } from '../../support/vault/service-accounts.ts';
 
-const it = await shared(secretsVault());
-const { vault } = it;
+const rig = await shared(secretsVault());
+const { vault } = rig;
 const folder = new ScratchFolder('namespace-role');
 const issuer = await namespaceRolesOn(vault);
 const SHOP = { namespace: 'shop' };
-await it.put('apps/shop/db', { password: 'swordfish' });
+await rig.put('apps/shop/db', { password: 'swordfish' });
 
 /** Creates the role and mints a secret_id for it, as the controller does. */
 async function pushFor(role: string, settings: object = {}): Promise<Push> {

@@ -13,19 +13,23 @@ const SIDECAR = { KEEP_RENEWING: 'true' };
 const CERTIFICATE = 'a = pki/issue/web#certificate common_name=a.test';
 const STORED = { password: 'p', expiration: 1 };
 
-const it = await shared(secretsVault());
+const rig = await shared(secretsVault());
 const policy = 'path "*" { capabilities = ["create", "read", "update"] }';
-await it.vault.request('POST', 'sys/policies/acl/shop', { policy });
-await it.vault.request('POST', 'old/db', STORED);
+await rig.vault.request('POST', 'sys/policies/acl/shop', { policy });
+await rig.vault.request('POST', 'old/db', STORED);
 
 /** An init container after its push, whose policy allows everything. */
 async function served(lines: string, environment = {}, role = {}): Promise<InitContainer> {
   const usual = { token_num_uses: 0, token_type: 'service' };
-  await it.vault.request('POST', 'auth/approle/role/shop', { ...usual, ...role });
+  await rig.vault.request('POST', 'auth/approle/role/shop', { ...usual, ...role });
   const container = await InitContainer.listening({
-    environment: { VAULT_ROLE_ID: it.approle.roleId('shop'), VAULT_SECRETS: lines, ...environment },
+    environment: {
+      VAULT_ROLE_ID: rig.approle.roleId('shop'),
+      VAULT_SECRETS: lines,
+      ...environment,
+    },
   });
-  await container.push(await it.approle.push('shop'));
+  await container.push(await rig.approle.push('shop'));
   return container;
 }
 
@@ -37,19 +41,19 @@ async function failure(...how: Parameters<typeof served>): Promise<string> {
 }
 
 test('neither a line nor a template writes to a KV engine', async () => {
-  await it.vault.request('POST', 'sys/mounts/older', { type: 'generic' });
+  await rig.vault.request('POST', 'sys/mounts/older', { type: 'generic' });
   const lines = ['a = old/db b=c', 'a = older/db b=c', 'a = {{secret (print "old/" "db") ""}}'];
   for (const line of lines) assert.match(await failure(line), /would overwrite this KV secret/);
-  assert.deepEqual((await it.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
-  await assert.rejects(it.vault.request('GET', 'older/db'), { status: 404 });
+  assert.deepEqual((await rig.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
+  await assert.rejects(rig.vault.request('GET', 'older/db'), { status: 404 });
 });
 
 test('nothing is written to an engine of an unknown type', async () => {
-  await using proxy = await faultyProxy(it.vault.addr);
+  await using proxy = await faultyProxy(rig.vault.addr);
   const fault = { kind: 'answer', status: 404, body: '{"errors":[]}' } as const;
   proxy.faults.order({ url: /ui\/mounts/, fault });
   assert.match(await failure('a = old/db b=c', { VAULT_ADDR: proxy.url }), /engine is unknown/);
-  assert.deepEqual((await it.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
+  assert.deepEqual((await rig.vault.request<{ data: object }>('GET', 'old/db')).data, STORED);
 });
 
 test('a field of a KV secret does not make it expire', async () => {
@@ -59,7 +63,7 @@ test('a field of a KV secret does not make it expire', async () => {
 });
 
 test('a field that is asked of the metadata, or in the place of KV version 1, gets a hint', async () => {
-  await it.put('shop/app', { key: 'k' });
+  await rig.put('shop/app', { key: 'k' });
   assert.match(
     await failure('a = secret/metadata/shop/app#key'),
     /secret\/metadata\/shop\/app.* secret\/shop\/app\b/,
@@ -70,12 +74,12 @@ test('a field that is asked of the metadata, or in the place of KV version 1, ge
 });
 
 test('a line and a template share one new token', async () => {
-  const tokens = await it.tokens();
+  const tokens = await rig.tokens();
   await using container = await served(`a = auth/token/create#client_token policies=default
     b = {{with secret "auth/token/create" "policies=default"}}{{.Auth.ClientToken}}{{end}}`);
   assert.equal(await container.ended(), 0);
   assert.equal(container.file('a'), container.file('b'));
-  assert.equal(await it.tokens(), tokens + 2);
+  assert.equal(await rig.tokens(), tokens + 2);
 });
 
 test('a write that returns no secret is not repeated', async () => {
@@ -83,10 +87,10 @@ test('a write that returns no secret is not repeated', async () => {
 });
 
 test('SSH certificates and certificates in DER are replaced', async () => {
-  await it.vault.request('POST', 'sys/mounts/ssh', { type: 'ssh' });
-  await it.vault.request('POST', 'ssh/config/ca', { key_type: 'ed25519' });
+  await rig.vault.request('POST', 'sys/mounts/ssh', { type: 'ssh' });
+  await rig.vault.request('POST', 'ssh/config/ca', { key_type: 'ed25519' });
   const role = { key_type: 'ca', allow_user_certificates: true, default_user: 'job' };
-  await it.vault.request('POST', 'ssh/roles/job', { ...role, allowed_users: 'job', ttl: '6s' });
+  await rig.vault.request('POST', 'ssh/roles/job', { ...role, allowed_users: 'job', ttl: '6s' });
   const lines = {
     der: 'pki/issue/web#certificate common_name=a.test format=der ttl=6s',
     ed25519: 'ssh/issue/job#signed_key key_type=ed25519',

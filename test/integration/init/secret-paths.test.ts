@@ -12,8 +12,8 @@ import { realReader, wanted } from '../../support/secrets/real-reader.ts';
 import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
 
-const it = await shared(secretsVault());
-const { vault } = it;
+const rig = await shared(secretsVault());
+const { vault } = rig;
 const V = { v: 'mine' };
 const CERTIFICATE = { args: { common_name: 'a.test' } };
 const post = (path: string, body: object = {}) => vault.request('POST', path, body);
@@ -37,7 +37,7 @@ test("a user's fields are values, whatever their names", async () => {
     { token: 't', ttl: 60, expires_at: '2020-01-01T00:00:00Z' },
   ].entries()) {
     const name = `data/static-creds/${index}`;
-    await Promise.all([post(`old/${name}`, own), it.put(name, own)]);
+    await Promise.all([post(`old/${name}`, own), rig.put(name, own)]);
     await pod.reader.access.vault.send({
       name,
       method: 'POST',
@@ -59,7 +59,7 @@ test("a user's fields are values, whatever their names", async () => {
 test("a secret can have the name of one of KV's own endpoints", async () => {
   using pod = await realReader(vault);
   for (const name of ['config', 'delete/a', 'destroy/a', 'undelete/a', 'metadata/a', 'subkeys/a']) {
-    await it.put(name, V);
+    await rig.put(name, V);
     assert.deepEqual(await pod.fields(`secret/${name}`), V, name);
   }
   assert.equal((await pod.fields('secret/metadata/shop/app'))?.['current_version'], 1);
@@ -68,7 +68,7 @@ test("a secret can have the name of one of KV's own endpoints", async () => {
 test('names that begin like an endpoint, and mounts with several parts, are read as meant', async () => {
   await post('sys/mounts/a/data/kv', { type: 'kv-v2' });
   await store('a/data/kv/data/dataface/app', { data: V });
-  await it.put('data/app', V);
+  await rig.put('data/app', V);
   using pod = await realReader(vault);
   for (const path of ['a/data/kv/dataface/app', 'secret/data/data/app'])
     assert.deepEqual(await pod.fields(path), V);
@@ -88,7 +88,7 @@ test('a password that is new at each read is distinguished from a stored one', a
 
 test('each mount is looked up once, which spends no use of a token', async () => {
   const paths = Array.from({ length: 10 }, (_, index) => `many/${index}`);
-  await Promise.all(paths.flatMap((path) => [it.put(path, V), post(`old/${path}`, V)]));
+  await Promise.all(paths.flatMap((path) => [rig.put(path, V), post(`old/${path}`, V)]));
   using pod = await realReader(vault, { uses: 20 });
   await pod.loadAll(paths.flatMap((path) => [wanted(`secret/${path}`), wanted(`old/${path}`)]));
   assert.equal(pod.sent.length, 22);
@@ -128,7 +128,7 @@ test('without the lookup, an upgrade of KV and a missing data/ are still named',
 });
 
 test('a lookup that fails once does not leave the settings of KV in place of a secret', async () => {
-  await it.put('config', V);
+  await rig.put('config', V);
   await using proxy = await faultyProxy(vault.addr);
   proxy.faults.order({
     url: /ui\/mounts/,
@@ -261,7 +261,7 @@ test('a path copied from the UI gets a suggestion', async () => {
 test('a request that cannot give a file says why, and what to write', async () => {
   await post('sys/mounts/codes', { type: 'totp' });
   await post('codes/keys/t', { generate: true, issuer: 'shop', account_name: 'web' });
-  await it.put('big', { a: 'x'.repeat(600_000), b: 'x'.repeat(600_000) });
+  await rig.put('big', { a: 'x'.repeat(600_000), b: 'x'.repeat(600_000) });
   using pod = await realReader(vault);
   assert.match(await pod.refusal('codes/code/t'), /^secret-unusable: .* one-time code/);
   assert.match(await pod.refusal('secret/big'), /^secret-unusable: .* larger than 1 MiB/);

@@ -12,19 +12,19 @@ import { answeringServer } from '../../support/servers/answering-server.ts';
 import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { until } from '../../support/until.ts';
 
-const it = await shared(secretsVault());
+const rig = await shared(secretsVault());
 const ONE_SECRET = 'a = secret/data/shop/app#a';
 
 function containerFor(VAULT_SECRETS: string, more = {}): Promise<InitContainer> {
-  const environment = { VAULT_ROLE_ID: it.approle.roleId('shop'), VAULT_SECRETS, ...more };
+  const environment = { VAULT_ROLE_ID: rig.approle.roleId('shop'), VAULT_SECRETS, ...more };
   return InitContainer.listening({ environment });
 }
 
 test('it writes all kinds of secrets to files, but not the token', async () => {
-  await it.put('shop/app', { KEY: 'a b', PORT: 80 });
-  await it.put('shop/api', { key: 'old' });
-  await it.put('shop/api', { key: 'new' });
-  await it.vault.request('POST', 'old/shop/v1', { key: 'one' });
+  await rig.put('shop/app', { KEY: 'a b', PORT: 80 });
+  await rig.put('shop/api', { key: 'old' });
+  await rig.put('shop/api', { key: 'new' });
+  await rig.vault.request('POST', 'old/shop/v1', { key: 'one' });
   const lines = `
     # all kinds
     app.env = secret/data/shop/app
@@ -37,7 +37,7 @@ test('it writes all kinds of secrets to files, but not the token', async () => {
     beta [optional] = secret/data/shop/beta
     url = {{with secret "secret/data/shop/app"}}http://host:{{.Data.data.PORT}}{{end}}`;
   await using container = await containerFor(lines);
-  const reply = await container.push(await it.approle.push('shop'));
+  const reply = await container.push(await rig.approle.push('shop'));
   assert.deepEqual(reply, { kind: 'answered', result: 'exchanged', reason: '', tokenUsed: true });
   assert.equal(await container.ended(), 0);
 
@@ -56,10 +56,10 @@ test('it writes all kinds of secrets to files, but not the token', async () => {
 });
 
 test('if a path is denied, it names the line for the policy, revokes the token, and exits with 1', async () => {
-  await it.put('shop/app', { a: 1 });
-  const before = await it.tokens();
+  await rig.put('shop/app', { a: 1 });
+  const before = await rig.tokens();
   await using container = await containerFor('a = secret/data/shop/app\nb = secret/data/other#x');
-  const reply = await container.push(await it.approle.push('shop'));
+  const reply = await container.push(await rig.approle.push('shop'));
   assert.equal(reply.kind === 'answered' && reply.result, 'write-failed');
   assert.match(
     reply.kind === 'answered' ? reply.reason : '',
@@ -67,23 +67,23 @@ test('if a path is denied, it names the line for the policy, revokes the token, 
   );
   assert.equal(await container.ended(), 1);
   assert.deepEqual(container.files(), []);
-  assert.equal(await it.tokens(), before);
+  assert.equal(await rig.tokens(), before);
 });
 
 /** Vault answers the login, and is then unavailable for the secrets. */
 async function awayForSecrets() {
-  const proxy = await faultyProxy(it.vault.addr);
+  const proxy = await faultyProxy(rig.vault.addr);
   const body = '{"errors":["Vault is sealed"]}';
   proxy.faults.order({ url: /\/secret\//, fault: { kind: 'answer', status: 503, body } });
   return proxy;
 }
 
 test('it keeps asking a Vault that is unavailable for longer than a push can wait', async () => {
-  await it.put('shop/app', { a: 1 });
+  await rig.put('shop/app', { a: 1 });
   await using proxy = await awayForSecrets();
   const environment = { VAULT_ADDR: proxy.url };
   await using container = await containerFor(ONE_SECRET, environment);
-  const reply = await container.push(await it.approle.push('shop', { wrappingTtlSeconds: 1 }));
+  const reply = await container.push(await rig.approle.push('shop', { wrappingTtlSeconds: 1 }));
   assert.deepEqual(reply, {
     kind: 'answered',
     result: 'vault-unreachable',
@@ -91,7 +91,7 @@ test('it keeps asking a Vault that is unavailable for longer than a push can wai
       'Vault has not returned the secrets yet: the init container will retry until its TIMEOUT',
     tokenUsed: true,
   });
-  const second = await container.push(await it.approle.push('shop'));
+  const second = await container.push(await rig.approle.push('shop'));
   assert.deepEqual(second, { ...reply, tokenUsed: false });
   proxy.faults.clear();
   assert.equal(await container.ended(), 0);
@@ -99,49 +99,49 @@ test('it keeps asking a Vault that is unavailable for longer than a push can wai
 });
 
 test('if Vault is unavailable until TIMEOUT, it exits with 1, and no token stays valid', async () => {
-  const before = await it.tokens();
+  const before = await rig.tokens();
   await using proxy = await awayForSecrets();
   const environment = { VAULT_ADDR: proxy.url, TIMEOUT: '2s' };
   await using container = await containerFor(ONE_SECRET, environment);
-  const reply = await container.push(await it.approle.push('shop'));
+  const reply = await container.push(await rig.approle.push('shop'));
   assert.match(
     reply.kind === 'answered' ? reply.reason : '',
     messageFor('VaultSecretFailed', 'vault-unavailable, sealed'),
   );
   assert.equal(await container.ended(), 1);
-  assert.equal(await it.tokens(), before);
+  assert.equal(await rig.tokens(), before);
 });
 
 test('after SIGTERM while it reads secrets, it exits with 143, and no token stays valid', async () => {
-  const before = await it.tokens();
+  const before = await rig.tokens();
   await using proxy = await awayForSecrets();
   await using container = await containerFor(ONE_SECRET, { VAULT_ADDR: proxy.url });
-  const push = await it.approle.push('shop');
+  const push = await rig.approle.push('shop');
   const reply = container.push(push).catch(() => 'no answer');
   await until('it reads the secrets', () => proxy.callsTo('secret/data/shop/app').length > 0);
-  assert.equal(await it.tokens(), before + 1);
+  assert.equal(await rig.tokens(), before + 1);
   container.signal('SIGTERM');
   assert.equal(await container.ended(), 143);
   assert.equal(await reply, 'no answer');
-  assert.equal(await it.tokens(), before);
+  assert.equal(await rig.tokens(), before);
   assert.deepEqual(container.files(), []);
 });
 
 test('the sidecar replaces a file when its secret changes, and keeps it while Vault is unavailable', async () => {
-  await it.put('shop/app', { a: 'one' });
-  await using proxy = await faultyProxy(it.vault.addr);
+  await rig.put('shop/app', { a: 'one' });
+  await using proxy = await faultyProxy(rig.vault.addr);
   await using container = await containerFor(ONE_SECRET, {
     VAULT_ADDR: proxy.url,
     KEEP_RENEWING: 'true',
     SECRETS_REFRESH: '1s',
   });
-  await container.push(await it.approle.push('shop'));
+  await container.push(await rig.approle.push('shop'));
   assert.equal(container.file('a'), 'one');
-  await it.put('shop/app', { a: 'two' });
+  await rig.put('shop/app', { a: 'two' });
   await until('the file is replaced', () => container.file('a') === 'two');
 
   await proxy.stop();
-  await it.put('shop/app', { a: 'three' });
+  await rig.put('shop/app', { a: 'three' });
   await until('the sidecar notices', () => container.says(/^could not renew a secret/));
   const { host, port } = container;
   const probe = () => post({ host, port, path: '/readyz', method: 'GET' });
@@ -155,29 +155,29 @@ test('the sidecar replaces a file when its secret changes, and keeps it while Va
 test('after a restart, the sidecar tells the app about files that have changed', async () => {
   await using app = await answeringServer(() => ({ status: 200 }));
   const environment = { KEEP_RENEWING: 'true', NOTIFY_URL: `${app.origin}/reload` };
-  await it.put('shop/app', { a: 'one' });
+  await rig.put('shop/app', { a: 'one' });
   await using first = await containerFor(ONE_SECRET, environment);
-  await first.push(await it.approle.push('shop'));
+  await first.push(await rig.approle.push('shop'));
   first.signal('SIGKILL');
 
-  await it.put('shop/app', { a: 'two' });
+  await rig.put('shop/app', { a: 'two' });
   const same = { ...environment, CREDENTIALS_PATH: first.credentials };
   await using second = await containerFor(ONE_SECRET, same);
   assert.deepEqual([first.file('a'), app.requests.length], ['one', 0]);
-  await second.push(await it.approle.push('shop'));
+  await second.push(await rig.approle.push('shop'));
   assert.equal(first.file('a'), 'two');
   await until('the app is told', () => app.requests.length === 1);
 });
 
 test('a sidecar whose token was revoked exits with 3, to get another one', async () => {
-  await it.put('shop/app', { a: 1 });
+  await rig.put('shop/app', { a: 1 });
   await using container = await containerFor(ONE_SECRET, {
     KEEP_RENEWING: 'true',
     SECRETS_REFRESH: '1s',
   });
-  await container.push(await it.approle.push('shop'));
+  await container.push(await rig.approle.push('shop'));
   const accessor = container.log.find((line) => 'tokenAccessor' in line)?.['tokenAccessor'];
-  await it.vault.request('POST', 'auth/token/revoke-accessor', { accessor });
+  await rig.vault.request('POST', 'auth/token/revoke-accessor', { accessor });
   assert.equal(await container.ended(), 3);
   assert.equal(container.file('a'), '1');
 });

@@ -11,12 +11,12 @@ import { answeringServer } from '../../support/servers/answering-server.ts';
 import { until } from '../../support/until.ts';
 import { jwtMountOn, tokenIssuer } from '../../support/vault/service-accounts.ts';
 
-const it = await shared(secretsVault());
-const { vault } = it;
+const rig = await shared(secretsVault());
+const { vault } = rig;
 const folder = new ScratchFolder('service-account');
 const issuer = await jwtMountOn(vault, 'jwt/east');
 const WEB = { namespace: 'shop', name: 'web' };
-await it.put('shop/db', { password: 'swordfish' });
+await rig.put('shop/db', { password: 'swordfish' });
 
 const ROLE = {
   role_type: 'jwt',
@@ -74,15 +74,15 @@ test('a pod that asks for no secrets gets the token', async () => {
 test("a Job's sidecar goes on with the token of its init container, and revokes it", async () => {
   const [state, volume] = [new ScratchFolder('state'), new ScratchFolder('volume')];
   const job = { STATE_PATH: state.path, CREDENTIALS_PATH: volume.path, SECRETS_REFRESH: '1s' };
-  const [role, before] = [await jwtRole(), await it.tokens()];
+  const [role, before] = [await jwtRole(), await rig.tokens()];
   await using first = start(role, job);
   assert.equal(await first.ended(), 0);
   await using sidecar = start(role, { ...job, KEEP_RENEWING: 'true' });
   await until('it has its files', () => sidecar.says(/^the credential is written/));
   assert.ok(sidecar.says(/goes on with the token and leases of the init container/));
-  assert.equal(await it.tokens(), before + 1);
+  assert.equal(await rig.tokens(), before + 1);
   sidecar.signal('SIGTERM');
-  assert.deepEqual([await sidecar.ended(), await it.tokens()], [0, before]);
+  assert.deepEqual([await sidecar.ended(), await rig.tokens()], [0, before]);
 });
 
 test('each refusal of a JWT mount gets its own explanation', async () => {
@@ -182,7 +182,7 @@ test('a sidecar whose role has got another policy logs in again without advice, 
   const policy = 'path "secret/data/swapped" { capabilities = ["read"] }';
   for (const name of ['old', 'new'])
     await vault.request('PUT', `sys/policies/acl/${name}`, { policy });
-  await it.put('swapped', { key: 'one' });
+  await rig.put('swapped', { key: 'one' });
   const role = await jwtRole({ token_policies: 'old' });
   await using container = start(role, {
     VAULT_SECRETS: 'key = secret/swapped#key',
@@ -195,7 +195,7 @@ test('a sidecar whose role has got another policy logs in again without advice, 
 
   await vault.request('POST', `auth/jwt/east/role/${role}`, { ...ROLE, token_policies: 'new' });
   await vault.request('DELETE', 'sys/policies/acl/old');
-  await it.put('swapped', { key: 'two' });
+  await rig.put('swapped', { key: 'two' });
   await until('the file has the new value', () => container.file('key') === 'two');
   await until('the old token is revoked', () => container.says(/^revoked the token/));
   await assert.rejects(vault.request('POST', 'auth/token/lookup-accessor', { accessor }), {

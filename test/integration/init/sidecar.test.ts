@@ -43,36 +43,36 @@ async function resultOf(container: InitContainer, approle: AppRole): Promise<str
 }
 
 test('S18 a native sidecar renews its token past its first TTL, is ready, accepts no other push, and prints no token', async () => {
-  await using it = await aSidecar({ tokenTtl: '4s' });
-  assert.deepEqual(await it.ready(), { status: 200, body: 'ok' });
-  const renewals = () => it.container.log.filter(({ msg }) => msg === 'renewed the token').length;
+  await using rig = await aSidecar({ tokenTtl: '4s' });
+  assert.deepEqual(await rig.ready(), { status: 200, body: 'ok' });
+  const renewals = () => rig.container.log.filter(({ msg }) => msg === 'renewed the token').length;
   await until('it has renewed the token for more than its TTL', () => renewals() >= 3);
-  assert.ok(await it.isGood());
-  assert.deepEqual(await it.ready(), { status: 200, body: 'ok' });
-  assert.equal(await resultOf(it.container, it.approle), 'done');
-  assert.equal(it.container.printed.includes(it.file().clientToken), false);
+  assert.ok(await rig.isGood());
+  assert.deepEqual(await rig.ready(), { status: 200, body: 'ok' });
+  assert.equal(await resultOf(rig.container, rig.approle), 'done');
+  assert.equal(rig.container.printed.includes(rig.file().clientToken), false);
 });
 
 test('after SIGTERM, it revokes the token, and exits with 0', async () => {
-  await using it = await aSidecar({ tokenTtl: '20m' });
-  assert.ok(await it.isGood());
-  it.container.signal('SIGTERM');
-  assert.equal(await it.container.ended(), 0);
-  assert.equal(await it.isGood(), false);
+  await using rig = await aSidecar({ tokenTtl: '20m' });
+  assert.ok(await rig.isGood());
+  rig.container.signal('SIGTERM');
+  assert.equal(await rig.container.ended(), 0);
+  assert.equal(await rig.isGood(), false);
 });
 
 test('after SIGTERM while Vault is unavailable, it says that the token stays valid, and exits with 1', async () => {
-  await using it = await aSidecar({ tokenTtl: '20m' });
-  await it.vault[Symbol.asyncDispose]();
-  it.container.signal('SIGTERM');
-  assert.equal(await it.container.ended(), 1);
-  assert.ok(it.container.says(/^could not revoke the token: it stays valid until its TTL ends$/));
+  await using rig = await aSidecar({ tokenTtl: '20m' });
+  await rig.vault[Symbol.asyncDispose]();
+  rig.container.signal('SIGTERM');
+  assert.equal(await rig.container.ended(), 1);
+  assert.ok(rig.container.says(/^could not revoke the token: it stays valid until its TTL ends$/));
 });
 
 test('it replaces a token near its max TTL: the file shows the time left, and it exits before the token expires', async () => {
-  await using it = await aSidecar({ tokenTtl: '4s', tokenMaxTtl: '7s' });
-  assert.equal(await it.container.ended(), 3);
-  assert.ok(it.file().leaseDuration < 4, `${it.file().leaseDuration}`);
-  assert.ok(it.container.says(/^the token cannot be renewed: exiting/));
-  assert.equal(it.container.says(/^the token has expired/), false);
+  await using rig = await aSidecar({ tokenTtl: '4s', tokenMaxTtl: '7s' });
+  assert.equal(await rig.container.ended(), 3);
+  assert.ok(rig.file().leaseDuration < 4, `${rig.file().leaseDuration}`);
+  assert.ok(rig.container.says(/^the token cannot be renewed: exiting/));
+  assert.equal(rig.container.says(/^the token has expired/), false);
 });

@@ -230,7 +230,10 @@ test("the controller's configuration", async (t) => {
     return async (input) => {
       const loaded = loadSettings(stringify(input), variables, readFile);
       if (loaded.ok) return { code: 0, said: '' };
-      return { code: 2, said: loaded.problems.map(({ key, wrong }) => `${key} ${wrong}`).join() };
+      return {
+        code: 2,
+        said: loaded.problems.map(({ key, message }) => `${key} ${message}`).join(),
+      };
     };
   };
   t.diagnostic(await compare({ subject: 'configuration', groups: [CONFIGURATIONS], load }));

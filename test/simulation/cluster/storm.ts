@@ -3,11 +3,11 @@ import type { SimController } from './sim-controller.ts';
 
 type Happening = readonly [chance: number, happen: (fleet: Fleet, one: SimController) => void];
 
-const MOST = 7;
+const MAX_MEMBERS = 7;
 
 /** The possible events, and how likely each is in a second. */
 const HAPPENINGS: readonly Happening[] = [
-  [0.05, (fleet) => fleet.controllers().length < MOST && fleet.addPod()],
+  [0.05, (fleet) => fleet.controllers().length < MAX_MEMBERS && fleet.addPod()],
   [0.04, (fleet, one) => fleet.stopPod(one)],
   [0.03, (fleet, one) => replace(fleet, one)],
   [0.04, (fleet, one) => startAgain(fleet, one)],

@@ -5,7 +5,7 @@ import type { Member } from './sim-member.ts';
 
 type Happening = readonly [chance: number, happen: (fleet: Fleet, one: Member) => void];
 
-const MOST = 5;
+const MAX_MEMBERS = 5;
 const FORGED_CLAIM = { 'lease.boostport.com/raft-term': 'c/1/1000' };
 const FAULTS: readonly Fault[] = [
   { kind: 'drop' },
@@ -19,7 +19,7 @@ const FAULTS: readonly Fault[] = [
 
 /** The possible events, and how likely each is in a round. */
 const HAPPENINGS: readonly Happening[] = [
-  [0.2, (fleet) => fleet.candidates().length < MOST && fleet.start()],
+  [0.2, (fleet) => fleet.candidates().length < MAX_MEMBERS && fleet.start()],
   [0.04, (_, one) => one.kill()],
   [0.02, (_, one) => one.restart()],
   [0.03, (_, one) => one.vanish()],
@@ -65,7 +65,7 @@ export async function stormOfFleet(
   seed: number,
   round: () => Promise<void>,
 ): Promise<void> {
-  for (let n = 0; n <= seed % MOST; n += 1) fleet.start();
+  for (let n = 0; n <= seed % MAX_MEMBERS; n += 1) fleet.start();
   while (fleet.clock.now() < 60_000) {
     await round();
     fleet.noteLeaders();

@@ -6,7 +6,7 @@ import type { Gossiper } from './gossiper.ts';
 /** A clock that is half a percent slow. */
 const SLOW = 1.005;
 const PROBE_MS = 1_000;
-const SHORTEST_SUSPICION_MS = 4_000;
+const MIN_SUSPICION_MS = 4_000;
 /** The time for news to reach all members, at 200 ms a hop, and for a missing ack to be noticed. */
 const SPREAD_MS = 1_500;
 /** How long they must agree, and how often that is checked. */
@@ -19,7 +19,7 @@ const STEP_MS = 500;
  */
 export function detectionBound(members: number): number {
   const probes = 2 * (members - 1) * PROBE_MS;
-  return (probes + SHORTEST_SUSPICION_MS + SPREAD_MS) * SLOW;
+  return (probes + MIN_SUSPICION_MS + SPREAD_MS) * SLOW;
 }
 
 /** No member that was running at `end` has been suspected, or counted as failed. */
@@ -42,7 +42,7 @@ export function assertNoFalseDeath({ all }: GossipWorld, graceMs: number): void 
       const isExcused =
         isGoneAt(other, at) ||
         other.stops.some(({ from, to }) => {
-          return from + SHORTEST_SUSPICION_MS / SLOW <= at && at <= to + graceMs;
+          return from + MIN_SUSPICION_MS / SLOW <= at && at <= to + graceMs;
         });
       assert.ok(isExcused, `${judge} at ${at}: ${node} is dead, but it was there`);
     }

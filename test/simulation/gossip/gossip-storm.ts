@@ -3,11 +3,11 @@ import type { Gossiper } from './gossiper.ts';
 
 type Happening = readonly [chance: number, happen: (world: GossipWorld, one: Gossiper) => void];
 
-const MOST = 7;
+const MAX_MEMBERS = 7;
 
 /** The possible events, and how likely each is in a round. */
 const HAPPENINGS: readonly Happening[] = [
-  [0.1, (world) => world.members().length < MOST && world.start()],
+  [0.1, (world) => world.members().length < MAX_MEMBERS && world.start()],
   [0.04, (_, one) => one.kill()],
   [0.03, (_, one) => one.leave()],
   [0.04, (_, one) => one.stop()],

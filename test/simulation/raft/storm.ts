@@ -3,13 +3,13 @@ import type { SimServer } from './sim-server.ts';
 
 type Happening = readonly [chance: number, happen: (cluster: Cluster, one: SimServer) => void];
 
-const MOST = 7;
+const MAX_MEMBERS = 7;
 
 /** The possible events, and how likely each is in a round. */
 const HAPPENINGS: readonly Happening[] = [
   [0.5, (cluster) => proposeSome(cluster)],
   [0.15, (cluster, one) => cluster.compact(one)],
-  [0.1, (cluster) => cluster.intact().length < MOST && cluster.join()],
+  [0.1, (cluster) => cluster.intact().length < MAX_MEMBERS && cluster.join()],
   [0.06, (_, one) => one.crash()],
   [0.3, (cluster) => cluster.world.pick(cluster.intact().filter(({ isUp }) => !isUp))?.start()],
   [0.03, (cluster, one) => cluster.canLose(one) && loseAndReplace(cluster, one)],

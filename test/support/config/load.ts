@@ -36,6 +36,6 @@ export function problemsOf(...args: Parameters<typeof load>): string[] {
   const loaded = load(...args);
   if (loaded.ok) return [];
   return loaded.problems.map(
-    ({ at, key, wrong, write }) => `${at.line}:${at.column} ${key}: ${wrong}; ${write}`,
+    ({ at, key, message, remedy }) => `${at.line}:${at.column} ${key}: ${message}; ${remedy}`,
   );
 }

@@ -18,10 +18,10 @@ export type TypicalVault = Awaited<ReturnType<typeof typicalVault>>;
 
 /** Starts a real Vault with TLS that has the secrets of `TYPICAL_TEMPLATES`. */
 export async function typicalVault() {
-  const it = await secretsVault({ tls: true });
-  await it.put('shop/api', { key: 'a-key' });
-  await it.put('shop/db', { user: 'shop', password: 'a-password' });
-  return it;
+  const rig = await secretsVault({ tls: true });
+  await rig.put('shop/api', { key: 'a-key' });
+  await rig.put('shop/db', { user: 'shop', password: 'a-password' });
+  return rig;
 }
 
 /** Starts a sidecar, and waits until it has written the files of `TYPICAL_TEMPLATES`. */

@@ -32,7 +32,7 @@ export function inMemoryKube(clock = virtualClock()) {
     requests,
     pods: createPodsApi(client, podScope({ kind: 'one', name: 'default' }), undefined, decodePod),
     putPod: (pod: PodBuilder) => server.put(KINDS.pods, { ...pod.build() }),
-    passes: (ms: number) => clock.advanceAsync(ms),
+    advanceMs: (ms: number) => clock.advanceAsync(ms),
     /** The milliseconds between the requests of this name. */
     pauses(name: string): number[] {
       const times = requests.filter((one) => one.name === name).map(({ at }) => at);

@@ -12,8 +12,8 @@ export interface PlantedFault {
 }
 
 /** A fault may cause an endless loop. */
-const MOST_MS = 120_000;
-const MOST_MEGABYTES = 512;
+const MAX_MS = 120_000;
+const MAX_MEGABYTES = 512;
 
 /** Variables of the outer tests that must not reach the inner ones. */
 const ALONE = {
@@ -59,8 +59,8 @@ export function noticedBy(
 }
 
 function run(args: readonly string[], environment: Readonly<Record<string, string>>) {
-  const limit = `--max-old-space-size=${MOST_MEGABYTES}`;
+  const limit = `--max-old-space-size=${MAX_MEGABYTES}`;
   const env = { ...process.env, ...ALONE, ...environment };
-  const options = { env, encoding: 'utf8', timeout: MOST_MS } as const;
+  const options = { env, encoding: 'utf8', timeout: MAX_MS } as const;
   return spawnSync(process.execPath, [limit, '--import', UNTRACKED, ...args], options);
 }

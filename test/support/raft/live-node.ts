@@ -5,7 +5,7 @@ import {
   type RaftNode,
   startRaftNode,
 } from '../../../src/controller/raft/consensus/node/raft-node.ts';
-import type { RaftNodeParts } from '../../../src/controller/raft/consensus/node/running-node.ts';
+import type { RaftNodeDeps } from '../../../src/controller/raft/consensus/node/running-node.ts';
 import type { Entry } from '../../../src/controller/raft/consensus/raft-messages.ts';
 import { nodeFolder } from '../../../src/controller/raft/consensus/storage/folder.ts';
 import { openStorage } from '../../../src/controller/raft/consensus/storage/storage.ts';
@@ -26,7 +26,7 @@ export interface LiveNode {
 export async function startLiveNode(
   folder: string,
   port: number,
-  parts: Partial<RaftNodeParts> = {},
+  parts: Partial<RaftNodeDeps> = {},
 ): Promise<LiveNode> {
   const address = `127.0.0.1:${port}`;
   const failures: Error[] = [];

@@ -14,7 +14,7 @@ import type { NodeRun } from '../../../src/controller/raft/election/raft-host.ts
 import type { RaftElectionReport } from '../../../src/controller/raft/election/reports.ts';
 import type {
   GossipHooks,
-  RaftElectionParts,
+  RaftElectionDeps,
 } from '../../../src/controller/raft/election/running-election.ts';
 import {
   describedBy,
@@ -109,7 +109,7 @@ function newPlay() {
 }
 
 /** A running election by Raft. The test plays everything around it. */
-export async function raftElection(change: Partial<RaftElectionParts> = {}) {
+export async function raftElection(change: Partial<RaftElectionDeps> = {}) {
   const play = newPlay();
   const { clock, did, gossip, raft } = play;
   const election = await startRaftElection({
@@ -172,7 +172,7 @@ export async function raftElection(change: Partial<RaftElectionParts> = {}) {
 }
 
 /** Like `raftElection`, with a running server of the cluster in the Lease. */
-export async function runningElection(change: Partial<RaftElectionParts> = {}) {
+export async function runningElection(change: Partial<RaftElectionDeps> = {}) {
   const rig = await raftElection(change);
   rig.play.see(aClusterLease());
   await rig.settle();
@@ -255,7 +255,7 @@ function nodeOf({ did, raft }: Play, run: NodeRun, changed: () => void): RaftNod
       did.push(`transfer to ${to}`);
       return { kind: 'begun' };
     },
-    missLeader: (leader) => void did.push(`miss ${leader}`),
+    onLeaderExit: (leader) => void did.push(`miss ${leader}`),
     stop: async () => void did.push('stop the server'),
   };
 }

@@ -124,7 +124,7 @@ export class RolloutWorld {
     return workload;
   }
 
-  passes = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
+  advanceSeconds = (seconds: number) => this.clock.advanceAsync(seconds * 1_000);
 
   /** Kills the leader. Its successor knows only the pods that it lists. */
   newLeader(): void {
@@ -309,6 +309,6 @@ export class RolloutWorld {
 export async function aRunningWorkload(spec: Partial<WorkloadSpec> = {}, intervalSeconds = 60) {
   const world = new RolloutWorld(intervalSeconds);
   const web = world.add(spec);
-  await world.passes(100);
-  return { world, web, kv: world.kv, passes: world.passes };
+  await world.advanceSeconds(100);
+  return { world, web, kv: world.kv, advanceSeconds: world.advanceSeconds };
 }

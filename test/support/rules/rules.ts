@@ -68,13 +68,13 @@ function feed<Input>(subject: Subject<Input>, verb: string, words: Words, now: n
 }
 
 /** More wakes than that at one time mean an endless loop. */
-const MOST_AT_ONCE = 5;
+const MAX_AT_ONCE = 5;
 
 function* wakeUntil<Input>(subject: Subject<Input>, until: number): Iterable<string> {
   let [last, atOnce] = [Number.NEGATIVE_INFINITY, 0];
   for (let at = subject.nextWake(); at !== undefined && at <= until; at = subject.nextWake()) {
     atOnce = at > last ? 0 : atOnce + 1;
-    assert.ok(atOnce < MOST_AT_ONCE, `it wants to be woken at ${at} without end`);
+    assert.ok(atOnce < MAX_AT_ONCE, `it wants to be woken at ${at} without end`);
     last = Math.max(last, at);
     const done = feed(subject, 'wake', [], last);
     if (done.length > 0) yield* [`  at ${last}:`, ...done];

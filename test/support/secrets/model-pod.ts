@@ -91,7 +91,7 @@ export class ModelPod implements Disposable {
   }
 
   /** The kubelet can't create a container whose subPath is a dangling link. */
-  get isHeldBack(): boolean {
+  get isBlocked(): boolean {
     return existsSync(this.path('state/gate')) && !existsSync(this.path('state/gate/token'));
   }
 
@@ -246,7 +246,7 @@ export class ModelPod implements Disposable {
   }
 
   #startApp(): boolean {
-    if (!this.#isInitialized || this.isHeldBack) return false;
+    if (!this.#isInitialized || this.isBlocked) return false;
     this.#livenessFailures = 0;
     this.variables = this.latestVariables();
     this.appStarts += 1;

@@ -18,13 +18,13 @@ export async function aPod(
   prepare?.(vault);
   const environment = { SECRETS_REFRESH: '1m', ...spec.environment };
   const pod = new ModelPod(clock, vault, { ...spec, environment });
-  const passes = (seconds: number) => clock.advanceAsync(seconds * 1_000);
-  await passes(10);
+  const advanceSeconds = (seconds: number) => clock.advanceAsync(seconds * 1_000);
+  await advanceSeconds(10);
   return {
     clock,
     vault,
     pod,
-    passes,
+    advanceSeconds,
     problems: async () =>
       (await pod.problems()).map(({ reason, names }) => `${reason} ${names.join()}`),
     warned: (text: RegExp) => pod.warnings.some((one) => text.test(one.text)),

@@ -101,7 +101,7 @@ export function ownTokenRig(options: RigOptions) {
     writeToken: (text: string | undefined) => files.set(TOKEN_FILE, text),
     writeSecretId: (text: string | undefined) => files.set(SECRET_ID_FILE, text),
     newSecretId,
-    passes: (ms: number) => clock.advanceAsync(ms),
+    advanceMs: (ms: number) => clock.advanceAsync(ms),
   };
 }
 

@@ -60,7 +60,7 @@ export class WriterWorld implements Disposable {
   readonly #folder = new ScratchFolder('writers');
   #pods = 0;
 
-  passes(seconds: number): Promise<void> {
+  advanceSeconds(seconds: number): Promise<void> {
     return this.clock.advanceAsync(seconds * 1_000);
   }
 
@@ -77,7 +77,7 @@ export class WriterWorld implements Disposable {
   async start(entries: Entries, release = 'secrets'): Promise<WriterPod> {
     this.upgrade(entries, release);
     const pod = this.newPod(release);
-    await this.passes(0);
+    await this.advanceSeconds(0);
     return pod;
   }
 

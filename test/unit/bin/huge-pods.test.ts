@@ -21,7 +21,7 @@ import { bytesHeldBy } from '../../support/live-bytes.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 
 /** The figure in docs/explanation/security.md. */
-const MOST_BYTES = 32 * 1_024;
+const MAX_BYTES = 32 * 1_024;
 const HUGE = 200_000;
 
 const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
@@ -151,7 +151,7 @@ for (const [what, pod] of Object.entries(PODS)) {
       const tooLarge = async (some: typeof parts): Promise<string[]> => {
         const decoded = () => factsOf(some.flatMap(({ variants }) => variants(HUGE)));
         // One huge text among these shows, because the others take about 1 kB each.
-        if ((await bytesHeldBy(decoded)) < 3 * MOST_BYTES) return [];
+        if ((await bytesHeldBy(decoded)) < 3 * MAX_BYTES) return [];
         if (some.length === 1) return some.map(({ path }) => path);
         const half = some.length >> 1;
         return [...(await tooLarge(some.slice(0, half))), ...(await tooLarge(some.slice(half)))];
@@ -187,7 +187,7 @@ for (const from of ['list', 'watch'] as const) {
       withPorts.spec['initContainers'] = [{ name: 'vault-init', ports }];
       for (const pod of [costliest(ASKING.build()), JSON.stringify(withPorts)]) {
         const each = (await bytesHeldBy(() => factsOf(Array(20).fill(pod), from))) / 20;
-        assert.ok(each > 1_000 && each < MOST_BYTES, `${each} bytes`);
+        assert.ok(each > 1_000 && each < MAX_BYTES, `${each} bytes`);
       }
     },
   );

@@ -62,11 +62,11 @@ const granting = (seconds: number) =>
 test('S30 the log follows a token from its first check to its expiry', async () => {
   const before = answering(/lookup-self$/, 503, { errors: [] });
   const rig = ownTokenRig({ source: 'fixed', seconds: 3_600, before });
-  await rig.passes(1_801_000);
+  await rig.advanceMs(1_801_000);
   granting(180)(rig.vault);
-  await rig.passes(1_800_000);
+  await rig.advanceMs(1_800_000);
   answering(/renew-self$/, 503, { errors: [] }, 100)(rig.vault);
-  await rig.passes(180_000);
+  await rig.advanceMs(180_000);
   const failure = `renew the token: HTTP 503 ${ANSWERED}`;
   assert.deepEqual(rig.lines.slice(0, 5), [
     `error: cannot check the controller's token: look up the token: HTTP 503 ${ANSWERED}; pods get no credentials until this works`,
@@ -81,14 +81,14 @@ test('S30 the log follows a token from its first check to its expiry', async () 
 
 test('S30 the log follows the tokens in a file', async () => {
   const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
-  await rig.passes(0);
+  await rig.advanceMs(0);
   rig.writeToken('');
-  await rig.passes(2_000);
+  await rig.advanceMs(2_000);
   rig.writeToken(rig.newToken({ num_uses: 4 }));
-  await rig.passes(4_000);
+  await rig.advanceMs(4_000);
   rig.revoke();
   rig.keeper.recheck();
-  await rig.passes(0);
+  await rig.advanceMs(0);
   assert.deepEqual(rig.lines.slice(1), [
     "warn: cannot read the controller's token: the file /run/token is empty; the current token stays in use",
     'info: the controller has a new token, valid for 59m58s',
@@ -100,7 +100,7 @@ test('S30 the log follows the tokens in a file', async () => {
 test('S30 a token that expires before a renewal has failed is logged without a reason', async () => {
   const rig = ownTokenRig({ source: 'fixed', seconds: 1 });
   rig.vault.faults.order({ url: /renew-self$/, fault: { kind: 'hang' } });
-  await rig.passes(1_000);
+  await rig.advanceMs(1_000);
   assert.deepEqual(rig.lines.slice(1), [
     "error: the controller's token has expired; pods get no credentials until there is a new one",
   ]);
@@ -112,10 +112,10 @@ test('S30 each rule that a token breaks has its line, with the remedy', async ()
     [1_000, '; the current token stays in use'],
   ] as const) {
     const rig = ownTokenRig({ source: 'file', seconds: 3_600 });
-    if (validMs !== undefined) await rig.passes(validMs);
+    if (validMs !== undefined) await rig.advanceMs(validMs);
     rig.writeToken(tokenOf(rig.vault, 'auth/token/create', { ttl: '1h', renewable: false }));
     rig.keeper.recheck();
-    await rig.passes(0);
+    await rig.advanceMs(0);
     assert.deepEqual(rig.lines.slice(-2), [
       `error: the controller's token is not renewable${end}`,
       `error: the controller's token was not created from a token role${end}`,
@@ -148,17 +148,17 @@ test('S30 the metrics count renewals, and show the granted and the remaining TTL
   rig.metrics.onScrape(() => rig.keeper.measure());
   const of = async (name: string) => sampleOf(await rig.metrics.expose(), name);
   assert.equal(await of('vault_token_ttl_seconds'), undefined);
-  await rig.passes(500);
+  await rig.advanceMs(500);
   assert.equal(await of('vault_token_ttl_seconds'), 2_999.5);
   assert.equal(await of('vault_token_lifetime_seconds'), 3_600);
   granting(1_800)(rig.vault);
-  await rig.passes(1_199_500);
+  await rig.advanceMs(1_199_500);
   rig.vault.server.seal();
-  await rig.passes(900_000);
+  await rig.advanceMs(900_000);
   assert.equal(await of('vault_token_lifetime_seconds'), 1_800);
   assert.equal(await of('vault_token_renewal_requests_total'), 2);
   assert.equal(await of('vault_token_renewal_request_failures_total'), 1);
-  await rig.passes(900_000);
+  await rig.advanceMs(900_000);
   assert.equal(await of('vault_token_ttl_seconds'), 0);
 });
 

@@ -42,11 +42,11 @@ async function serve(template: KubeObject) {
   const volumes: string[] = (template.spec.volumes ?? []).map(({ name }: KubeObject) => name);
   const environment = { POD_NAMESPACE: 'shop', SECRET_REFERENCES };
   const asSecret = metadata.annotations[AS_SECRET];
-  using it = await aPod({ asSecret, volumes, environment }, {}, ({ kv }) => {
+  using rig = await aPod({ asSecret, volumes, environment }, {}, ({ kv }) => {
     kv.set('apps/shop/db', { 'postgres-password': 'for-admin', password: 'for-app' });
   });
-  assert.ok(it.pod.isReady, it.log());
-  return variablesFromFiles(spec.containers[0], (name) => it.pod.path(`volumes/${name}`));
+  assert.ok(rig.pod.isReady, rig.log());
+  return variablesFromFiles(spec.containers[0], (name) => rig.pod.path(`volumes/${name}`));
 }
 
 /** Returns what `kubernetes-vault-init check` says about a pod template, after the policy has changed it. */

@@ -22,35 +22,35 @@ function assertFilesOfAppStay(pod: ModelPod): void {
 
 test("the app's files outlast the first write, and a change of a secret", async () => {
   const environment = { WRITE_TOKEN: 'true' };
-  using it = await aPod({ secrets, environment, beforeStart: addFilesOfApp });
-  it.vault.kv.set('app', { a: 'two' });
-  await it.passes(60);
-  assert.equal(it.pod.file('a'), 'two');
-  assertFilesOfAppStay(it.pod);
+  using rig = await aPod({ secrets, environment, beforeStart: addFilesOfApp });
+  rig.vault.kv.set('app', { a: 'two' });
+  await rig.advanceSeconds(60);
+  assert.equal(rig.pod.file('a'), 'two');
+  assertFilesOfAppStay(rig.pod);
 });
 
 test("the app's files stay when a restored pod discards the secrets and the token of the original", async () => {
-  using it = await aPod({ secrets, environment: { POD_UID: 'one' }, beforeStart: addFilesOfApp });
-  it.vault.isAway = true;
+  using rig = await aPod({ secrets, environment: { POD_UID: 'one' }, beforeStart: addFilesOfApp });
+  rig.vault.isAway = true;
   const TOKEN_FILE = new ScratchFolder('token').write('token', 'hvs.token-1');
-  using copy = new ModelPod(it.clock, it.vault, {
+  using copy = new ModelPod(rig.clock, rig.vault, {
     secrets,
     environment: { POD_UID: 'two', TOKEN_FILE },
     beforeStart(pod) {
       for (const name of ['volume', 'state'])
-        cpSync(it.pod.path(name), pod.path(name), { recursive: true, verbatimSymlinks: true });
+        cpSync(rig.pod.path(name), pod.path(name), { recursive: true, verbatimSymlinks: true });
     },
   });
-  await it.passes(10);
+  await rig.advanceSeconds(10);
   assert.deepEqual([copy.file('a'), existsSync(TOKEN_FILE)], [undefined, false]);
   assertFilesOfAppStay(copy);
 });
 
 test("the app's volume, and the copy in it, get the secrets and no token that is meant for elsewhere", async () => {
   const TOKEN_FILE = new ScratchFolder('token').file('token');
-  using it = await aPod({ secrets, environment: { TOKEN_FILE, SUBPATH_COPY: 'true' } });
+  using rig = await aPod({ secrets, environment: { TOKEN_FILE, SUBPATH_COPY: 'true' } });
   for (const folder of ['.', '..files']) {
-    const files = ['a', 'token', 'vault-token'].map((name) => it.pod.file(`${folder}/${name}`));
+    const files = ['a', 'token', 'vault-token'].map((name) => rig.pod.file(`${folder}/${name}`));
     assert.deepEqual(files, ['one', undefined, undefined]);
   }
 });

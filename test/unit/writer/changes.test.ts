@@ -27,10 +27,10 @@ test("a change is reported once the Secret has it, by the API server's clock", a
     return { ...(await send()), time };
   };
   world.vault.kv.set('db', { password: 'two' });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual([requests, await change()], [2, created]);
   applied.resolve();
-  await world.passes(0);
+  await world.advanceSeconds(0);
   assert.deepEqual(await change(), { changedAt: time, isNew: false });
   assert.equal(await pod.changes({}), undefined, 'an older leader gets no list');
 });
@@ -39,7 +39,7 @@ test('a restart, an upgrade, a repair and a restore are no change', async () => 
   using world = new WriterWorld();
   const { pod, change } = await aWriter(world);
   world.vault.kv.set('db', { password: 'two' });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   const last = await change();
   assert.equal(last?.isNew, false);
   for (const [what, disturb] of Object.entries({
@@ -53,7 +53,7 @@ test('a restart, an upgrade, a repair and a restore are no change', async () => 
     },
   })) {
     disturb();
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.deepEqual([world.valuesOf('db'), await change()], [{ password: 'two' }, last], what);
   }
 });
@@ -75,6 +75,6 @@ test('a Secret that the writer may no longer get is not reported', async () => {
   using world = new WriterWorld();
   const { pod } = await aWriter(world, { namespaces: ['shop', 'jobs'] });
   world.api.forbidden.add('jobs');
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(Object.keys((await pod.changes()) ?? {}), ['shop/db']);
 });

@@ -26,7 +26,7 @@ test('if-equal takes a Secret whose keys keep their bytes, in place, and then fo
     ownerReferences: undefined,
   });
   world.vault.kv.set('db', { password: 'new' });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual([world.valuesOf('db'), await pod.isReady()], [{ password: 'new' }, true]);
 });
 
@@ -55,7 +55,7 @@ for (const [what, theirs, entries, problem] of [
     using world = worldWith({ ...theirs, ownerReferences });
     const before = world.api.secrets.get('shop/db');
     const pod = await world.start(entries);
-    await world.passes(120);
+    await world.advanceSeconds(120);
     assert.equal(world.api.secrets.get('shop/db'), before);
     assert.deepEqual([await pod.isReady(), await pod.problems()], [false, [problem]]);
     assert.doesNotMatch(pod.log, /swordfish/);
@@ -70,14 +70,14 @@ test('an owner that the writer may not remove is reported, and the new value sta
   world.vault.kv.set('db', { password: 'new' });
   const passwords = new Set<unknown>();
   world.api.onChange = (_name, { values }) => passwords.add(values['password']);
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual([[...passwords], world.valuesOf('db')], [['new'], { password: 'new' }]);
   assert.deepEqual(
     [await pod.isReady(), await pod.problems()],
     [true, ['secret-has-owner shop/db']],
   );
   world.api.edit('shop/db', 'kubectl-edit', { ownerReferences: null });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(await pod.problems(), []);
 });
 
@@ -86,22 +86,22 @@ test('one edit is only repaired, but an operator that keeps adding a key is name
   const pod = await world.start({ db: DB });
   for (const expected of [[], ['secret-contested shop/db uri operator']]) {
     world.api.edit('shop/db', 'operator', { values: { uri: 'postgres://db' } });
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.deepEqual([world.valuesOf('db'), await pod.problems()], [IN_VAULT, expected]);
   }
-  await world.passes(180);
+  await world.advanceSeconds(180);
   assert.deepEqual(await pod.problems(), []);
 });
 
 test('two releases that take the same Secret name each other, and the keys that differ', async () => {
   using world = worldWith();
   const first = await world.start({ db: { ...DB, takeOver: true } }, 'first');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const second = await world.start(
     { db: { ...DB, takeOver: true, constants: { user: 'x' } } },
     'second',
   );
-  await world.passes(300);
+  await world.advanceSeconds(300);
   assert.deepEqual(await first.problems(), ['secret-contested shop/db user shop/second']);
   assert.deepEqual(await second.problems(), ['secret-contested shop/db user shop/first']);
 });
@@ -110,20 +110,20 @@ test('two subcharts of one release that list the same Secret report that', async
   using world = worldWith();
   const annotations = { 'secret.boostport.com/written-by': 'shop/app' };
   const first = await world.start({ db: { ...DB, annotations } }, 'first');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   await world.start({ db: { ...DB, annotations, constants: { user: 'x' } } }, 'second');
-  await world.passes(300);
+  await world.advanceSeconds(300);
   assert.deepEqual(await first.problems(), ['secret-contested shop/db user shop/app']);
 });
 
 test('two writers of one release do not report each other', async () => {
   using world = worldWith();
   const first = await world.start({ db: DB });
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const second = await world.start({ db: DB });
   for (let change = 0; change < 20; change += 1) {
     world.vault.kv.set('db', { password: `${change}` });
-    await world.passes(25);
+    await world.advanceSeconds(25);
     assert.deepEqual([await first.problems(), await second.problems()], [[], []]);
   }
 });

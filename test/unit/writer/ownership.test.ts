@@ -19,7 +19,7 @@ test('a Secret of another release stays as it is', async () => {
   using world = aWorld();
   (await world.start({ db: { from: ['secret/theirs'] } }, 'first')).kill();
   const pod = await world.start(DB, 'second');
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual(world.valuesOf('db'), THEIRS);
   assert.deepEqual(await pod.problems(), ['secret-not-owned shop/db']);
 });
@@ -29,7 +29,7 @@ test("a Secret that another tool creates in the place of the writer's stays as i
   const pod = await world.start(DB);
   world.api.secrets.delete('shop/db');
   world.api.edit('shop/db', 'external-secrets', { values: THEIRS });
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual(world.valuesOf('db'), THEIRS);
   assert.deepEqual(await pod.problems(), ['secret-not-owned shop/db']);
 });
@@ -49,7 +49,7 @@ for (const [what, change] of [
       return send(path, patch);
     };
     Object.assign(world.api, { send: overtaken });
-    await world.passes(120);
+    await world.advanceSeconds(120);
     assert.partialDeepStrictEqual(world.api.secrets.get('shop/db'), { ...change, annotations });
   });
 }
@@ -62,6 +62,6 @@ test("a writer that can't tell whether its list was replaced does not undo the e
   const failing: Api = async (path, patch) =>
     path.includes('/configmaps/') ? { status: 500, object: {} } : await send(path, patch);
   Object.assign(world.api, { send: failing });
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual(world.valuesOf('db'), THEIRS);
 });

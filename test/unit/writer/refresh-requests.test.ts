@@ -12,7 +12,7 @@ test('a request updates every Secret within 3 s, and issues no certificate', asy
   const pod = await world.start({ db: DB, tls: { ...DB, keys } });
   world.vault.kv.set('db', { password: 'two' });
   pod.setRefreshAt('12:00');
-  await world.passes(3);
+  await world.advanceSeconds(3);
   const passwords = ['db', 'tls'].map((name) => world.valuesOf(name)?.['password']);
   assert.deepEqual([passwords, world.certificatesIssued], [['two', 'two'], 1]);
   assert.match(pod.log, /vault-refresh-at has changed/);
@@ -24,11 +24,11 @@ test('a flood gets three refreshes and then one in 30 s, also with a new list', 
   const pod = await world.start({ old: DB });
   world.upgrade({ db: DB });
   pod.syncVolume();
-  await world.passes(10);
+  await world.advanceSeconds(10);
   world.vault.requests.length = 0;
   for (let second = 0; second < 290; second += 1) {
     pod.setRefreshAt(String(second));
-    await world.passes(1);
+    await world.advanceSeconds(1);
   }
   assert.equal(world.vault.requests.filter((path) => path === 'secret/data/db').length, 3 + 9);
 });

@@ -21,12 +21,12 @@ for (const [shape, entry] of Object.entries({
     using world = new WriterWorld();
     const pod = await world.start({ tls: entry });
     const first = world.api.secrets.get('shop/tls');
-    await world.passes(600);
+    await world.advanceSeconds(600);
     pod.restart();
-    await world.passes(CERTIFICATE_SECONDS / 2 - 601);
+    await world.advanceSeconds(CERTIFICATE_SECONDS / 2 - 601);
     assert.deepEqual([world.api.secrets.get('shop/tls'), world.certificatesIssued], [first, 1]);
     assert.ok(await pod.isReady());
-    await world.passes(10);
+    await world.advanceSeconds(10);
     assert.notDeepEqual(world.valuesOf('tls'), first?.values);
     assert.equal(world.certificatesIssued, 2);
   });
@@ -39,7 +39,7 @@ test('after a restart, a KV value beside a kept certificate still follows Vault'
   const first = world.valuesOf('tls');
   world.vault.kv.set('db', { password: 'two' });
   pod.restart();
-  await world.passes(1);
+  await world.advanceSeconds(1);
   assert.deepEqual(world.valuesOf('tls'), { ...first, password: 'two' });
 });
 
@@ -53,7 +53,7 @@ test('a key that mixes a certificate with a KV value follows that value, also af
     ['three', 2],
   ] as const) {
     world.vault.kv.set('db', { password });
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.ok(world.valuesOf('mixed')?.['both']?.endsWith(password));
     assert.equal(world.certificatesIssued, issued);
     pod.restart();
@@ -73,7 +73,7 @@ for (const [what, change, issued] of [
       const pod = await world.start(TLS);
       world.api.edit('jobs/tls', 'kubectl-edit', change);
       if (restarts) pod.restart();
-      await world.passes(600);
+      await world.advanceSeconds(600);
       const expected = { 'tls.crt': PAIRS[issued]?.certPem, 'tls.key': PAIRS[issued]?.keyPem };
       assert.deepEqual(
         [world.valuesOf('tls'), world.valuesOf('tls', 'jobs')],
@@ -88,9 +88,9 @@ test('a replaced certificate that a backup brings back is replaced again', async
   await world.start({ tls: { keys: PAIR } });
   const backup = world.api.secrets.get('shop/tls') ?? assert.fail();
   world.api.edit('shop/tls', 'kubectl-annotate', { annotations: { [NOTE]: null } });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   world.api.secrets.set('shop/tls', backup);
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.equal(world.valuesOf('tls')?.['tls.crt'], PAIRS[3]?.certPem);
 });
 
@@ -102,7 +102,7 @@ test('a due date that someone has edited does not keep a certificate', async () 
     annotations: { [NOTE]: note.replaceAll('2026-', '2036-') },
   });
   pod.restart();
-  await world.passes(CERTIFICATE_SECONDS);
+  await world.advanceSeconds(CERTIFICATE_SECONDS);
   assert.ok(world.certificatesIssued > 1);
 });
 
@@ -110,7 +110,7 @@ test('a Secret that cannot be created costs no certificate for each attempt', as
   using world = new WriterWorld();
   world.api.full.add('jobs');
   const pod = await world.start(TLS);
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual(await pod.problems(), ['secret-not-written jobs/tls']);
   assert.equal(world.certificatesIssued, 1);
 });
@@ -120,7 +120,7 @@ test('a new writer reports that a certificate from the last one has expired', as
   const pod = await world.start({ tls: { keys: PAIR } });
   world.vault.isAway = true;
   pod.restart();
-  await world.passes(CERTIFICATE_SECONDS + 1);
+  await world.advanceSeconds(CERTIFICATE_SECONDS + 1);
   assert.deepEqual(await pod.problems(), ['expired shop/tls', 'vault-unavailable tls']);
 });
 
@@ -130,7 +130,7 @@ test('a template keeps its value after its KV engine is upgraded, also after a r
   const pod = await world.start({ env: { keys: { env } } });
   world.oldKvVersion = 2;
   pod.restart();
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(
     [world.valuesOf('env'), await pod.problems()],
     [{ env: '1' }, ['engine-changed env']],
@@ -151,10 +151,10 @@ test('a secret that is deleted in Vault fails no unrelated upgrade, and its warn
   (await world.start(BEFORE)).kill();
   world.vault.kv.delete('a');
   const pod = await world.start({ ...BEFORE, other: { from: ['secret/b'] } });
-  await world.passes(10);
+  await world.advanceSeconds(10);
   assert.deepEqual([await pod.isReady(), await pod.problems()], [true, ['entry-missing db']]);
   world.api.secrets.delete('shop/db');
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(world.valuesOf('db'), { path: 'a' });
 });
 
@@ -169,7 +169,7 @@ for (const hasRestarted of [false, true]) {
       old.syncVolume();
       old.restart();
     }
-    await world.passes(600);
+    await world.advanceSeconds(600);
     assert.deepEqual(
       [await upgraded.isReady(), world.valuesOf('db'), changes],
       [false, { path: 'b' }, []],
@@ -177,7 +177,7 @@ for (const hasRestarted of [false, true]) {
 
     world.upgrade(BEFORE);
     old.syncVolume();
-    await world.passes(600);
+    await world.advanceSeconds(600);
     assert.deepEqual([await old.isReady(), changes], [true, [{ path: 'a' }]]);
   });
 }
@@ -189,7 +189,7 @@ test('an old writer does not warn of a namespace that an upgrade has taken from 
   const old = await world.start(IN_TWO);
   world.upgrade(BEFORE);
   world.api.forbidden.add('jobs');
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual([await old.isReady(), await old.problems()], [true, []]);
   assert.doesNotMatch(old.log, /could not update/);
 });
@@ -198,11 +198,11 @@ test('a Role that is missing although the entry names its namespace is reported,
   using world = worldWithTwoSecrets();
   const old = await world.start(IN_TWO);
   world.api.forbidden.add('jobs');
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual(await old.problems(), ['secret-not-written jobs/db']);
   world.upgrade({ ...IN_TWO, other: { from: ['secret/b'] } });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   old.syncVolume();
-  await world.passes(30);
+  await world.advanceSeconds(30);
   assert.deepEqual(await old.problems(), ['secret-not-written jobs/db']);
 });

@@ -18,12 +18,12 @@ test('a Secret follows Vault, names its sources, and does not change while Vault
   const pod = await world.start(DB);
   const first = world.api.secrets.get('shop/db');
   assert.equal(first?.annotations['secret.boostport.com/sources'], 'secret/db');
-  await world.passes(600);
+  await world.advanceSeconds(600);
   pod.restart();
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.equal(world.api.secrets.get('shop/db'), first);
   world.vault.kv.set('db', TWO);
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(world.valuesOf('db'), TWO);
   const withoutTime = (secret = first) =>
     JSON.stringify(secret?.annotations).replace(/\w+At\\":.*?Z/, '');
@@ -42,14 +42,14 @@ for (const exists of [true, false]) {
       if (String(answer).includes('"password"')) await stall.promise;
       return answer;
     };
-    await world.passes(1);
+    await world.advanceSeconds(1);
     world.vault.kv.set('db', TWO);
     await world.start(DB);
     world.api.onChange = (_name, { values }) => assert.deepEqual(values, TWO);
     stall.resolve();
-    await world.passes(0);
+    await world.advanceSeconds(0);
     assert.deepEqual(world.valuesOf('db'), TWO);
-    await world.passes(10);
+    await world.advanceSeconds(10);
     assert.deepEqual(await stalled.problems(), []);
   });
 }
@@ -64,15 +64,15 @@ test('without Vault, a writer restores the newest value that it has seen, and ov
   };
   world.vault.kv.set('db', TWO);
   (await world.start(DB)).kill();
-  await world.passes(120);
+  await world.advanceSeconds(120);
   assert.deepEqual(world.valuesOf('db'), TWO);
   for (const values of [{ password: null }, { password: 'edited' }]) {
     world.api.edit('shop/db', 'kubectl-edit', { values });
     const edited = world.valuesOf('db');
-    await world.passes(120);
+    await world.advanceSeconds(120);
     assert.equal(world.valuesOf('db'), edited);
     world.api.secrets.delete('shop/db');
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.deepEqual(world.valuesOf('db'), TWO);
   }
 });
@@ -82,7 +82,7 @@ test("a static role's Secret changes when the password does, and only then", asy
   await world.start({ db: { from: ['database/static-creds/shop'] } });
   const passwords: unknown[] = [world.valuesOf('db')?.['password']];
   world.api.onChange = (_name, { values }) => passwords.push(values['password']);
-  await world.passes(2 * ROTATION_SECONDS + 10);
+  await world.advanceSeconds(2 * ROTATION_SECONDS + 10);
   assert.equal(passwords.length, 3);
   assert.equal(new Set(passwords).size, 3);
 });
@@ -100,7 +100,7 @@ for (const [mistake, type, change, says] of [
     world.vault.kv.set('tls', PAIR);
     const pod = await world.start({ tls: { type, from: ['secret/tls'] } });
     world.vault.kv.set('tls', { ...PAIR, ...change });
-    await world.passes(70);
+    await world.advanceSeconds(70);
     assert.deepEqual(world.valuesOf('tls'), PAIR);
     assert.deepEqual(await pod.problems(), ['entry-unusable tls']);
     assert.match(pod.log, says);
@@ -130,7 +130,7 @@ for (const [mistake, keys] of Object.entries({
     using world = aWorld();
     (await world.start(DB)).kill();
     const pod = await world.start({ db: { keys } });
-    await world.passes(60);
+    await world.advanceSeconds(60);
     assert.deepEqual(world.valuesOf('db'), ONE);
     assert.deepEqual([await pod.isReady(), await pod.problems()], [false, ['entry-unusable db']]);
   });
@@ -141,7 +141,7 @@ test('a leased secret is refused, and creates one database user however often th
   (await world.start(DB)).kill();
   const pod = await world.start({ db: { from: ['database/creds/shop'] } });
   world.api.edit('shop/db', 'kubectl-edit', { values: TWO });
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual([world.vault.leases.size, await pod.problems()], [1, ['entry-unusable db']]);
 });
 
@@ -150,9 +150,9 @@ test('an API server that does not answer is reported as that, and only after hal
   world.upgrade(DB);
   const pod = world.newPod();
   pod.link = (to, send) => (to === 'api' ? Promise.reject(new UnavailableError()) : send());
-  await world.passes(20);
+  await world.advanceSeconds(20);
   assert.deepEqual(await pod.problems(), []);
-  await world.passes(20);
+  await world.advanceSeconds(20);
   assert.deepEqual(await pod.problems(), ['api-server-unavailable shop/db']);
 });
 
@@ -174,7 +174,7 @@ for (const [what, entry, inVault] of [
     const pod = await world.start({ db: entry });
     const written = world.valuesOf('db') ?? assert.fail();
     world.vault.kv.set('db', inVault);
-    await world.passes(70);
+    await world.advanceSeconds(70);
     assert.deepEqual(world.valuesOf('db'), written);
     assert.deepEqual(await pod.problems(), ['entry-unusable db']);
   });
@@ -189,6 +189,6 @@ test('a password that Vault generates at each read does not replace the one in u
       ? JSON.stringify({ data: { type: 'system', path: 'sys/', ...TWO } })
       : await send(request);
   await world.start({ db: { keys: { password: 'sys/policies/password/db/generate#password' } } });
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(world.valuesOf('db'), ONE);
 });

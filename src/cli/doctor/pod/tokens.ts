@@ -28,7 +28,7 @@ import { examinePodLeases } from './leases.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 /** Enough to notice a restore of Vault. The leader checks all tokens. */
-const MOST_LOOKUPS = 50;
+const MAX_LOOKUPS = 50;
 /** A node of Vault that lags does not know a new token yet. */
 const SECOND_LOOK_MS = 1_000;
 
@@ -50,7 +50,7 @@ export async function examineTokens(
   if (claims.length === 0)
     return [it.ok('no running pod depends on the controllers for its token')];
 
-  const step = Math.ceil(claims.length / MOST_LOOKUPS);
+  const step = Math.ceil(claims.length / MAX_LOOKUPS);
   const sample = claims.filter((_, at) => at % step === 0);
   const dead = await findDead(accessorsOf(deps, client), sample, clock).catch(vaultFailure);
   if (isVaultError(dead)) return [it.skipped(`a lookup failed: ${dead.detail}`)];

@@ -48,12 +48,12 @@ export function namespaceOfRole(role: string): string {
   return role.replace(/\..*/, '');
 }
 
-const MOST_NAMED = 10;
+const MAX_NAMED = 10;
 
 /** Joins the first ten items, and counts the rest. */
 export function firstOf(items: readonly string[]): string {
-  const more = items.length > MOST_NAMED ? `, and ${items.length - MOST_NAMED} more` : '';
-  return items.slice(0, MOST_NAMED).join(', ') + more;
+  const more = items.length > MAX_NAMED ? `, and ${items.length - MAX_NAMED} more` : '';
+  return items.slice(0, MAX_NAMED).join(', ') + more;
 }
 
 /** The `data` at a path. Returns the error instead of throwing it. */

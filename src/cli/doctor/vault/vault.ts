@@ -287,7 +287,7 @@ async function examineToken(
   const facts = await gatherTokenFacts(client, token, requirements);
   const broken = brokenRules(facts, requirements);
   if (broken.length > 0)
-    return broken.map((rule) => ofToken.failed(`it ${rule.wrong}`, rule.remedy));
+    return broken.map((rule) => ofToken.failed(`it ${rule.message}`, rule.remedy));
   const limits = limitsOf(facts, requirements);
   const remedy = 'create a periodic token from a token role with a period';
   if (limits.length > 0) return limits.map((limit) => ofToken.warning(`it ${limit}`, remedy));

@@ -32,10 +32,10 @@ export function loadOptions(
 ): SetupOptions {
   const file = filename === undefined ? undefined : readAccessFile(filename, readFile);
   const options: SetupOptions = Object.assign({}, DEFAULT_OPTIONS, file?.options, flags);
-  const problems = contradictions(options).map(({ path, wrong, write }): ConfigProblem => {
+  const problems = contradictions(options).map(({ path, message, remedy }): ConfigProblem => {
     const [key = ''] = path;
-    if (file === undefined || key in flags) throw new SetupError(`--${key} ${wrong}; ${write}`);
-    return { at: positionOf(file.tree, path), key: keyPath(path), wrong, write };
+    if (file === undefined || key in flags) throw new SetupError(`--${key} ${message}; ${remedy}`);
+    return { at: positionOf(file.tree, path), key: keyPath(path), message, remedy };
   });
   if (filename !== undefined && problems.length > 0) throw new AccessFileError(filename, problems);
   if (options.import && options.output !== 'terraform') {
@@ -59,8 +59,8 @@ function readAccessFile(
   // An empty file is more likely a failed copy than the wish to take all grants away.
   if (tree !== undefined && isEmpty(tree)) {
     const flaw = {
-      wrong: 'the file is empty',
-      write: 'write at least one key, such as `grants: []`',
+      message: 'the file is empty',
+      remedy: 'write at least one key, such as `grants: []`',
     };
     problems.push({ at: tree.at, key: '', ...flaw });
   }
@@ -94,8 +94,8 @@ function unquotedPlaceholder(text: string): ConfigProblem | undefined {
     return {
       at: { line: index + 1, column: before.length + 1 },
       key: 'folder',
-      wrong: 'a value that starts with `{` needs quotes',
-      write: `write \`folder: '${folder}'\``,
+      message: 'a value that starts with `{` needs quotes',
+      remedy: `write \`folder: '${folder}'\``,
     };
   }
   return undefined;

@@ -27,33 +27,33 @@ export const FORMS = {
   grantedPath: new RegExp(`^${PART}(?=/)(?:/${SECRET_PART})*(?:/\\*)?$`),
 };
 
-const LONGEST_PATH = 256;
-const TOO_LONG = new InvalidValue(`is longer than ${LONGEST_PATH} characters`);
+const MAX_PATH_LENGTH = 256;
+const TOO_LONG = new InvalidValue(`is longer than ${MAX_PATH_LENGTH} characters`);
 
 /** The name of a namespace or a cluster. */
 export function readLabel(text: string): string | InvalidValue {
   if (FORMS.label.test(text)) return text;
   const lower = text.toLowerCase();
-  const wrong = 'is not a name of up to 63 lower-case letters, digits and inner hyphens';
-  return new InvalidValue(wrong, { text, meant: FORMS.label.test(lower) ? lower : undefined });
+  const message = 'is not a name of up to 63 lower-case letters, digits and inner hyphens';
+  return new InvalidValue(message, { text, meant: FORMS.label.test(lower) ? lower : undefined });
 }
 
 /** Vault, which enforces the list of namespaces in its policies, knows only a `*` at the end. */
 export function readNamespacePattern(text: string): string | InvalidValue {
   if (FORMS.namespacePrefix.test(text)) return text;
   if (!/[*?~]/.test(text)) return readLabel(text);
-  const wrong = 'is not the start of a name followed by one *, the only pattern that works here';
-  return new InvalidValue(wrong, { text, example: "'team-*'" });
+  const message = 'is not the start of a name followed by one *, the only pattern that works here';
+  return new InvalidValue(message, { text, example: "'team-*'" });
 }
 
 export function readGrantedNamespace(text: string): string | InvalidValue {
   if (!/[*?~]/.test(text)) return readLabel(text);
-  const wrong = 'is a pattern, and a grant needs the exact name of each namespace';
-  return new InvalidValue(wrong, { text });
+  const message = 'is a pattern, and a grant needs the exact name of each namespace';
+  return new InvalidValue(message, { text });
 }
 
 export function readMount(text: string): string | InvalidValue {
-  if (text.length > LONGEST_PATH) return TOO_LONG;
+  if (text.length > MAX_PATH_LENGTH) return TOO_LONG;
   const path = withoutOuterSlashes(text);
   if (FORMS.mount.test(path)) return path;
   return new InvalidValue('is not a path with letters, digits and _ . - between its slashes', {
@@ -63,10 +63,10 @@ export function readMount(text: string): string | InvalidValue {
 
 /** The parent of the namespaces' folders, or a path with the placeholder. */
 export function readFolder(text: string): string | InvalidValue {
-  if (text.length > LONGEST_PATH) return TOO_LONG;
+  if (text.length > MAX_PATH_LENGTH) return TOO_LONG;
   const path = withoutOuterSlashes(text);
-  const refuse = (wrong: string, example?: string) =>
-    new InvalidValue(wrong, { text, ...(example && { example }) });
+  const refuse = (message: string, example?: string) =>
+    new InvalidValue(message, { text, ...(example && { example }) });
   if (path === '' || path === '.') {
     return refuse(
       `names no folder. For folders at the top of the engine, use ${NAMESPACE_PLACEHOLDER} alone`,
@@ -92,10 +92,10 @@ export function isVaultsOwn(path: string): boolean {
 
 /** A secret, or with `/*` at its end a folder. */
 export function readGrantedPath(text: string): string | InvalidValue {
-  if (text.length > LONGEST_PATH) return TOO_LONG;
+  if (text.length > MAX_PATH_LENGTH) return TOO_LONG;
   const path = text.replace(/^\/(?:v1\/)?/, '');
-  const refuse = (wrong: string, meant = '') =>
-    new InvalidValue(wrong, { text, meant: FORMS.grantedPath.test(meant) ? meant : undefined });
+  const refuse = (message: string, meant = '') =>
+    new InvalidValue(message, { text, meant: FORMS.grantedPath.test(meant) ? meant : undefined });
   if (isVaultsOwn(path)) {
     return new InvalidValue(
       'is a path of Vault itself. No grant can open sys/, auth/ or identity/',

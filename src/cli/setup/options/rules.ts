@@ -13,13 +13,13 @@ export interface Contradiction extends Flaw {
 }
 
 /** Only grants may add more names and paths than this, as long as all fit into `MAX_KILOBYTES`. */
-const MOST_ENTRIES = 2_000;
+const MAX_ENTRIES = 2_000;
 /** Names and paths are copied into the controllers' ConfigMap and policy. Kubernetes and Vault's Raft storage take 1 MiB. */
 const MAX_KILOBYTES = 900;
 /** The rest of a path's rule in that policy. */
 const BYTES_AROUND_ENTRY = 55;
 /** A grant becomes one rule for each of its namespaces and paths. */
-const MOST_RULES = 10_000;
+const MAX_RULES = 10_000;
 
 export function contradictions(options: SetupOptions): Contradiction[] {
   const tooMany = sizeProblem(options);
@@ -39,16 +39,16 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
   let entries = namespaces.length + Object.keys(engines).length;
   let bytes = bytesOf(namespaces);
   let rules = 0;
-  const tooLarge = (path: ConfigPath, wrong: string) => ({
+  const tooLarge = (path: ConfigPath, message: string) => ({
     path,
-    wrong,
-    write:
+    message,
+    remedy:
       'use patterns in `namespaces`, and grant a folder with /* if its namespaces may read all of it',
   });
-  const tooManyEntries = `brings the names and paths to more than ${MOST_ENTRIES}`;
-  if (entries > MOST_ENTRIES) {
+  const tooManyEntries = `brings the names and paths to more than ${MAX_ENTRIES}`;
+  if (entries > MAX_ENTRIES) {
     return tooLarge(
-      [namespaces.length > MOST_ENTRIES / 2 ? 'namespaces' : 'engines'],
+      [namespaces.length > MAX_ENTRIES / 2 ? 'namespaces' : 'engines'],
       tooManyEntries,
     );
   }
@@ -57,11 +57,11 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
     entries += grant.namespaces.length + paths;
     rules += grant.namespaces.length * paths;
     bytes += bytesOf([...grant.namespaces, ...grant.read, ...grant.write]);
-    if (entries > MOST_ENTRIES && bytes > MAX_KILOBYTES * 1_000) {
+    if (entries > MAX_ENTRIES && bytes > MAX_KILOBYTES * 1_000) {
       return tooLarge(['grants', index], `brings the grants to more than ${MAX_KILOBYTES} kB`);
     }
-    if (rules > MOST_RULES) {
-      return tooLarge(['grants', index], `brings the policies to more than ${MOST_RULES} rules`);
+    if (rules > MAX_RULES) {
+      return tooLarge(['grants', index], `brings the policies to more than ${MAX_RULES} rules`);
     }
   }
   return undefined;
@@ -77,8 +77,8 @@ function* registryProblems({ registry }: SetupOptions): Iterable<Contradiction> 
   if (PLACEHOLDER.test(registry) && !registry.includes('@')) return;
   yield {
     path: ['registry'],
-    wrong: "cannot begin an image's name",
-    write:
+    message: "cannot begin an image's name",
+    remedy:
       'write a host and a lower-case path, without a login or a tag, such as registry.example/team',
   };
 }
@@ -87,8 +87,8 @@ function* folderProblems({ kv, folder, namespaces }: SetupOptions): Iterable<Con
   if (!hasPlaceholder(folder) || namespaces !== undefined) return;
   yield {
     path: ['folder'],
-    wrong: `has a placeholder, so anyone who creates a namespace "prod" could read ${kv}/${namespaceFolder(folder, 'prod')}`,
-    write:
+    message: `has a placeholder, so anyone who creates a namespace "prod" could read ${kv}/${namespaceFolder(folder, 'prod')}`,
+    remedy:
       'list the namespaces that get a role, with --namespaces shop,billing or, in the file, `namespaces: [shop, billing]`',
   };
 }
@@ -99,14 +99,14 @@ function* engineProblems({ kv, engines = {} }: SetupOptions): Iterable<Contradic
     const path = ['engines', mount];
     const other = earlier.find((one) => isBelow(mount, one) || isBelow(one, mount));
     if (!FORMS.mount.test(mount) || isVaultsOwn(mount)) {
-      const write = 'write the mount without slashes at its ends, as in `teams/kv: 2`';
-      yield { path, wrong: 'is not the mount of a KV engine', write };
+      const remedy = 'write the mount without slashes at its ends, as in `teams/kv: 2`';
+      yield { path, message: 'is not the mount of a KV engine', remedy };
     } else if (other !== undefined) {
-      const wrong = `overlaps the engine ${other}, and Vault has no mount inside another`;
+      const message = `overlaps the engine ${other}, and Vault has no mount inside another`;
       yield {
         path,
-        wrong,
-        write: 'write the mounts as `vault secrets list` shows them, also in `kv`',
+        message,
+        remedy: 'write the mounts as `vault secrets list` shows them, also in `kv`',
       };
     } else earlier.push(mount);
   }
@@ -122,8 +122,8 @@ function* grantProblems(
   at: ConfigPath,
 ): Iterable<Contradiction> {
   if (grant.read.length + grant.write.length === 0) {
-    const write = 'add `read: [secret/shared/mail]`, or remove the grant';
-    yield { path: at, wrong: 'grants no path', write };
+    const remedy = 'add `read: [secret/shared/mail]`, or remove the grant';
+    yield { path: at, message: 'grants no path', remedy };
   }
   for (const [index, name] of grant.namespaces.entries()) {
     const flaw = namespaceFlaw(options, name);
@@ -133,8 +133,8 @@ function* grantProblems(
     for (const [index, path] of grant[access].entries()) {
       const flaw = pathFlaw(options, path, access);
       if (flaw === undefined) continue;
-      const wrong = `"${safeToQuote(path)}" ${flaw.wrong}`;
-      yield { path: [...at, access, index], wrong, write: flaw.write };
+      const message = `"${safeToQuote(path)}" ${flaw.message}`;
+      yield { path: [...at, access, index], message, remedy: flaw.remedy };
     }
   }
 }
@@ -145,14 +145,14 @@ export function namespaceFlaw(
 ): Flaw | undefined {
   if (name === namespace) {
     return {
-      wrong: `"${name}" is the controllers' namespace, which gets no role`,
-      write: 'run the app in another namespace',
+      message: `"${name}" is the controllers' namespace, which gets no role`,
+      remedy: 'run the app in another namespace',
     };
   }
   if (namespaces.some((one) => prefixCovers(one, name))) return undefined;
   return {
-    wrong: `"${name}" is not among the namespaces that get a role`,
-    write:
+    message: `"${name}" is not among the namespaces that get a role`,
+    remedy:
       'add it to `namespaces` at the top of the file, or to --namespaces if you pass that flag',
   };
 }
@@ -163,9 +163,9 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
     (mount) => mount === path || (path.endsWith('/*') && isBelow(mount, path.slice(0, -2))),
   );
   if (covered !== undefined) {
-    const wrong =
+    const message =
       covered === path ? 'is a KV engine, not a secret' : `has a wildcard in the mount ${covered}`;
-    return { wrong, write: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
+    return { message, remedy: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
   }
   const inKv = splitKvPath(options, path);
   // Only Vault knows the other engines. The script and the Terraform file stop if this one is a KV engine.
@@ -173,8 +173,8 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
   const { mount, name } = inKv;
   if (access === 'write') {
     return {
-      wrong: `is in the KV engine ${mount}, where pods may only read`,
-      write: 'move it to `read`',
+      message: `is in the KV engine ${mount}, where pods may only read`,
+      remedy: 'move it to `read`',
     };
   }
   const [, prefix, rest] = /^(data|metadata)\/(.+)/.exec(name) ?? [];
@@ -182,8 +182,8 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
   if (prefix === undefined || engines[mount] === 1) return undefined;
   if (FULL_NAME.test(name) || isInListedFolder(options, path)) return undefined;
   return {
-    wrong: `has ${prefix}/ after the mount, which setup adds by itself`,
-    write: `write \`${safeToQuote(`${mount}/${rest}`)}\`, or \`${safeToQuote(`${mount}/data/${name}`)}\` if the folder is really called ${prefix}`,
+    message: `has ${prefix}/ after the mount, which setup adds by itself`,
+    remedy: `write \`${safeToQuote(`${mount}/${rest}`)}\`, or \`${safeToQuote(`${mount}/data/${name}`)}\` if the folder is really called ${prefix}`,
   };
 }
 

@@ -55,7 +55,7 @@ export function single<T>(schema: z.ZodMiniType<T>): OptionType<T> {
 }
 
 function accepted<T>(result: T | InvalidValue): T {
-  if (result instanceof InvalidValue) throw new InvalidArgumentError(`It ${result.wrong}.`);
+  if (result instanceof InvalidValue) throw new InvalidArgumentError(`It ${result.message}.`);
   return result;
 }
 

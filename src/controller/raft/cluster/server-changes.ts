@@ -55,7 +55,7 @@ export function mayBeThere(
 
 /** A server becomes a voter only if it has answered within this time. */
 const SILENT_MS = 1_000;
-const MOST_VOTERS = 5;
+const MAX_VOTERS = 5;
 /** A living server answers a heartbeat within this time. */
 const HEARD_AGAIN_MS = 500;
 
@@ -84,7 +84,7 @@ export function planChange(
 function wantedVoters({ servers }: Configuration): number {
   const { length } = servers;
   if (length < 3) return 1;
-  return Math.min(length - ((length + 1) % 2), MOST_VOTERS);
+  return Math.min(length - ((length + 1) % 2), MAX_VOTERS);
 }
 
 /**

@@ -33,7 +33,7 @@ export interface CampaignPolicy {
  * change all the time while no controller reaches the API server.
  */
 const PATIENCE_MS = 2_500;
-const MOST_PATIENCE_MS = 40_000;
+const MAX_PATIENCE_MS = 40_000;
 
 /**
  * A Raft leader campaigns for the Lease. If it cannot serve pods or write the Lease, it hands the lead to
@@ -65,7 +65,7 @@ export function campaignPolicy(): CampaignPolicy {
       if (heldAt !== undefined && heldAt > leading.since) patienceMs = PATIENCE_MS;
       const until = Math.max(leading.since, heldAt ?? 0) + patienceMs;
       if (now >= until && candidate !== undefined) {
-        patienceMs = Math.min(2 * patienceMs, MOST_PATIENCE_MS);
+        patienceMs = Math.min(2 * patienceMs, MAX_PATIENCE_MS);
         leading = { term: status.term, since: now };
         return { kind: 'transfer', to: candidate };
       }

@@ -2,7 +2,7 @@ import type { Clock, Random } from '../../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../../shared/base/driver.ts';
 import type { GossipNode } from '../gossip/node/gossip-node.ts';
 
-export interface DiscoveryParts {
+export interface DiscoveryDeps {
   readonly gossip: Pick<GossipNode, 'members' | 'join'>;
   readonly settings: { readonly podIp: string; readonly gossipPort: number };
   readonly clock: Clock;
@@ -22,7 +22,7 @@ const AGAIN_MS = 2_000;
  * A list that is read once at the start would miss pods that come later, or that a network partition hides
  * at that moment.
  */
-export function discovery({ gossip, settings, clock, random }: DiscoveryParts): Discovery {
+export function discovery({ gossip, settings, clock, random }: DiscoveryDeps): Discovery {
   let known: readonly string[] = [];
   const seek = (ips: readonly string[]) => {
     const there = new Set(

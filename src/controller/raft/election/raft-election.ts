@@ -17,10 +17,10 @@ import {
   describe,
   type Fence,
   feedCluster,
-  lookAtRaft,
   metaOf,
-  missLeader,
-  type RaftElectionParts,
+  onLeaderExit,
+  onRaftStatus,
+  type RaftElectionDeps,
   type RunningElection,
   tellMembers,
 } from './running-election.ts';
@@ -34,14 +34,14 @@ export interface RaftElection extends Election {
  * Joins the Raft cluster, whose leader takes the Lease and serves pods (docs/adr/0015).
  * @throws what `startGossip` throws
  */
-export async function startRaftElection(parts: RaftElectionParts): Promise<RaftElection> {
-  const running = createRunning(parts);
+export async function startRaftElection(deps: RaftElectionDeps): Promise<RaftElection> {
+  const running = createRunning(deps);
   const member = (change: SerfChange, who: SerfMember) => {
-    parts.report({ kind: 'member', change, member: who });
+    deps.report({ kind: 'member', change, member: who });
     tellMembers(running);
   };
   try {
-    running.gossip = await parts.startGossip({ meta: metaOf(running), member });
+    running.gossip = await deps.startGossip({ meta: metaOf(running), member });
   } catch (error) {
     running.fence.stop();
     throw error;
@@ -50,17 +50,17 @@ export async function startRaftElection(parts: RaftElectionParts): Promise<RaftE
   return electionOf(running, ends);
 }
 
-function createRunning(parts: RaftElectionParts): RunningElection {
-  const { clock, settings } = parts;
+function createRunning(deps: RaftElectionDeps): RunningElection {
+  const { clock, settings } = deps;
   const running: RunningElection = {
-    parts,
-    core: createClusterCore(settings, parts.kept),
-    fence: startFence(parts, () => running),
-    host: hostFor(parts, () => running),
+    deps,
+    core: createClusterCore(settings, deps.kept),
+    fence: startFence(deps, () => running),
+    host: hostFor(deps, () => running),
     policy: campaignPolicy(),
     news: statusNews(),
     timer: wakeTimer(clock, () => {
-      lookAtRaft(running);
+      onRaftStatus(running);
       feedCluster(running, { kind: 'wake' });
     }),
     abort: new AbortController(),
@@ -77,53 +77,53 @@ function createRunning(parts: RaftElectionParts): RunningElection {
   return running;
 }
 
-function startFence(parts: RaftElectionParts, running: () => RunningElection): Fence {
-  return parts.startFence({
+function startFence(deps: RaftElectionDeps, running: () => RunningElection): Fence {
+  return deps.startFence({
     mayLead(now) {
       const until = running().host.node()?.status().leadsUntil;
       return until !== undefined && until > now;
     },
     supersedes,
-    onLeaderGone: (claim) => missLeader(running(), claim),
+    onLeaderGone: (claim) => onLeaderExit(running(), claim),
     onRenewed() {
-      running().heldAt = parts.clock.now();
+      running().heldAt = deps.clock.now();
     },
   });
 }
 
-function hostFor(parts: RaftElectionParts, running: () => RunningElection): RaftHost {
-  const { clock, open } = parts;
-  const look = () => lookAtRaft(running());
+function hostFor(deps: RaftElectionDeps, running: () => RunningElection): RaftHost {
+  const { clock, open } = deps;
+  const look = () => onRaftStatus(running());
   return createRaftHost({
     clock,
     open,
-    start: (run) => parts.startNode(run, look),
+    start: (run) => deps.startNode(run, look),
     started: look,
     opened: (cluster, serverId, isEmpty) =>
       feedCluster(running(), { kind: 'opened', cluster, serverId, isEmpty }),
     trouble(error) {
       const isNews = error?.message !== running().trouble?.message;
       running().trouble = error;
-      if (isNews) parts.report({ kind: 'trouble', error });
+      if (isNews) deps.report({ kind: 'trouble', error });
       look();
     },
   });
 }
 
 function begin(running: RunningElection, gossip: GossipNode): DisposableStack {
-  const { parts } = running;
-  const { clock, random, settings } = parts;
+  const { deps } = running;
+  const { clock, random, settings } = deps;
   const ends = new DisposableStack();
   const seeking = ends.use(discovery({ gossip, settings, clock, random }));
   ends.use(
-    parts.api.follow(
+    deps.api.follow(
       (sight) => feedCluster(running, { kind: 'seen', sight }),
       // The Lease election watches in the same way, and reports the same errors.
       () => {},
     ),
   );
   ends.use(
-    parts.followPods((ips) => {
+    deps.followPods((ips) => {
       seeking.look(ips);
       feedCluster(running, { kind: 'pods', ips });
     }),
@@ -178,20 +178,13 @@ function checkOf(running: RunningElection): ReadinessCheck {
   };
 }
 
-function viewOf({
-  gossip,
-  host,
-  cluster,
-  description,
-  fence,
-  parts,
-}: RunningElection): MembersView {
+function viewOf({ gossip, host, cluster, description, fence, deps }: RunningElection): MembersView {
   return membersView({
     gossip: gossip?.members() ?? [],
     status: host.node()?.status(),
     cluster,
     serverId: description.serverId,
     claim: parseClaim(fence.claim()),
-    now: parts.clock.now(),
+    now: deps.clock.now(),
   });
 }

@@ -4,7 +4,7 @@ import type { ClusterName } from '../consensus/raft-messages.ts';
 import { hasConfiguration } from '../consensus/storage/kept-state.ts';
 import type { Storage } from '../consensus/storage/storage.ts';
 
-export interface RaftHostParts {
+export interface RaftHostDeps {
   /** Opens or creates this cluster's data, and deletes the data of other clusters. */
   readonly open: (cluster: ClusterName) => Promise<Storage>;
   /** Owns the storage from then on, and closes it if it cannot start. `failed`: the server has stopped by itself. */
@@ -38,7 +38,7 @@ export interface RaftHost {
 const RETRY_MS = 5_000;
 
 interface Host {
-  readonly parts: RaftHostParts;
+  readonly deps: RaftHostDeps;
   /** Aborts the present work when a newer call replaces it. */
   current: AbortController;
   storage: Storage | undefined;
@@ -48,9 +48,9 @@ interface Host {
   last: Promise<void>;
 }
 
-export function createRaftHost(parts: RaftHostParts): RaftHost {
+export function createRaftHost(deps: RaftHostDeps): RaftHost {
   const host: Host = {
-    parts,
+    deps,
     current: new AbortController(),
     storage: undefined,
     node: undefined,
@@ -81,46 +81,46 @@ function enqueue(host: Host, work: (signal: AbortSignal) => Promise<void>): void
 
 async function open(host: Host, cluster: ClusterName, signal: AbortSignal): Promise<void> {
   await release(host);
-  const storage = await openInTime(host, cluster, signal);
+  const storage = await openWithRetry(host, cluster, signal);
   if (storage === undefined) return;
   host.storage = storage;
   const isEmpty = !hasConfiguration(storage.restored);
-  if (!signal.aborted) host.parts.opened(cluster, storage.serverId, isEmpty);
+  if (!signal.aborted) host.deps.opened(cluster, storage.serverId, isEmpty);
 }
 
 /** Tries until it can be opened. Undefined: a newer call came first. */
-async function openInTime(
+async function openWithRetry(
   host: Host,
   cluster: ClusterName,
   signal: AbortSignal,
 ): Promise<Storage | undefined> {
   while (!signal.aborted) {
     try {
-      return await host.parts.open(cluster);
+      return await host.deps.open(cluster);
     } catch (error) {
       inTrouble(host, error);
-      await waitForBetter(host, signal);
+      await retryDelay(host, signal);
     }
   }
   return undefined;
 }
 
 async function run(host: Host, run: Omit<NodeRun, 'storage' | 'failed'>, signal: AbortSignal) {
-  const { storage, parts } = host;
+  const { storage, deps } = host;
   if (storage === undefined || signal.aborted) return;
   host.storage = undefined;
   const failed = (error: unknown) => openAgain(host, run.cluster, signal, error);
   let node: RaftNode;
   try {
-    node = await parts.start({ ...run, storage, failed });
+    node = await deps.start({ ...run, storage, failed });
   } catch (error) {
     return failed(error);
   }
   if (signal.aborted) return await node.stop();
   host.node = node;
-  if (host.isInTrouble) parts.trouble(undefined);
+  if (host.isInTrouble) deps.trouble(undefined);
   host.isInTrouble = false;
-  parts.started();
+  deps.started();
 }
 
 /** After a failure the disk must be read again: part of the last write may be there. */
@@ -128,19 +128,19 @@ function openAgain(host: Host, cluster: ClusterName, signal: AbortSignal, error:
   if (signal.aborted) return;
   host.node = undefined;
   enqueue(host, async (next) => {
-    await waitForBetter(host, next);
+    await retryDelay(host, next);
     await open(host, cluster, next);
   });
   inTrouble(host, error);
 }
 
-function waitForBetter({ parts: { clock } }: Host, signal: AbortSignal): Promise<void> {
+function retryDelay({ deps: { clock } }: Host, signal: AbortSignal): Promise<void> {
   return pause(clock, RETRY_MS, signal).catch(() => {});
 }
 
 function inTrouble(host: Host, error: unknown): void {
   host.isInTrouble = true;
-  host.parts.trouble(error instanceof Error ? error : new Error(String(error)));
+  host.deps.trouble(error instanceof Error ? error : new Error(String(error)));
 }
 
 async function release(host: Host): Promise<void> {

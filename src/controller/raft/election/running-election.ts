@@ -17,7 +17,7 @@ import type { GossipNode } from '../gossip/node/gossip-node.ts';
 import type { SerfChange, SerfMember } from '../gossip/serf/serf-io.ts';
 import type { CampaignFacts, CampaignPolicy } from './campaign-policy.ts';
 import { claimText, parseClaim } from './claim.ts';
-import type { NodeRun, RaftHost, RaftHostParts } from './raft-host.ts';
+import type { NodeRun, RaftHost, RaftHostDeps } from './raft-host.ts';
 import type { RaftElectionReport, statusNews } from './reports.ts';
 import {
   clusterMember,
@@ -29,7 +29,7 @@ import {
 /** The election by Lease, which Raft controls by claims. */
 export type Fence = Pick<LeaseElection, keyof LeaseElection>;
 
-export interface RaftElectionParts {
+export interface RaftElectionDeps {
   readonly settings: RaftElectionSettings;
   /** The newest cluster that the disk has data of. */
   readonly kept: ClusterName | undefined;
@@ -38,7 +38,7 @@ export interface RaftElectionParts {
   /** Starts the election by the Lease whose holder serves pods. */
   readonly startFence: (hooks: LeaseHooks) => Fence;
   readonly startGossip: (hooks: GossipHooks) => Promise<GossipNode>;
-  readonly open: RaftHostParts['open'];
+  readonly open: RaftHostDeps['open'];
   /** `changed` is called when the server's status may have changed. */
   readonly startNode: (run: NodeRun, changed: () => void) => Promise<RaftNode>;
   /** Calls `see` with the addresses of the pods behind the Service, whenever they may have changed. */
@@ -62,7 +62,7 @@ export interface GossipHooks {
 
 /** The parts of the election by Raft in this process, and their shared state. */
 export interface RunningElection {
-  readonly parts: RaftElectionParts;
+  readonly deps: RaftElectionDeps;
   readonly core: ClusterCore;
   readonly fence: Fence;
   readonly host: RaftHost;
@@ -90,9 +90,9 @@ export interface RunningElection {
 
 /** Gives the core an input, and carries out the actions that it returns. */
 export function feedCluster(running: RunningElection, input: ClusterInput): void {
-  const { parts, core, abort, timer } = running;
+  const { deps, core, abort, timer } = running;
   if (abort.signal.aborted) return;
-  for (const action of core.step(input, parts.clock.now(), parts.random())) {
+  for (const action of core.step(input, deps.clock.now(), deps.random())) {
     perform(running, action);
     if (abort.signal.aborted) return;
   }
@@ -100,7 +100,7 @@ export function feedCluster(running: RunningElection, input: ClusterInput): void
 }
 
 function perform(running: RunningElection, action: ClusterAction): void {
-  const { host, parts } = running;
+  const { host, deps } = running;
   switch (action.kind) {
     case 'open':
       return host.open(action.cluster);
@@ -121,9 +121,9 @@ function perform(running: RunningElection, action: ClusterAction): void {
     case 'left':
       return void leave(running);
     case 'report':
-      return parts.report(action.report);
+      return deps.report(action.report);
     default:
-      return void requestLease(parts.api, action, running.abort.signal).then((answer) => {
+      return void requestLease(deps.api, action, running.abort.signal).then((answer) => {
         if (answer !== undefined) feedCluster(running, answer);
       });
   }
@@ -132,7 +132,7 @@ function perform(running: RunningElection, action: ClusterAction): void {
 /** The longest wait for a disk that hangs. The Raft server is silent by then. */
 const DISK_MS = 500;
 
-async function leave({ host, gossip, left, parts: { clock } }: RunningElection): Promise<void> {
+async function leave({ host, gossip, left, deps: { clock } }: RunningElection): Promise<void> {
   const hung = Promise.withResolvers<void>();
   const cancel = clock.callAt(clock.now() + DISK_MS, hung.resolve);
   await Promise.race([host.stop(), hung.promise]);
@@ -142,27 +142,27 @@ async function leave({ host, gossip, left, parts: { clock } }: RunningElection):
 }
 
 /** Called when the Raft server's status may have changed. Taking the Lease comes before all other work of a leader. */
-export function lookAtRaft(running: RunningElection): void {
-  const { host, news, parts, cluster, abort } = running;
+export function onRaftStatus(running: RunningElection): void {
+  const { host, news, deps, cluster, abort } = running;
   if (abort.signal.aborted) return;
   campaignOrStepDown(running);
   if (cluster === undefined) return;
   const status = host.node()?.status();
-  if (status !== undefined) for (const report of news(status, cluster.epoch)) parts.report(report);
+  if (status !== undefined) for (const report of news(status, cluster.epoch)) deps.report(report);
   feedCluster(running, { kind: 'raft', status });
 }
 
 /** Only the Raft leader campaigns for the Lease, and not if it is about to leave. */
 export function campaignOrStepDown(running: RunningElection): void {
-  const { host, fence, policy, parts, timer, canServe, cluster, heldAt } = running;
+  const { host, fence, policy, deps, timer, canServe, cluster, heldAt } = running;
   if (running.description.isLeaving) return;
   const status = host.node()?.status();
   const situation = { canServe, cluster, status, heldAt, ...transferTargets(running) };
-  const decision = policy.decide(situation, parts.clock.now());
+  const decision = policy.decide(situation, deps.clock.now());
   if (decision.kind === 'campaign') fence.campaign(claimText(decision.claim));
   else fence.stepDown();
   if (decision.kind === 'transfer') {
-    parts.report({ kind: 'handing-on', to: decision.to });
+    deps.report({ kind: 'handing-on', to: decision.to });
     host.node()?.transfer(decision.to);
   }
   timer.set(policy.nextWake());
@@ -201,13 +201,13 @@ export function applyFitness(running: RunningElection, fitness: Fitness): void {
 }
 
 /** The leader's process has ended: Raft can elect another without waiting for the election timeout. */
-export function missLeader({ host, cluster }: RunningElection, tag: string): void {
+export function onLeaderExit({ host, cluster }: RunningElection, tag: string): void {
   const claim = parseClaim(tag);
   const node = host.node();
   const status = node?.status();
   if (status?.leader === undefined || claim?.term !== status.term) return;
   if (claim.cluster !== cluster?.id || claim.epoch !== cluster.epoch) return;
-  node?.missLeader(status.leader);
+  node?.onLeaderExit(status.leader);
 }
 
 export function tellMembers(running: RunningElection): void {
@@ -220,6 +220,6 @@ export function describe(running: RunningElection): void {
   running.gossip?.describe(metaOf(running));
 }
 
-export function metaOf({ description, canServe, replacesTerm, parts }: RunningElection) {
-  return encodeDescription({ ...parts.settings, ...description, canServe, replacesTerm });
+export function metaOf({ description, canServe, replacesTerm, deps }: RunningElection) {
+  return encodeDescription({ ...deps.settings, ...description, canServe, replacesTerm });
 }

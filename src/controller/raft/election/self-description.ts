@@ -16,7 +16,7 @@ export interface SelfDescription extends Description {
 }
 
 /** All tags must fit into 512 bytes, and those besides the pod's name take 230. */
-const LONGEST_POD = 200;
+const MAX_POD_LENGTH = 200;
 
 export function encodeDescription(description: SelfDescription): Uint8Array {
   const { serverId, cluster, pod, version, raftPort } = description;
@@ -26,7 +26,7 @@ export function encodeDescription(description: SelfDescription): Uint8Array {
     ['cluster', cluster?.id],
     ['epoch', cluster && String(cluster.epoch)],
     ['raft', String(raftPort)],
-    ['pod', pod.slice(0, LONGEST_POD)],
+    ['pod', pod.slice(0, MAX_POD_LENGTH)],
     ['version', version],
     ['data', flag(hasData)],
     ['leaving', flag(isLeaving)],

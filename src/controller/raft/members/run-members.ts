@@ -16,7 +16,7 @@ export class AskMembersError extends Error {
   override readonly name = 'AskMembersError';
 }
 
-const LONGEST_WAIT_MS = 5_000;
+const MAX_WAIT_MS = 5_000;
 
 /**
  * Asks the controller that keeps its data in `raftDir`.
@@ -26,8 +26,8 @@ export async function askMembers(raftDir: string, clock: Clock): Promise<Members
   const path = membersSocket(raftDir);
   const abort = new AbortController();
   const { signal } = abort;
-  const late = new Error(`no answer within ${LONGEST_WAIT_MS / 1_000} s`);
-  const cancel = clock.callAt(clock.now() + LONGEST_WAIT_MS, () => abort.abort(late));
+  const late = new Error(`no answer within ${MAX_WAIT_MS / 1_000} s`);
+  const cancel = clock.callAt(clock.now() + MAX_WAIT_MS, () => abort.abort(late));
   try {
     const view = decodeView(await text(connect({ path, signal })));
     if (view === undefined) throw new Error('the answer is not a list of members');

@@ -8,13 +8,13 @@ import { storageError } from '../consensus/storage/storage-error.ts';
 import { encodeView, type MembersView } from './members-view.ts';
 import { clearTheWay, membersSocket, RaftDirInUseError } from './socket-file.ts';
 
-export interface MembersServerParts {
+export interface MembersServerDeps {
   readonly raftDir: string;
   /** Called for each connection. */
   readonly view: () => MembersView;
 }
 
-const MOST_CONNECTIONS = 16;
+const MAX_CONNECTIONS = 16;
 /** For this user only, as everything in raftDir. */
 const SOCKET_MODE = 0o600;
 
@@ -24,11 +24,11 @@ const SOCKET_MODE = 0o600;
  * @throws RaftDirInUseError
  * @throws StorageError if the directory cannot be used
  */
-export async function serveMembers({ raftDir, view }: MembersServerParts): Promise<Disposable> {
+export async function serveMembers({ raftDir, view }: MembersServerDeps): Promise<Disposable> {
   await nodeFolder(raftDir);
   const path = membersSocket(raftDir);
   await clearTheWay(path);
-  const connections = connectionLimit(MOST_CONNECTIONS);
+  const connections = connectionLimit(MAX_CONNECTIONS);
   const server = createServer((socket) => {
     connections.add(socket);
     socket.on('error', () => {});

@@ -15,7 +15,7 @@ export class RaftDirInUseError extends Error {
 }
 
 /** The longest path of a Unix socket on Linux, without the final zero byte (unix(7)). */
-const LONGEST_PATH_BYTES = 107;
+const MAX_PATH_BYTES = 107;
 
 /** The socket of the controller that uses `raftDir`. */
 export function membersSocket(raftDir: string): string {
@@ -28,8 +28,8 @@ export function membersSocket(raftDir: string): string {
  * @throws StorageError if no socket can be created
  */
 export async function clearTheWay(path: string): Promise<void> {
-  if (Buffer.byteLength(path) > LONGEST_PATH_BYTES) {
-    const words = `a socket path is limited to ${LONGEST_PATH_BYTES} bytes: choose a shorter raftDir`;
+  if (Buffer.byteLength(path) > MAX_PATH_BYTES) {
+    const words = `a socket path is limited to ${MAX_PATH_BYTES} bytes: choose a shorter raftDir`;
     throw new StorageError('failed', `${path}: ${words}`);
   }
   const found = await lookAt(path);

@@ -4,7 +4,7 @@ import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import type { RaftNodeReport } from '../consensus/node/running-node.ts';
 import type { RaftElectionReport, ShapeReport } from '../election/reports.ts';
 import type { Endpoint } from '../gossip/messages.ts';
-import type { NodeReport } from '../gossip/node/node-parts.ts';
+import type { NodeReport } from '../gossip/node/node-deps.ts';
 import { logClusterReport } from './log-cluster-report.ts';
 
 /** Logs and measures the reports of all parts of the election by Raft. */
@@ -14,7 +14,7 @@ export interface ClusterReporter {
   raft(report: RaftNodeReport): void;
 }
 
-interface ClusterReporterParts {
+interface ClusterReporterDeps {
   readonly logger: Logger;
   readonly metrics: Pick<Metrics, 'cluster'>;
   readonly clock: Clock;
@@ -25,7 +25,7 @@ const QUIET_MS = 60_000;
 /** Signs of a sender that has no key of the cluster, or that replays packets. */
 const STRANGE = ['unreadable', 'label', 'replayed'] as const;
 
-export function reportCluster({ logger, metrics, clock }: ClusterReporterParts): ClusterReporter {
+export function reportCluster({ logger, metrics, clock }: ClusterReporterDeps): ClusterReporter {
   const throttle = throttleByKind(clock);
   // An alert on an increase needs the counter to exist before the first event.
   for (const reason of STRANGE) metrics.cluster.dropped.inc({ protocol: 'gossip', reason }, 0);

@@ -36,8 +36,8 @@ export interface ListedPod {
   readonly time: number;
 }
 
-const MOST_GROUPS = 12;
-const MOST_PODS_IN_GROUP = 50;
+const MAX_GROUPS = 12;
+const MAX_PODS_IN_GROUP = 50;
 
 /** The size of the result does not depend on the number of pods. */
 export function groupPods(listed: readonly ListedPod[]): PodGroups {
@@ -46,7 +46,7 @@ export function groupPods(listed: readonly ListedPod[]): PodGroups {
   const groups = [...byCause]
     .flatMap(([id, members]) => groupOf(id, members) ?? [])
     .sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity] || b.count - a.count);
-  const omittedGroups = groups.splice(MOST_GROUPS).length;
+  const omittedGroups = groups.splice(MAX_GROUPS).length;
   const problems = countPods(listed.filter(({ cause }) => cause.severity === 'problem'));
   return { count: countPods(listed), problems, groups, omittedGroups };
 }
@@ -60,7 +60,7 @@ function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefine
   if (members[0] === undefined) return undefined;
   const { reason, severity, message, remedy, lacksContainer } = members[0].cause;
   const pods = members
-    .slice(0, MOST_PODS_IN_GROUP)
+    .slice(0, MAX_PODS_IN_GROUP)
     .map(({ pod, time }) => ({ ...pod, time: timeText(time) }));
   const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
   const group = { id, reason, severity, message, ...advice, count: members.length, pods };

@@ -85,10 +85,10 @@ export function ownCredential({ name, from, to }: Validity, now: number): OwnCre
 }
 
 /** A bundle of public CAs has over a hundred, and does not show which of them matters. */
-const MOST_CERTIFICATES = 4;
+const MAX_CERTIFICATES = 4;
 
 export function certificatesIn(pem: string | undefined, kind: string): Validity[] {
-  if (pem === undefined || pem.split('-----BEGIN').length > MOST_CERTIFICATES + 1) return [];
+  if (pem === undefined || pem.split('-----BEGIN').length > MAX_CERTIFICATES + 1) return [];
   return parseCertificates(pem).map((one) => {
     const { subject, validFrom, validTo } = new X509Certificate(one);
     const commonName = /^CN=(.*)$/m.exec(subject)?.[1];

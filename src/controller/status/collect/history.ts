@@ -6,14 +6,14 @@ import {
   type DeliveredPod,
   FAILURES_FOR_MS,
   type Failures,
-  MOST_DELIVERIES,
-  MOST_FAILURE_ROWS,
+  MAX_DELIVERIES,
+  MAX_FAILURE_ROWS,
   type PodFilter,
   timeText,
 } from '../status.ts';
 import { podNameOf } from './causes.ts';
 
-const MOST_WARNINGS = 1_000;
+const MAX_WARNINGS = 1_000;
 
 interface Warning extends Omit<Failures, 'count'> {
   readonly uid: string;
@@ -34,7 +34,7 @@ export class History {
     const now = this.#clock.wallClock();
     if (report.kind === 'delivered') {
       const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
-      prepend(this.#deliveries, MOST_DELIVERIES, {
+      prepend(this.#deliveries, MAX_DELIVERIES, {
         ...podNameOf(report.pod),
         seen: timeText(now - delivered),
         // The next try may have minted already when an unanswered push turns out to have worked.
@@ -52,7 +52,7 @@ export class History {
       // Each new term reports the refused pods again, although nothing has failed a second time.
       if (report.kind === 'ineligible') this.#forgetWarning(uid, message);
       const warning = { ...podNameOf(report.pod), uid, time: timeText(now), message };
-      prepend(this.#warnings, MOST_WARNINGS, warning);
+      prepend(this.#warnings, MAX_WARNINGS, warning);
     }
   }
 
@@ -66,7 +66,7 @@ export class History {
     const shown = recent.map(({ uid: _uid, ...warning }) => warning);
     const groups = Map.groupBy(shown, ({ namespace, role }) => `${namespace} ${role}`);
     return [...groups.values()]
-      .slice(0, MOST_FAILURE_ROWS)
+      .slice(0, MAX_FAILURE_ROWS)
       .flatMap(({ 0: latest, length: count }) => (latest ? { ...latest, count } : []));
   }
 

@@ -9,8 +9,8 @@ import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
 import { workloadNameOf } from './workloads.ts';
 
-const MOST_WORKLOADS = 10;
-const MOST_VERSIONS = 4;
+const MAX_WORKLOADS = 10;
+const MAX_VERSIONS = 4;
 
 /** The size of the result does not depend on the number of workloads. */
 export function listRevisions(all: readonly TrackedWorkload[], filter: PodFilter): RevisionList {
@@ -27,7 +27,7 @@ export function listRevisions(all: readonly TrackedWorkload[], filter: PodFilter
   return {
     count: listed.length,
     failing: listed.filter(isFailing).length,
-    workloads: listed.slice(0, MOST_WORKLOADS).map(revisionsOf),
+    workloads: listed.slice(0, MAX_WORKLOADS).map(revisionsOf),
   };
 }
 
@@ -49,7 +49,7 @@ function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
   const byPath = Map.groupBy(allVersions, ({ path }) => path);
   const differs = (own: RecordedVersion) =>
     byPath.get(own.path)?.some((other) => !isSameVersion(own, other)) === true;
-  const wayBackTo = (revision: Revision | undefined) => {
+  const rollbackTargetOf = (revision: Revision | undefined) => {
     const command = revision && undoCommand(workload, revision);
     return command ? { hash: revision.hash, command } : null;
   };
@@ -69,12 +69,12 @@ function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
         release: release === '' ? null : letter(releases.indexOf(release)),
         pods: pods.length,
         readyPods: pods.filter(isReady).length,
-        versions: versions.slice(0, MOST_VERSIONS),
-        omittedVersions: versions.slice(MOST_VERSIONS).length,
+        versions: versions.slice(0, MAX_VERSIONS),
+        omittedVersions: versions.slice(MAX_VERSIONS).length,
       };
     }),
-    lastGood: wayBackTo(lastGood),
-    previousRelease: previousRelease === lastGood ? null : wayBackTo(previousRelease),
+    lastGood: rollbackTargetOf(lastGood),
+    previousRelease: previousRelease === lastGood ? null : rollbackTargetOf(previousRelease),
   };
 }
 

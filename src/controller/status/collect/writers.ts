@@ -15,7 +15,7 @@ import {
   type Writers,
 } from '../status.ts';
 
-const MOST_WRITERS = 50;
+const MAX_WRITERS = 50;
 
 /** @param findings undefined on a standby, and on a leader that has not listed the writers yet */
 export function listWriterStatuses(
@@ -32,7 +32,7 @@ export function listWriterStatuses(
   return {
     count: all.length,
     missing: all.filter(({ state }) => state === 'missing').length,
-    deployments: all.slice(0, MOST_WRITERS),
+    deployments: all.slice(0, MAX_WRITERS),
     gap: findings === undefined ? (isLeader ? 'Checking the writers…' : null) : gapOf(findings),
   };
 }

@@ -13,7 +13,7 @@ const STEPS = [
 
 const ROWS_AT_FIRST = 5;
 /** Keeps a few bars from filling the whole width. */
-const FEWEST_SLOTS = 30;
+const MIN_SLOTS = 30;
 
 export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode {
   const [showsAll, setShowsAll] = useState(false);
@@ -52,7 +52,7 @@ export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode
 
 /** One bar for each delivery, the latest on the right. */
 function Chart({ deliveries }: { deliveries: readonly DeliveredPod[] }): VNode {
-  const slots = Math.max(FEWEST_SLOTS, deliveries.length);
+  const slots = Math.max(MIN_SLOTS, deliveries.length);
   const longest = percentile(deliveries, 100);
   // One pod that has waited for an hour must not flatten all other bars.
   const top = Math.max(1, Math.min(longest, 2 * percentile(deliveries, 90)));

@@ -68,7 +68,7 @@ export async function logInByPush(pod: OwnPod, server: Server): Promise<Login> {
       address: hostPort(address, port),
       mode,
       timeout: formatDuration(settings.timeoutMs),
-      pinned: settings.pinnedVault !== undefined,
+      pinned: settings.fixedVault !== undefined,
     },
     'waiting for the controller to push a wrapped secret_id',
   );

@@ -5,19 +5,17 @@ import {
   parseMountPath,
   readVaultAddress,
 } from '../../../shared/wire/vault-address.ts';
-import { DEFAULT_MOUNT, type PinnedSettings } from '../../settings/pins.ts';
+import { DEFAULT_MOUNT, type FixedVault } from '../../settings/fixed-vault.ts';
 import {
   type Connect,
   type ConnectionDeps,
-  connectToPinnedVault,
+  connectToFixedVault,
   type VaultConnection,
   vaultConnector,
 } from '../vault-connection.ts';
 
 /** The Vault at which a pushed token is exchanged. */
-export interface Target
-  extends VaultConnection,
-    Pick<PinnedSettings, 'namespace' | 'mount' | 'role'> {
+export interface Target extends VaultConnection, Pick<FixedVault, 'namespace' | 'mount' | 'role'> {
   /** Closes the connections that only this push has used. */
   release(): void;
 }
@@ -28,12 +26,12 @@ export interface Target
  */
 export function targetResolver(deps: ConnectionDeps): (push: Push) => Target {
   // The Vault settings in the pod's manifest override those in a push.
-  const { pinnedVault } = deps.settings;
-  if (pinnedVault === undefined) {
+  const { fixedVault } = deps.settings;
+  if (fixedVault === undefined) {
     const connect = vaultConnector(deps);
     return (push) => targetFromPush(push, connect);
   }
-  const target = { ...pinnedVault, ...connectToPinnedVault(deps, pinnedVault), release: () => {} };
+  const target = { ...fixedVault, ...connectToFixedVault(deps, fixedVault), release: () => {} };
   return () => target;
 }
 
@@ -43,7 +41,7 @@ function targetFromPush(push: Push, connect: Connect): Target {
   // The address is normalized because the app reads it from `vault-token`, and the original Go controller pushes it
   // exactly as it was written in its configuration.
   const vaultAddress = readVaultAddress(push.vaultAddr);
-  if ('wrong' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.wrong}`);
+  if ('message' in vaultAddress) throw new BadPushError(`vaultAddr ${vaultAddress.message}`);
   const address = vaultAddress.text;
   const ca = () => push.vaultCas;
   const namespace = push.vaultNamespace;

@@ -7,9 +7,9 @@ import {
   type LeaseMark,
   leaseDigest,
   MAX_LEASE_SECONDS,
+  MIN_LIFE_SECONDS,
   NO_VERSION,
   type SecretVersion,
-  SHORTEST_LIFE_SECONDS,
   UNFOLLOWED_REASONS,
   type Unfollowed,
   type VersionReport,
@@ -42,7 +42,7 @@ type Tracking =
 export function reportVersions(
   outputs: readonly Output[],
   engines: Engines,
-  { pinnedVault }: Pick<Settings, 'pinnedVault'>,
+  { fixedVault }: Pick<Settings, 'fixedVault'>,
   now: number,
 ): VersionReport {
   const versions = new Map<string, SecretVersion>();
@@ -72,7 +72,7 @@ export function reportVersions(
   }
   const seconds = Math.min(Math.max(0, Math.round((leasesEndAt - now) / 1_000)), MAX_LEASE_SECONDS);
   return {
-    vaultNamespace: pinnedVault && (pinnedVault.namespace ?? ''),
+    vaultNamespace: fixedVault && (fixedVault.namespace ?? ''),
     // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
     replaceAfterSeconds:
       shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
@@ -104,7 +104,7 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   if (kind === 'leased') return { kind: 'by-lease', endsAt: answer.endsAt, mark: markOf(answer) };
   if (kind === 'rotated') return unfollowed('static-role');
   if (kind === 'expiring') {
-    if (ms < SHORTEST_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
+    if (ms < MIN_LIFE_SECONDS * 1_000) return unfollowed('short-lived');
     return { kind: 'by-expiry', lifetimeMs: ms };
   }
   // A generated secret differs on every request, so there is no newer version to follow.

@@ -46,7 +46,7 @@ interface AppContainer extends RestartableContainer {
   /** When its last liveness probe arrived. */
   probedAt: number;
   /** If a dead secret held the app back until the last change, when that began. Otherwise Infinity. */
-  heldBackSince: number;
+  blockedSince: number;
   /** Set while the container runs with old secrets and its probes have not started to fail. */
   pendingRestart?: PendingRestart | undefined;
   /** The container's liveness probes fail until this time. */
@@ -63,7 +63,7 @@ export class Restarts {
   readonly #deps: RetryDeps;
   readonly #containers: readonly AppContainer[];
   readonly #folder: string;
-  readonly #heldBackSince: () => number;
+  readonly #blockedSince: () => number;
   /** The latest span of time in which the kubelet was probing the sidecar without a gap. */
   readonly #kubelet = { from: Number.NEGATIVE_INFINITY, until: Number.NEGATIVE_INFINITY };
   /** The containers whose probes are being failed now, each with the warnings about its restart. */
@@ -74,7 +74,7 @@ export class Restarts {
     deps: RetryDeps & ProbeDeps,
     containers: readonly RestartableContainer[],
     folder: string,
-    heldBackSince: () => number,
+    blockedSince: () => number,
   ) {
     this.#deps = deps;
     this.#containers = containers.map((container) => {
@@ -84,11 +84,11 @@ export class Restarts {
         failsUntil: Number.NEGATIVE_INFINITY,
         failuresLeft: 0,
         probedAt: Number.NEGATIVE_INFINITY,
-        heldBackSince: Number.POSITIVE_INFINITY,
+        blockedSince: Number.POSITIVE_INFINITY,
       };
     });
     this.#folder = folder;
-    this.#heldBackSince = heldBackSince;
+    this.#blockedSince = blockedSince;
   }
 
   /**
@@ -117,7 +117,7 @@ export class Restarts {
     const now = clock.now();
     const jitter = random();
     for (const container of containers) {
-      container.heldBackSince = this.#heldBackSince();
+      container.blockedSince = this.#blockedSince();
       if (this.#hasStopped(container)) {
         this.#cancelRestart(container);
         continue;
@@ -165,9 +165,9 @@ export class Restarts {
    * leaves out two of its probes. In doubt the answer is no, because a needless restart is better than a dead secret.
    */
   #hasStopped(container: AppContainer): boolean {
-    const { heldBackSince, hasProbeTimes, probedAt, startMs, periodMs, timeoutMs } = container;
+    const { blockedSince, hasProbeTimes, probedAt, startMs, periodMs, timeoutMs } = container;
     // A container gets no liveness probes while it starts, and slow startup probes can stretch that time.
-    const startedBy = heldBackSince + 2 * startMs;
+    const startedBy = blockedSince + 2 * startMs;
     const silentMs = this.#kubelet.until - Math.max(this.#kubelet.from, startedBy, probedAt);
     return hasProbeTimes && silentMs > 2 * periodMs + timeoutMs;
   }

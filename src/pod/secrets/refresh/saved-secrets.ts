@@ -50,7 +50,7 @@ export interface SecretsStore {
   /** Whether the pod has other addresses than in the last run. All its containers have then stopped in between. */
   readonly isInNewSandbox: boolean;
   /** Since when a dead secret has kept the apps from starting, or Infinity if none does. */
-  readonly heldBackSince: () => number;
+  readonly blockedSince: () => number;
   /**
    * Returns the saved state. It is empty before the app has started, and after a restart without STATE_PATH.
    * @param token the token that will read the secrets from now on
@@ -93,7 +93,7 @@ export function secretsStore(deps: PodSecretsDeps): SecretsStore {
   const before = atStart?.addresses ?? [];
   return {
     isInNewSandbox: before.length > 0 && !before.some((one) => addresses.includes(one)),
-    heldBackSince: () => gate.closedSince,
+    blockedSince: () => gate.closedSince,
     restore(token) {
       // An ordinary init container ignores saved state: it runs before the app, so no secret is in use yet.
       const saved = settings.keepRenewing ? load() : undefined;

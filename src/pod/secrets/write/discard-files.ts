@@ -1,6 +1,6 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { holdAppsBack, type VolumeDeps, writeFiles } from './write-files.ts';
+import { blockAppStarts, type VolumeDeps, writeFiles } from './write-files.ts';
 
 /** The sets of files and their copy, and the markers of pending restarts. */
 const HIDDEN_NAME = /^(\.\.|\.restart-)/;
@@ -24,5 +24,5 @@ export function discardFiles(deps: VolumeDeps): void {
     const hidden = readdirSync(root).filter((name) => HIDDEN_NAME.test(name));
     for (const name of hidden) rmSync(join(root, name), { recursive: true, force: true });
   }
-  holdAppsBack(deps);
+  blockAppStarts(deps);
 }

@@ -50,7 +50,7 @@ export function writeFiles(
  * A kubelet that restarts takes a waiting sidecar for started, and would start the app without its files. But it can't
  * mount a subPath that is a dangling link, so each copy's folder is such a link until the first write.
  */
-export function holdAppsBack({ plan, settings }: VolumeDeps): void {
+export function blockAppStarts({ plan, settings }: VolumeDeps): void {
   if (!settings.subPathCopy || plan.agentRoot !== undefined) return;
   const mounted = plan.volumes.filter(({ name }) => name !== ENV_VOLUME);
   for (const root of [settings.credentialsPath, ...mounted.map((volume) => volume.root)]) {

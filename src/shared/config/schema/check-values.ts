@@ -55,7 +55,7 @@ function refused(
   format: FileFormat,
   tree: YamlTree,
   path: ConfigPath,
-  { wrong, details }: InvalidValue,
+  { message, details }: InvalidValue,
 ): ConfigProblem {
   // The items of a list that is written as text are not in the tree.
   const listText = scalarAt(tree, path.slice(0, -1));
@@ -63,9 +63,9 @@ function refused(
   const expandedFrom = (listText ?? scalarAt(tree, path))?.expandedFrom;
   const mayRepeat = details.meant !== undefined && expandedFrom === undefined;
   const example = mayRepeat ? safeToQuote(details.meant) : details.example;
-  const sentence = `${subject(details, expandedFrom)} ${wrong}`.trimStart();
+  const sentence = `${subject(details, expandedFrom)} ${message}`.trimStart();
   const found = problem(format, tree, isOnlyItem ? path.slice(0, -1) : path, sentence, example);
-  return details.remedy === undefined ? found : { ...found, write: details.remedy };
+  return details.remedy === undefined ? found : { ...found, remedy: details.remedy };
 }
 
 /** Values from environment variables are not shown: the wrong variable may hold a secret. */
@@ -82,11 +82,11 @@ function problem(
   format: FileFormat,
   tree: YamlTree,
   path: ConfigPath,
-  wrong: string,
+  message: string,
   example?: string,
 ): ConfigProblem {
-  const write = whatToWrite(format, path, example);
-  return { at: positionOf(tree, path), key: keyPath(path), wrong, write };
+  const remedy = whatToWrite(format, path, example);
+  return { at: positionOf(tree, path), key: keyPath(path), message, remedy };
 }
 
 function whatToWrite(format: FileFormat, path: ConfigPath, example: string | undefined): string {
@@ -105,27 +105,27 @@ function unknownKey(
 ): ConfigProblem {
   const at = positionOfKey(tree, [...section, name]);
   const key = keyPath([...section, name]);
-  return { at, key, wrong: 'is not a known key', ...suggestion(format, section, name) };
+  return { at, key, message: 'is not a known key', ...suggestion(format, section, name) };
 }
 
 function suggestion(
   format: FileFormat,
   path: ConfigPath,
   written: string,
-): Pick<ConfigProblem, 'write' | 'meant'> {
+): Pick<ConfigProblem, 'remedy' | 'meant'> {
   // In braces, YAML needs a space after the colon, unless the key is in quotes.
   const [name = '', value] = written.split(':', 2);
   const known = format.keysAt(path);
   const near = nearestName(name, known);
   if (near !== undefined) {
-    const write =
+    const remedy =
       value === undefined ? `did you mean \`${near}\`?` : 'write a space after the colon';
-    return { write, meant: [keyPath([...path, near])] };
+    return { remedy, meant: [keyPath([...path, near])] };
   }
   const elsewhere = sectionsWithKey(format, name, path);
-  if (elsewhere.length === 0) return { write: `valid keys here are ${known.join(', ')}` };
+  if (elsewhere.length === 0) return { remedy: `valid keys here are ${known.join(', ')}` };
   const meant = elsewhere.map((section) => (section === '' ? name : `${section}.${name}`));
-  return { write: `it belongs to ${elsewhere.map(inSection).join(' or ')}`, meant };
+  return { remedy: `it belongs to ${elsewhere.map(inSection).join(' or ')}`, meant };
 }
 
 function inSection(section: string): string {

@@ -28,11 +28,11 @@ interface Details {
 
 /** What is wrong with a value. */
 export class InvalidValue {
-  readonly wrong: string;
+  readonly message: string;
   readonly details: Details;
 
-  constructor(wrong: string, details: Details = {}) {
-    this.wrong = wrong;
+  constructor(message: string, details: Details = {}) {
+    this.message = message;
     this.details = details;
   }
 }
@@ -46,9 +46,9 @@ export function value<T>(title: string, read: (text: string) => T | InvalidValue
   return z.pipe(z.pipe(z.string(), result), accepted).check(z.meta({ title }));
 }
 
-/** Reads with `parse`, which returns undefined if the value is wrong in the way that `wrong` says. */
-function reading<T>(title: string, parse: (text: string) => T | undefined, wrong: string) {
-  return value(title, (text) => parse(text) ?? new InvalidValue(wrong, { text }));
+/** Reads with `parse`, which returns undefined if the value is wrong in the way that `message` says. */
+function reading<T>(title: string, parse: (text: string) => T | undefined, message: string) {
+  return value(title, (text) => parse(text) ?? new InvalidValue(message, { text }));
 }
 
 function readLine(text: string): string | InvalidValue {
@@ -102,26 +102,26 @@ export const secret = value('text', (text) => {
 function readName(text: string): string | InvalidValue {
   const name = text.toLowerCase();
   if (/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)) return name;
-  const wrong = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
-  return new InvalidValue(wrong, { text });
+  const message = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
+  return new InvalidValue(message, { text });
 }
 
 /** The name of a namespace or Service (RFC 1123 label). Converted to lower case. */
 export const kubernetesName = value('name', readName);
 
 /** Go's time.Duration ends at 2^63 ns. */
-const LONGEST_MS = 2 ** 63 / 1e6;
+const MAX_MS = 2 ** 63 / 1e6;
 
 /** Parses a Go duration, or a number of seconds, to milliseconds. */
 export function durationOfAtLeast(seconds: number) {
   const tooShort = `is shorter than ${seconds === 1 ? 'a second' : `${seconds} seconds`}`;
   return value('duration', (text) => {
     const ms = /^\d+(\.\d+)?$/.test(text) ? Number(text) * 1_000 : parseGoDuration(text);
-    const wrong = 'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
-    if (ms === undefined) return new InvalidValue(wrong, { text });
+    const message = 'is not a duration: a Go duration such as 90s or 1h30m, or seconds as a number';
+    if (ms === undefined) return new InvalidValue(message, { text });
     if (ms <= 0) return new InvalidValue('is not positive', { text });
     if (ms < seconds * 1_000) return new InvalidValue(tooShort, { text });
-    return ms > LONGEST_MS ? new InvalidValue('is too long', { text }) : ms;
+    return ms > MAX_MS ? new InvalidValue('is too long', { text }) : ms;
   });
 }
 
@@ -129,7 +129,7 @@ export const vaultAddress = value('URL', (text) => {
   const address = readVaultAddress(text);
   if ('text' in address) return address;
   const mayHoldPassword = text.includes('@');
-  return new InvalidValue(address.wrong, mayHoldPassword ? {} : { text, meant: address.meant });
+  return new InvalidValue(address.message, mayHoldPassword ? {} : { text, meant: address.meant });
 });
 
 /** A mount or a namespace in Vault, without leading and trailing slashes. */
@@ -195,8 +195,8 @@ const REGEX = '~^(staging|default)$';
 export const watchedNamespace = value('name', (text): WatchedNamespaces | InvalidValue => {
   if (text.startsWith('~')) return unanchoredPattern(text);
   if (/[\^$|()\\]/.test(text)) {
-    const wrong = 'needs a ~ before it if it is a regular expression';
-    return new InvalidValue(wrong, { text, example: REGEX });
+    const message = 'needs a ~ before it if it is a regular expression';
+    return new InvalidValue(message, { text, example: REGEX });
   }
   // `**name**` is bold text that was copied, and would match more than the name.
   if (!/[*?]/.test(text) || text.includes('**')) {
@@ -215,8 +215,8 @@ function unanchoredPattern(text: string): WatchedNamespaces | InvalidValue {
 }
 
 function globOver(allowed: RegExp, what: string): (text: string) => Pattern | InvalidValue {
-  const wrong = `is not a glob over ${what}, with \`*\` and \`?\`)`;
-  return (text) => (allowed.test(text) ? compileGlob(text) : new InvalidValue(wrong, { text }));
+  const message = `is not a glob over ${what}, with \`*\` and \`?\`)`;
+  return (text) => (allowed.test(text) ? compileGlob(text) : new InvalidValue(message, { text }));
 }
 
 const readApproleGlob = globOver(
@@ -245,8 +245,8 @@ export const namespacePattern = value('glob', (text): Pattern | InvalidValue => 
 });
 
 function unusable(text: string, reason: string, example: string): InvalidValue {
-  const wrong = `is not a supported regular expression: ${reason}`;
-  return new InvalidValue(wrong, { text, example });
+  const message = `is not a supported regular expression: ${reason}`;
+  return new InvalidValue(message, { text, example });
 }
 
 const NAME = '[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?';
@@ -269,8 +269,9 @@ export const labelSelector = value('label selector', (text) => {
   const requirements = text.split(/,(?![^(]*\))/).map((part) => part.trim());
   const unfit = requirements.find((part) => !REQUIREMENTS.some((form) => form.test(part)));
   if (unfit === undefined) return text;
-  const wrong = 'is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy';
-  return new InvalidValue(wrong, { text: unfit, isPart: true });
+  const message =
+    'is not a requirement such as app=web, tier!=test, env in (a, b), team or !legacy';
+  return new InvalidValue(message, { text: unfit, isPart: true });
 });
 
 /** The documentation of a key, for the reference, the chart's schema and error messages. */

@@ -68,35 +68,35 @@ function expandText(text: string, environment: Environment): { text: string; fla
 }
 
 const MALFORMED: Flaw = {
-  wrong: `"\${" must be followed by a variable name and "}"`,
-  write: `write "\${NAME}", or "$\${" for the literal characters`,
+  message: `"\${" must be followed by a variable name and "}"`,
+  remedy: `write "\${NAME}", or "$\${" for the literal characters`,
 };
 
 function withDefault(name: string): Flaw {
   return {
-    wrong: `gives ${name} a default value as in a shell, which is not supported`,
-    write: `write "\${${name}}" and set the variable, or write the value itself`,
+    message: `gives ${name} a default value as in a shell, which is not supported`,
+    remedy: `write "\${${name}}" and set the variable, or write the value itself`,
   };
 }
 
 function unset(name: string): Flaw {
   return {
-    wrong: `the environment variable ${name} is not set`,
-    write: `set it, or write "$$${name}" for a literal dollar sign`,
+    message: `the environment variable ${name} is not set`,
+    remedy: `set it, or write "$$${name}" for a literal dollar sign`,
   };
 }
 
 function foreignNotation(reference: string): Flaw {
   return {
-    wrong: `holds ${reference}, which Kubernetes expands only in a pod spec`,
-    write: `write "\${${reference.slice(2, -1)}}"`,
+    message: `holds ${reference}, which Kubernetes expands only in a pod spec`,
+    remedy: `write "\${${reference.slice(2, -1)}}"`,
   };
 }
 
 /** Does not repeat the value, which can be a secret. */
 function unexpandedValue(written: string): Flaw {
   return {
-    wrong: `the value of ${safeToQuote(written)} holds a $(NAME) that Kubernetes could not expand`,
-    write: "define that variable before this one in the pod's env list",
+    message: `the value of ${safeToQuote(written)} holds a $(NAME) that Kubernetes could not expand`,
+    remedy: "define that variable before this one in the pod's env list",
   };
 }

@@ -1,7 +1,7 @@
 import type { ErrorCode, YAMLError } from 'yaml';
 import type { ConfigProblem, Position } from '../problem.ts';
 
-type Explanation<Sign> = readonly [sign: Sign, wrong: string, write: string];
+type Explanation<Sign> = readonly [sign: Sign, message: string, remedy: string];
 
 /** Lines that were not meant as YAML, by their text. */
 const FOREIGN: readonly Explanation<RegExp>[] = [
@@ -22,8 +22,8 @@ export function foreignComment(text: string): ConfigProblem | undefined {
     return {
       at: { line: index + 1, column: before.length + 1 },
       key: '',
-      wrong: `\`${mark}\` does not start a comment`,
-      write: 'write `#` instead',
+      message: `\`${mark}\` does not start a comment`,
+      remedy: 'write `#` instead',
     };
   }
   return undefined;
@@ -95,8 +95,8 @@ export function syntaxProblem(
   const error = firstError(errors, text);
   if (error === undefined) return undefined;
   const at = positionAt(error.pos[0]);
-  const [, wrong, write] = explain(error, text.split('\n')[at.line - 1] ?? '');
-  return { at, key: '', wrong: `not YAML: ${wrong}`, write };
+  const [, message, remedy] = explain(error, text.split('\n')[at.line - 1] ?? '');
+  return { at, key: '', message: `not YAML: ${message}`, remedy };
 }
 
 /**
@@ -113,8 +113,9 @@ function explain({ code, message }: YAMLError, line: string): Explanation<unknow
   const known =
     FOREIGN.find(([form]) => form.test(line)) ??
     EXPLANATIONS.find(([sign]) => (sign instanceof RegExp ? sign.test(message) : sign === code));
-  const write = 'write `key: value`; put the value in quotes if it is text with special characters';
-  return known ?? [code, libraryWords(message), write];
+  const remedy =
+    'write `key: value`; put the value in quotes if it is text with special characters';
+  return known ?? [code, libraryWords(message), remedy];
 }
 
 /** The library's message, without the part that quotes the file. */

@@ -68,13 +68,13 @@ const MAX_VALUES = 50_000;
 /** No value has as many as five parts, even with its key. */
 const MAX_PARTS = 5 * MAX_VALUES;
 /** Far deeper than any configuration. */
-const DEEPEST = 32;
+const MAX_DEPTH = 32;
 
 /** The context of the traversal. */
 interface Walk {
   readonly targets: ReadonlyMap<yaml.Alias, yaml.Node | undefined>;
   readonly positionAt: (offset: number) => Position;
-  readonly report: (at: Position, path: ConfigPath, wrong: string, write: string) => void;
+  readonly report: (at: Position, path: ConfigPath, message: string, remedy: string) => void;
   /** The parents of the current node. An alias to one of them would never end. */
   readonly around: Set<yaml.Node>;
   values: number;
@@ -89,8 +89,8 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
   // No-break spaces come from web pages and word processors, code fences from Markdown.
   const text = written.replaceAll('\u00a0', ' ').replace(/^```.*$/gm, '');
   if (estimateParts(text, MAX_PARTS) > MAX_PARTS) {
-    const wrong = `the configuration has more than ${MAX_VALUES} values`;
-    problems.push({ at: { line: 1, column: 1 }, key: '', wrong, write: 'write fewer entries' });
+    const message = `the configuration has more than ${MAX_VALUES} values`;
+    problems.push({ at: { line: 1, column: 1 }, key: '', message, remedy: 'write fewer entries' });
     return undefined;
   }
   const lines = new yaml.LineCounter();
@@ -111,8 +111,8 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
     problems.push(error);
     return undefined;
   }
-  const report: Walk['report'] = (at, path, wrong, write) =>
-    problems.push({ at, key: keyPath(path), wrong, write });
+  const report: Walk['report'] = (at, path, message, remedy) =>
+    problems.push({ at, key: keyPath(path), message, remedy });
   const walk: Walk = {
     targets: aliasTargets(document),
     positionAt,
@@ -142,7 +142,7 @@ function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: P
   const at = start === end ? outerAt : walk.positionAt(start);
   if (node === null) return scalar(at, '');
   countValue(walk, path, at);
-  if (walk.values > MAX_VALUES || path.length >= DEEPEST) return scalar(at, '');
+  if (walk.values > MAX_VALUES || path.length >= MAX_DEPTH) return scalar(at, '');
   if (yaml.isAlias(node)) return follow(walk, node, path, at);
   if (yaml.isScalar(node)) return scalar(at, node.value === null ? '' : (node.source ?? ''));
   walk.around.add(node);
@@ -161,23 +161,23 @@ function scalar(at: Position, text: string): YamlTree {
 function countValue(walk: Walk, path: ConfigPath, at: Position): void {
   walk.values += 1;
   if (walk.values === MAX_VALUES + 1) {
-    const wrong = `the configuration has more than ${MAX_VALUES} values from here on`;
-    walk.report(at, path, wrong, 'write fewer entries, or use fewer aliases');
+    const message = `the configuration has more than ${MAX_VALUES} values from here on`;
+    walk.report(at, path, message, 'write fewer entries, or use fewer aliases');
   }
-  if (path.length === DEEPEST) {
-    const wrong = `is nested ${DEEPEST} levels deep`;
-    walk.report(at, path, wrong, 'no setting needs more than 4 levels');
+  if (path.length === MAX_DEPTH) {
+    const message = `is nested ${MAX_DEPTH} levels deep`;
+    walk.report(at, path, message, 'no setting needs more than 4 levels');
   }
 }
 
 function follow(walk: Walk, alias: yaml.Alias, path: ConfigPath, at: Position): YamlTree {
   const target = walk.targets.get(alias);
   if (target !== undefined && !walk.around.has(target)) return toTree(walk, target, path, at);
-  const wrong =
+  const message =
     target === undefined
       ? 'a value that starts with `*` is an alias, but no matching anchor (`&name`) precedes it'
       : 'is an alias of something that contains it';
-  walk.report(at, path, wrong, 'put the value in quotes if it is text');
+  walk.report(at, path, message, 'put the value in quotes if it is text');
   return scalar(at, '');
 }
 
@@ -208,8 +208,8 @@ function toMapping(walk: Walk, node: YamlMapping, path: ConfigPath, at: Position
       if (mappings.length < sources.length) walk.report(keyAt, [...path, name], ...NO_MAPPING);
     } else if (first === undefined) own.set(name, { ...tree, keyAt });
     else {
-      const wrong = `is set a second time (first on line ${first.keyAt.line})`;
-      walk.report(keyAt, [...path, name], wrong, 'keep one of the two');
+      const message = `is set a second time (first on line ${first.keyAt.line})`;
+      walk.report(keyAt, [...path, name], message, 'keep one of the two');
     }
   }
   // The mapping's own keys take precedence over merged ones, and earlier merges over later ones.

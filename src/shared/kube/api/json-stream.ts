@@ -63,7 +63,7 @@ export function lineSplitter(longest: number) {
 }
 
 /** The metadata of a list (resource version, continue token) takes a few hundred bytes. */
-const LARGEST_FRAME_BYTES = 1024 * 1024;
+const MAX_FRAME_BYTES = 1024 * 1024;
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
@@ -84,7 +84,7 @@ const ARRAY_DEPTH = 2;
  */
 export function listScanner(longestElement: number) {
   const element = byteCollector('an element', longestElement);
-  const frame = byteCollector('the text around the elements', LARGEST_FRAME_BYTES);
+  const frame = byteCollector('the text around the elements', MAX_FRAME_BYTES);
   const structure = structureFinder();
   let depth = 0;
   let inArray = false;
@@ -125,7 +125,7 @@ export function listScanner(longestElement: number) {
 }
 
 /** Counts commas, and opening braces and brackets. That is room for over 6,000 variables, or 500 statuses of containers. */
-const MOST_MARKS_IN_A_LIST = 20_000;
+const MAX_MARKS_IN_A_LIST = 20_000;
 /** A smaller object takes a few megabytes at most, which is not worth a second pass. */
 const LARGE_OBJECT_BYTES = 128 * 1024;
 
@@ -156,7 +156,7 @@ function overlongLists(bytes: Buffer): { readonly from: number; readonly to: num
     if (bytes[at] !== CLOSE_BRACE && bytes[at] !== CLOSE_BRACKET) marks += 1;
     if (bytes[at] === OPEN_BRACKET) open.push({ from: at + 1, marksBefore: marks });
     const list = bytes[at] === CLOSE_BRACKET ? open.pop() : undefined;
-    if (list === undefined || marks - list.marksBefore <= MOST_MARKS_IN_A_LIST) continue;
+    if (list === undefined || marks - list.marksBefore <= MAX_MARKS_IN_A_LIST) continue;
     found = [...found.filter(({ to }) => to < list.from), { from: list.from, to: at }];
     marks = list.marksBefore;
   }

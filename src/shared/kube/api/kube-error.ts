@@ -69,7 +69,7 @@ const KIND_OF_STATUS: Readonly<Record<number, FinalKind>> = {
 };
 
 /** Longer values are cut: the server may have been restarted since. */
-const LONGEST_RETRY_AFTER_MS = 120_000;
+const MAX_RETRY_AFTER_MS = 120_000;
 
 /** The names before a policy's own message would leave no room for it. */
 const DENIED_BY_POLICY =
@@ -108,7 +108,7 @@ export function refusalError(
 function retryAfterMs(refusal: Refusal): number {
   const inBody = count(fields(fields(refusal.status)['details'])['retryAfterSeconds']);
   const seconds = /^\d{1,6}$/.test(refusal.retryAfter ?? '') ? Number(refusal.retryAfter) : inBody;
-  return Math.min((seconds ?? 0) * 1_000, LONGEST_RETRY_AFTER_MS);
+  return Math.min((seconds ?? 0) * 1_000, MAX_RETRY_AFTER_MS);
 }
 
 /**

@@ -23,7 +23,7 @@ import { clientTls, rootsOf } from '../../base/trust.ts';
 import { cleanText } from '../../base/user-text.ts';
 
 /** A firewall or load balancer in between may have dropped a connection that was idle for longer. */
-const LONGEST_IDLE_MS = 30_000;
+const MAX_IDLE_MS = 30_000;
 /** Keep-alive connections to one host. */
 const MAX_SOCKETS = 32;
 
@@ -100,7 +100,7 @@ function agentFactory(options: AgentOptions) {
   let context = ca === undefined ? undefined : secureContextOf(options);
   return (protocol: string, proxy: WebProxy | undefined): Agent => {
     if (proxy?.url.reveal().startsWith('https:')) loadRootsForProxy();
-    const pool = { keepAlive: true, maxSockets: MAX_SOCKETS, timeout: LONGEST_IDLE_MS };
+    const pool = { keepAlive: true, maxSockets: MAX_SOCKETS, timeout: MAX_IDLE_MS };
     const common = { ...pool, ...throughProxy(proxy) };
     if (protocol === 'http:') return new Agent(common);
     context ??= secureContextOf(options);

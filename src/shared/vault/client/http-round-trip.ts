@@ -10,7 +10,7 @@ import { LateError, timeoutAt } from '../../base/timeouts.ts';
 import type { VaultAgents } from './http-agents.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
-const LARGEST_ANSWER_BYTES = 1024 * 1024;
+const MAX_ANSWER_BYTES = 1024 * 1024;
 
 interface HttpCall {
   readonly method: 'GET' | 'POST';
@@ -147,7 +147,7 @@ function read(
   let size = 0;
   response.on('data', (chunk: Buffer) => {
     size += chunk.length;
-    if (size > LARGEST_ANSWER_BYTES) fail(new OversizeError('the answer is larger than 1 MiB'));
+    if (size > MAX_ANSWER_BYTES) fail(new OversizeError('the answer is larger than 1 MiB'));
     else chunks.push(chunk);
   });
   // Node's own listener returns the connection to the pool.

@@ -45,7 +45,7 @@ const FULL = 0.9;
 const CONFIRM_EVERY_MS = 1_000;
 /** After a check that got no answer. */
 const CONFIRM_AGAIN_MS = 5_000;
-const LONGEST_REQUEST_MS = 10_000;
+const MAX_REQUEST_MS = 10_000;
 
 /** Renews and checks the token in use, until it is stopped. Times are ms on a monotonic clock. */
 export class HeldToken {
@@ -119,7 +119,7 @@ export class HeldToken {
       return replace();
     }
     const askedAt = clock.now();
-    const deadlineMs = Math.min(LONGEST_REQUEST_MS, Math.max(1_000, this.#grantedMs / 4));
+    const deadlineMs = Math.min(MAX_REQUEST_MS, Math.max(1_000, this.#grantedMs / 4));
     const answer = await renewSelf(client, this.#token, { signal, deadlineMs }).catch(vaultFailure);
     signal.throwIfAborted();
     metrics.tokenRenewals.inc();

@@ -233,8 +233,8 @@ export class TokenKeeper {
     if (isNew) this.#log(problem);
     if ('rules' in problem) {
       this.#lack = invalid(detail);
-      const wrongs = problem.rules.map(({ wrong }) => wrong).join('; it ');
-      this.#first.reject(new InvalidTokenError(`the controller's token ${wrongs}`));
+      const messages = problem.rules.map(({ message }) => message).join('; it ');
+      this.#first.reject(new InvalidTokenError(`the controller's token ${messages}`));
     } else if (problem.error instanceof FinalVaultError) {
       // Vault denies an expired token, too, which says less.
       this.#lack = this.#lack.kind === 'expired' ? { ...this.#lack, detail } : invalid(detail);
@@ -246,8 +246,8 @@ export class TokenKeeper {
     const { logger } = this.#deps;
     const stays = this.#held === undefined ? '' : '; the current token stays in use';
     if ('rules' in problem) {
-      for (const { wrong, remedy } of problem.rules) {
-        logger.error({ remedy }, `the controller's token ${wrong}${stays}`);
+      for (const { message, remedy } of problem.rules) {
+        logger.error({ remedy }, `the controller's token ${message}${stays}`);
       }
       return;
     }
@@ -274,7 +274,7 @@ function invalid(detail: string): Lack {
 
 function detailOf(problem: Problem): string {
   if ('error' in problem) return problem.error.message;
-  return problem.rules.map(({ wrong }) => `it ${wrong}`).join('; ');
+  return problem.rules.map(({ message }) => `it ${message}`).join('; ');
 }
 
 /** For a token in the configuration, which nothing can replace. */

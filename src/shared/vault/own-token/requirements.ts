@@ -52,7 +52,7 @@ export async function gatherTokenFacts(
 /** What is wrong with a token, and how to correct it. */
 export interface BrokenRule {
   /** Continues "the token …". */
-  readonly wrong: string;
+  readonly message: string;
   /** Commands for Vault's CLI. */
   readonly remedy: string;
 }
@@ -68,7 +68,9 @@ export function brokenRules(facts: TokenFacts, requirements: TokenRequirements):
     [token.ttlSeconds === 0, 'has no TTL: if it leaked, it would stay valid forever'],
     [requirements.renewable && !token.renewable, 'is not renewable'],
   ];
-  const byToken = rules.filter(([isBroken]) => isBroken).map(([, wrong]) => ({ wrong, remedy }));
+  const byToken = rules
+    .filter(([isBroken]) => isBroken)
+    .map(([, message]) => ({ message, remedy }));
   return [...byToken, ...brokenByRole(role)];
 }
 
@@ -77,18 +79,18 @@ function brokenByRole(role: RoleFacts): BrokenRule[] {
     case 'not-asked':
       return [];
     case 'none': {
-      const wrong = 'was not created from a token role';
+      const message = 'was not created from a token role';
       const otherwise = 'or set vault.skipTokenRoleNameValidation: true, if it is periodic anyway';
-      return [{ wrong, remedy: `${newRoleAndToken(OWN_ROLE)}; ${otherwise}` }];
+      return [{ message, remedy: `${newRoleAndToken(OWN_ROLE)}; ${otherwise}` }];
     }
     case 'missing': {
-      const wrong = `was created from the token role ${sanitize(role.name)}, which is gone`;
-      return [{ wrong, remedy: newRoleAndToken(role.name) }];
+      const message = `was created from the token role ${sanitize(role.name)}, which is gone`;
+      return [{ message, remedy: newRoleAndToken(role.name) }];
     }
     case 'unreadable': {
-      const wrong = `may not read its own token role (${role.detail})`;
+      const message = `may not read its own token role (${role.detail})`;
       const rule = `path "auth/token/roles/${inCommand(role.name)}" { capabilities = ["read"] }`;
-      return [{ wrong, remedy: `add to its policy: ${rule}` }];
+      return [{ message, remedy: `add to its policy: ${rule}` }];
     }
     case 'found':
       return brokenByFoundRole(role);
@@ -112,8 +114,8 @@ function brokenByFoundRole(role: Extract<RoleFacts, { kind: 'found' }>): BrokenR
   ];
   return rules
     .filter(([isBroken]) => isBroken)
-    .map(([, wrong, setting]) => ({
-      wrong: `will expire: ${wrong}`,
+    .map(([, message, setting]) => ({
+      message: `will expire: ${message}`,
       remedy: `vault write auth/token/roles/${inCommand(role.name)} ${setting}, then ${newToken(role.name)}`,
     }));
 }

@@ -2,9 +2,9 @@ import { createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import { startGossipNode } from '../../../../src/controller/raft/gossip/node/gossip-node.ts';
 import type {
-  GossipNodeParts,
+  GossipNodeDeps,
   NodeReport,
-} from '../../../../src/controller/raft/gossip/node/node-parts.ts';
+} from '../../../../src/controller/raft/gossip/node/node-deps.ts';
 import type {
   SerfChange,
   SerfMember,
@@ -20,7 +20,7 @@ export const LOOPBACK = '127.0.0.1';
 export type LiveNode = Awaited<ReturnType<typeof aLiveNode>>;
 
 /** Starts a member on a free port. It stops with the test. */
-export async function aLiveNode(t: TestContext, overrides: Partial<GossipNodeParts> = {}) {
+export async function aLiveNode(t: TestContext, overrides: Partial<GossipNodeDeps> = {}) {
   const { endpoint = { host: LOOPBACK, port: await freePort() } } = overrides;
   const { host: address, port } = endpoint;
   const name = hostPort(address, port);

@@ -37,7 +37,7 @@ async function assertConverts(...objects: object[]): Promise<string> {
   return printed;
 }
 
-async function assertLeft(says: RegExp, ...objects: object[]): Promise<void> {
+async function assertSkipped(says: RegExp, ...objects: object[]): Promise<void> {
   const { code, names, printed } = await converted(objects);
   assert.deepEqual([code, names], [1, []], printed);
   assert.match(printed, says);
@@ -60,7 +60,11 @@ for (const [condition, isAllowed] of [
   test(`the condition ${JSON.stringify(condition)} ${isAllowed ? 'allows' : 'excludes'} shop`, async () => {
     if (isAllowed) await assertConverts(limitedTo(condition), APP);
     else
-      await assertLeft(/conditions of the .* exclude/, limitedTo(condition), exported(APP, READY));
+      await assertSkipped(
+        /conditions of the .* exclude/,
+        limitedTo(condition),
+        exported(APP, READY),
+      );
     await assertConverts(limitedTo(condition, { namespaces: ['shop'] }), APP);
   });
 }
@@ -69,18 +73,18 @@ test("the conditions of an item's own store count too", async () => {
   const sourceRef = { storeRef: { kind: 'ClusterSecretStore', name: 'pay' } };
   const object = externalSecret({ dataFrom: [{ extract: { key: 'a' }, sourceRef }] });
   const pay = { ...limitedTo({ namespaces: ['pay'] }), metadata: { name: 'pay' } };
-  await assertLeft(/ClusterSecretStore pay exclude/, store(), pay, object);
+  await assertSkipped(/ClusterSecretStore pay exclude/, store(), pay, object);
 });
 
 test('an expression that would backtrack for years is decided', async () => {
   const object = externalSecret(APP.spec, { namespace: `${'a'.repeat(62)}b` });
-  await assertLeft(/exclude/, limitedTo({ namespaceRegexes: ['^(a+)+$'] }), object);
+  await assertSkipped(/exclude/, limitedTo({ namespaceRegexes: ['^(a+)+$'] }), object);
 });
 
 test("an expression that Go may read differently is decided by the object's status", async () => {
   for (const source of ['(?<!x)shop', '^\\p{Ll}+$', '[[:alpha:]]', '(?i)SHOP', '[^]', '(s)\\1?']) {
     const limited = limitedTo({ namespaceRegexes: [source] });
-    await assertLeft(/can't be checked.*\n.*kubectl get external-secrets,/, limited, APP);
+    await assertSkipped(/can't be checked.*\n.*kubectl get external-secrets,/, limited, APP);
     await assertConverts(limited, exported(APP, READY));
   }
 });
@@ -92,12 +96,12 @@ test("a selector asks for the Namespace, and the cluster's copy of that decides"
   ]) {
     const objects = [limitedTo({ namespaceSelector }), APP];
     const [inside, outside] = [namespace({ team: 'pay' }), namespace({ team: 'web' })];
-    await assertLeft(/`kubectl get namespaces -o yaml`/, ...objects);
+    await assertSkipped(/`kubectl get namespaces -o yaml`/, ...objects);
     await assertConverts(...objects, inside);
-    await assertLeft(/exclude/, ...objects, outside);
-    await assertLeft(/several versions/, ...objects, inside, outside);
+    await assertSkipped(/exclude/, ...objects, outside);
+    await assertSkipped(/several versions/, ...objects, inside, outside);
     await assertConverts(...objects, outside, exported(inside));
-    await assertLeft(/exclude/, ...objects, exported(outside), inside);
+    await assertSkipped(/exclude/, ...objects, exported(outside), inside);
   }
 });
 
@@ -111,7 +115,7 @@ test('a file that has only a Namespace is read', async () => {
 });
 
 test('a store of a controller class needs the status of the object', async () => {
-  await assertLeft(/controller class.*\n.*kubectl get/, storeWith({ controller: 'dev' }), APP);
+  await assertSkipped(/controller class.*\n.*kubectl get/, storeWith({ controller: 'dev' }), APP);
   await assertConverts(storeWith({ controller: 'dev' }), exported(APP, READY));
   await assertConverts(storeWith({ controller: 'default' }), APP);
 });
@@ -124,13 +128,13 @@ test("a SecretStore has no conditions, and can't use another namespace's login",
     const metadata = { name: 'vault', namespace: 'shop' };
     return { ...store(), kind: 'SecretStore', metadata, spec: { ...spec, conditions: [{}] } };
   };
-  await assertLeft(/login names another namespace/, loginOf('pay'), object);
+  await assertSkipped(/login names another namespace/, loginOf('pay'), object);
   await assertConverts(loginOf('shop'), object);
 });
 
 test('a store that is not ready serves nothing until it is repaired', async () => {
   const object = exported(APP, READY);
-  await assertLeft(
+  await assertSkipped(
     /ClusterSecretStore vault, which is not ready/,
     store(),
     exported(store(), FAILING),
@@ -155,8 +159,8 @@ for (const [what, object, status, says] of [
   ['VSO served with another spec', STATIC, { lastGeneration: 1 }, /this spec/],
   ['VSO calls Ready while it fails', STATIC, { ...SYNCED, conditions: VSO_FAILING }, /fails/],
 ] as const) {
-  test(`an object that ${what} is left until it is served`, async () => {
-    await assertLeft(says, store(), exported(object, status));
+  test(`an object that ${what} is skipped until it is served`, async () => {
+    await assertSkipped(says, store(), exported(object, status));
     const printed = await assertConverts(
       store(),
       exported(object, object === APP ? READY : SYNCED),
@@ -166,7 +170,7 @@ for (const [what, object, status, says] of [
 }
 
 test("a copy from Git doesn't get past the status of the cluster's object", async () => {
-  await assertLeft(/fails/, store(), APP, exported(APP, FAILING));
+  await assertSkipped(/fails/, store(), APP, exported(APP, FAILING));
 });
 
 test('the report says once that objects from Git do not show what Vault allowed', async () => {
@@ -186,7 +190,7 @@ for (const allowedNamespaces of [undefined, ['pay'], ['*', 'pay']]) {
       ['VaultAuthGlobal', own, using('app')],
     ] as const) {
       const says = new RegExp(`${kind} vso/a, whose allowedNamespaces lack shop`);
-      await assertLeft(says, inVso(kind, 'a', { allowedNamespaces }), ...others);
+      await assertSkipped(says, inVso(kind, 'a', { allowedNamespaces }), ...others);
       for (const wider of [['*'], ['pay', 'shop']])
         await assertConverts(inVso(kind, 'a', { allowedNamespaces: wider }), ...others);
     }
@@ -205,13 +209,13 @@ test('the VaultAuth default is shared only as far as the input shows', async () 
   const auth = (spec: object) => inVso('VaultAuth', 'default', spec);
   const open = auth({ allowedNamespaces: ['*'] });
   await assertConverts(open, STATIC);
-  await assertLeft(/lack shop/, auth({ allowedNamespaces: ['pay'] }), STATIC);
+  await assertSkipped(/lack shop/, auth({ allowedNamespaces: ['pay'] }), STATIC);
   for (const [object, ...auths] of [
     [STATIC, auth({})],
     [STATIC, open, ofVso('VaultAuth', {}, { name: 'default' })],
     [using('default'), open],
   ] as const) {
-    await assertLeft(/only its status.*\n.*kubectl get vaultstaticsecrets,/, ...auths, object);
+    await assertSkipped(/only its status.*\n.*kubectl get vaultstaticsecrets,/, ...auths, object);
     await assertConverts(...auths, exported(object, SYNCED));
   }
 });
@@ -234,17 +238,17 @@ test('a VaultAuthGlobal supplies the connection and the Vault namespace that the
   ] as const)
     assert.match(await assertConverts(...given, auth(spec)), new RegExp(`//far#${expected}\\.`));
 
-  await assertLeft(/neither a name nor allowDefault/, ...given, auth({}, {}));
+  await assertSkipped(/neither a name nor allowDefault/, ...given, auth({}, {}));
   const second = ofVso('VaultAuthGlobal', {}, { name: 'default', namespace: 'pay' });
-  await assertLeft(/add the operator's namespace/, ...given, second, auth({}));
+  await assertSkipped(/add the operator's namespace/, ...given, second, auth({}));
   await assertConverts(...given, second, auth({}, { allowDefault: true, namespace: 'vso' }));
 });
 
 test("another namespace's SecretTransformation can be used while it is valid", async () => {
   const object = staticSecret({ transformationRefs: [{ name: 'a', namespace: 'vso' }] });
   const shared = inVso('SecretTransformation', 'a', {});
-  await assertLeft(/`kubectl get secrettransformations -A -o yaml`/, object);
-  await assertLeft(/not ready/, object, exported(shared, { valid: false }));
+  await assertSkipped(/`kubectl get secrettransformations -A -o yaml`/, object);
+  await assertSkipped(/not ready/, object, exported(shared, { valid: false }));
   await assertConverts(object, exported(shared, { valid: true }));
 });
 
@@ -268,7 +272,7 @@ for (const [path, key] of [
       [store({ path: undefined, version: 'v1' }), reading(`${path}/${key}`)],
       [staticSecret({}, { type: 'kv-v1', mount: path, path: key })],
     ]) {
-      await assertLeft(
+      await assertSkipped(
         new RegExp(`lease.*\n.*vault-as-secret.*engines: { ${path}: 1 }`),
         ...objects,
       );
@@ -282,5 +286,5 @@ test("ordinary paths of KV version 1 convert, and Vault's own don't", async () =
   const v1 = store({ path: undefined, version: 'v1' });
   for (const key of ['legacy/database/app', 'kv/creds/app', 'secret/token/app'])
     await assertConverts(v1, reading(key));
-  await assertLeft(/It reads auth\/approle/, v1, reading('auth/approle/role/a/role-id'));
+  await assertSkipped(/It reads auth\/approle/, v1, reading('auth/approle/role/a/role-id'));
 });

@@ -14,7 +14,7 @@ async function filesFor(...objects: object[]) {
   return (path: string) => parse(readFileSync(`${outputDir}/${path}`, 'utf8'));
 }
 
-test("only converted objects are listed, even if one that is left has the name of another's Secret", async () => {
+test("only converted objects are listed, even if one that is skipped has the name of another's Secret", async () => {
   const ownerReferences = [{ kind: 'ClusterExternalSecret', name: 'mail' }];
   const read = await filesFor(
     externalSecret({ ...spec, target: { name: 'db' } }, { name: 'first' }),

@@ -11,10 +11,10 @@ for (const [what, other] of [
   ['an ExternalSecret that merges', merging({ name: 'app' }, { name: 'more' })],
   ['a lease', ofVso('VaultDynamicSecret', { destination: { name: 'app' } }, { name: 'more' })],
 ] as const) {
-  test(`an object is left if ${what} writes its Secret too`, async () => {
+  test(`an object is skipped if ${what} writes its Secret too`, async () => {
     const { code, names, printed } = await converted([store(), externalSecret(DB), other]);
     assert.deepEqual([code, names], [1, []]);
-    assert.match(printed, /shares the Secret app with an object that is left/);
+    assert.match(printed, /shares the Secret app with an object that is skipped/);
   });
 }
 

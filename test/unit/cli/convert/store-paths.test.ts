@@ -16,7 +16,7 @@ for (const [path, version, key, property] of [
   [undefined, 'v1', 'secret/data/apps/shop/db', 'data.password'],
   ['secret/data/apps', 'v2', 'db', 'password'],
 ] as const) {
-  test(`${key}#${property} in a ${version} store with the path ${path} is left`, async () => {
+  test(`${key}#${property} in a ${version} store with the path ${path} is skipped`, async () => {
     const { code, names, printed } = await convertedWith({ path, version }, key, property);
     assert.deepEqual([code, names], [1, []]);
     assert.match(printed, /give the store only the mount/);

@@ -110,7 +110,7 @@ test('each copy of a store is compared once, however many objects use the store'
   assert.equal(reads, COPIES);
 });
 
-test('a grant is also listed if the object that takes more of its secret is left', async () => {
+test('a grant is also listed if the object that takes more of its secret is skipped', async () => {
   const taking = (property: string, key = 'db') => ({
     data: [{ secretKey: 'a', remoteRef: { key, property } }],
   });

@@ -45,7 +45,7 @@ test('the leader reports the stale secret of a sidecar that it can reach, and no
   const rig = new FreshnessRig([1, 2].map((number) => aSidecarPod(number).withVaultRole('web')));
   rig.answer = (ip) => (ip.endsWith('.1') ? saying('denied', 'db') : undefined);
   rig.leads();
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.match(rig.events().join('\n'), /^web-1 Warning VaultSecretStale db.*$/);
   assert.equal(rig.monitor.findings()?.unchecked, 0);
 });

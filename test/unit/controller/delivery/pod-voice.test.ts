@@ -9,7 +9,7 @@ import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/kube/events/events-ap
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
 import {
   encodeAnswer,
-  LARGEST_ANSWER_BYTES,
+  MAX_ANSWER_BYTES,
   withReason,
 } from '../../../../src/shared/wire/push-answer.ts';
 import { describeProblem } from '../../../../src/shared/wire/secret-problem.ts';
@@ -75,7 +75,7 @@ test('any number of mistakes with long names fits into an answer and an Event, w
         ...withReason(error.diagnosis),
       });
       for (const sent of [answer, encodeFailure(error)])
-        assert.ok(Buffer.byteLength(sent) <= LARGEST_ANSWER_BYTES);
+        assert.ok(Buffer.byteLength(sent) <= MAX_ANSWER_BYTES);
       const warning = warningFor(encodeFailure(error), NAMESPACE_POD);
       assert.ok(warning.length <= MAX_MESSAGE_LENGTH && !/[…“]/.test(warning), warning);
     }),

@@ -39,39 +39,39 @@ function contactWith(...others: Peer[]) {
   const peers = () => ({ self: SELF, others });
   const onPodChange = (version: string) => changes.push(version);
   const contact = new PeerContact({ clock, greet, port: 45_680, peers, onPodChange });
-  const passes = (seconds: number) => {
+  const advanceSeconds = (seconds: number) => {
     for (let n = 0; n < seconds; n += 1) {
       contact.check();
       clock.advance(1_000);
     }
     return contact.unfitness()?.detail;
   };
-  return { clock, contact, hello, changes, passes, open: () => open };
+  return { clock, contact, hello, changes, advanceSeconds, open: () => open };
 }
 
 test('S48 only the silence of a ready controller on another node makes a controller unfit', () => {
-  assert.equal(contactWith().passes(60), undefined);
-  assert.equal(contactWith({ ...OTHER, isUnready: true }).passes(60), undefined);
-  assert.equal(contactWith({ ...OTHER, nodeName: 'one' }).passes(60), undefined);
-  assert.equal(contactWith(OTHER).passes(60), 'no answer from 10.0.0.2:45680');
+  assert.equal(contactWith().advanceSeconds(60), undefined);
+  assert.equal(contactWith({ ...OTHER, isUnready: true }).advanceSeconds(60), undefined);
+  assert.equal(contactWith({ ...OTHER, nodeName: 'one' }).advanceSeconds(60), undefined);
+  assert.equal(contactWith(OTHER).advanceSeconds(60), 'no answer from 10.0.0.2:45680');
 });
 
 test('S48 a controller is unfit after three rounds without an answer, however late it began to ask', () => {
-  const { clock, contact, hello, passes, open } = contactWith(OTHER);
+  const { clock, contact, hello, advanceSeconds, open } = contactWith(OTHER);
   clock.advance(60_000);
-  assert.equal(passes(4), undefined);
-  assert.notEqual(passes(2), undefined);
+  assert.equal(advanceSeconds(4), undefined);
+  assert.notEqual(advanceSeconds(2), undefined);
   hello.line = encodeHello('b_1');
-  assert.deepEqual([passes(2), open()], [undefined, 1]);
+  assert.deepEqual([advanceSeconds(2), open()], [undefined, 1]);
   contact[Symbol.dispose]();
   assert.equal(open(), 0);
 });
 
 test('S48 only a version that a peer has just seen is compared, because etcd may have been restored', () => {
-  const { hello, changes, passes } = contactWith(OTHER);
+  const { hello, changes, advanceSeconds } = contactWith(OTHER);
   for (const version of ['900', '900', '12', '12', '13']) {
     hello.line = encodeHello('b_1', version);
-    passes(4);
+    advanceSeconds(4);
   }
   assert.deepEqual(changes, ['12', '13']);
 });

@@ -21,7 +21,7 @@ async function leading(pods: readonly PodBuilder[], seconds: number, answer?: st
   const rig = new FreshnessRig(pods);
   if (answer !== undefined) rig.answer = () => answer;
   const term = rig.leads();
-  await rig.passes(seconds);
+  await rig.advanceSeconds(seconds);
   return { rig, term };
 }
 
@@ -42,17 +42,17 @@ test('a problem gets one Event, a log line and a sample, and its end gets an Eve
     'unchecked 0',
   ]);
   rig.answer = () => '{}';
-  await rig.passes(35);
+  await rig.advanceSeconds(35);
   assert.match(rig.events().join('\n'), /^web-0 Normal VaultSecretCurrent .*$/);
   assert.deepEqual(await rig.samples(), ['unchecked 0']);
-  await rig.passes(3_600);
+  await rig.advanceSeconds(3_600);
   assert.deepEqual(rig.events(), []);
 });
 
 test('an Event is repeated before Kubernetes deletes it, unless it is a notice', async () => {
   const { rig } = await leading([WEB, aSidecarPod(1)], 0);
   rig.answer = (ip) => (ip === ipOf(0) ? DENIED : saying('variable-outdated', 'KEY'));
-  await rig.passes(3_500);
+  await rig.advanceSeconds(3_500);
   assert.deepEqual(
     rig.notices.map(({ pod }) => pod.name),
     ['web-0', 'web-1', 'web-0'],
@@ -66,7 +66,7 @@ test('an Event is repeated before Kubernetes deletes it, unless it is a notice',
 test('another secret with the same problem gets a new Event', async () => {
   const { rig } = await leading([WEB], 5, DENIED);
   rig.answer = () => saying('denied', 'db.json', 'tls.key');
-  await rig.passes(35);
+  await rig.advanceSeconds(35);
   assert.match(rig.events().join('\n'), /^.* db\.json: .*\n.* db\.json, tls\.key: .*$/);
 });
 
@@ -74,7 +74,7 @@ test('550 sidecars are covered within a minute without any signal', async () => 
   for (const number of [0, 300, 549]) {
     const { rig } = await leading(sidecarPods(550), 100);
     rig.answer = (ip) => (ip === ipOf(number) ? DENIED : '{}');
-    await rig.passes(60);
+    await rig.advanceSeconds(60);
     assert.equal(rig.events().length, 1);
   }
 });
@@ -85,7 +85,7 @@ const LAST = aSidecarPod(9_999);
 test('10,000 healthy sidecars are polled in turn, 10 a second', async () => {
   const { rig } = await leading(MANY, 1_000);
   assert.deepEqual([rig.questions.length, new Set(rig.questions).size], [10_000, 10_000]);
-  await rig.passes(100);
+  await rig.advanceSeconds(100);
   assert.deepEqual([rig.questions.length, rig.notices], [11_000, []]);
 });
 
@@ -103,13 +103,13 @@ for (const [signal, send] of Object.entries<(rig: FreshnessRig) => void>({
     const { rig } = await leading(MANY, 10);
     rig.answer = (ip) => (ip === ipOf(9_999) ? saying('revoked', 'DB_PASSWORD') : '{}');
     send(rig);
-    await rig.passes(2);
+    await rig.advanceSeconds(2);
     assert.match(
       rig.events().join(),
       messageFor('VaultSecretStale', 'revoked', /^web-9999 Warning VaultSecretStale DB_PASSWORD: /),
     );
     rig.answer = () => '{}';
-    await rig.passes(35);
+    await rig.advanceSeconds(35);
     assert.match(rig.events().join(), /^web-9999 Normal/);
   });
 }
@@ -122,12 +122,12 @@ test(
     const { rig } = await leading([...MANY, other], 0);
     rig.answer = (ip) => saying(ip === ipOf(10_000) ? 'expired' : 'vault-unavailable', 'db.json');
     for (const pod of MANY) rig.warns(pod);
-    await rig.passes(100);
+    await rig.advanceSeconds(100);
     assert.ok(rig.questions.length <= 100 * 50 && rig.notices.length <= 100 * 5);
     rig.warns(other);
-    await rig.passes(2);
+    await rig.advanceSeconds(2);
     assert.ok(rig.notices.some(({ pod }) => pod.namespace === 'billing'));
-    await rig.passes(1_950);
+    await rig.advanceSeconds(1_950);
     assert.equal(new Set(rig.notices.map(({ pod }) => pod.uid)).size, 10_001);
     assert.equal(rig.log.lines.length, 10_001);
   },
@@ -136,7 +136,7 @@ test(
 test('a problem that is over before its turn gets no Event at all', async () => {
   const { rig } = await leading(sidecarPods(1_000), 100, DENIED);
   rig.answer = () => '{}';
-  await rig.passes(600);
+  await rig.advanceSeconds(600);
   const { Warning = [], Normal = [] } = Object.groupBy(rig.notices, ({ reason }) =>
     eventType(reason),
   );
@@ -151,11 +151,11 @@ test('a problem stays while its sidecar is silent or restarts', async () => {
   const { rig } = await leading([WEB], 5, DENIED);
   const sample = 'with_stale_secrets{reason="denied",impact="at-risk"} 1';
   rig.answer = () => undefined;
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.deepEqual(await rig.samples(), [sample, 'unchecked 1']);
   rig.answer = () => '{}';
   rig.sees(WEB.withInitRestarted());
-  await rig.passes(120);
+  await rig.advanceSeconds(120);
   assert.deepEqual([(await rig.samples())[0], rig.events().length], [sample, 1]);
 });
 
@@ -168,7 +168,7 @@ for (const [how, end] of Object.entries<(rig: FreshnessRig) => void>({
   test(`a pod that ${how} leaves no sample, and is no longer polled`, async () => {
     const { rig } = await leading([WEB], 5, DENIED);
     end(rig);
-    await rig.passes(3_600);
+    await rig.advanceSeconds(3_600);
     assert.deepEqual(await rig.samples(), ['unchecked 0']);
     assert.deepEqual([rig.questions.length, rig.events().length], [1, 1]);
   });
@@ -177,13 +177,13 @@ for (const [how, end] of Object.entries<(rig: FreshnessRig) => void>({
 test('only the leader asks, writes and has samples, and its successor writes the same Event', async () => {
   const standby = new FreshnessRig([WEB]);
   standby.answer = () => DENIED;
-  await standby.passes(100);
+  await standby.advanceSeconds(100);
   assert.deepEqual([standby.questions, await standby.samples()], [[], []]);
   const { rig, term } = await leading([WEB], 5, DENIED);
   term.abort();
   assert.deepEqual([rig.clock.nextWake(), await rig.samples()], [undefined, []]);
   standby.leads();
-  await standby.passes(2);
+  await standby.advanceSeconds(2);
   assert.ok(rig.notices[0]?.sharedId);
   assert.deepEqual(standby.notices, rig.notices);
 });
@@ -204,7 +204,7 @@ test('a pod without a sidecar gets an Event at its start about an expiring secre
     [700, 'expires', 'reason="secret-not-renewed",impact="at-risk"'],
     [250, 'expired', 'reason="secret-not-renewed",impact="broken"'],
   ] as const) {
-    await rig.passes(seconds);
+    await rig.advanceSeconds(seconds);
     assert.match(rig.events().join('\n'), words(verb));
     assert.equal((await rig.samples())[0], `with_stale_secrets{${labels}} 1`);
   }
@@ -216,10 +216,10 @@ test('the leader wakes up every second only while there are sidecars to poll', a
   assert.equal(msAsleep(), 15_000);
   rig.sees(WEB);
   assert.notEqual(rig.monitor.findings()?.checkedAt, undefined);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.deepEqual([rig.questions, msAsleep()], [[ipOf(0)], 1_000]);
   rig.lists([]);
-  await rig.passes(14);
+  await rig.advanceSeconds(14);
   assert.equal(msAsleep(), 15_000);
 });
 
@@ -230,7 +230,7 @@ test('a pod with nothing that expires is evaluated only once', async (context) =
   rig.leads();
   // Each evaluation reads the time of day.
   const { mock } = context.mock.method(rig.clock, 'wallClock');
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.equal(mock.callCount(), 0);
 });
 
@@ -248,12 +248,12 @@ test('the status says what the first round has not covered yet, and what cannot 
   const answers = ['{"secretMs":5000}', undefined, '{"tokenMs":1e300,"secretMs":"<b>"}', DENIED];
   rig.answer = (ip) => answers.concat('{}').at([0, 1, 2, 3].map(ipOf).indexOf(ip));
   const shown = () => listRunning(rig.monitor.findings(), true);
-  await rig.passes(20);
+  await rig.advanceSeconds(20);
   assert.deepEqual(shown().survey, {
     checked: null,
     gap: 'Checking the running pods: 300 sidecars to go…',
   });
-  await rig.passes(31);
+  await rig.advanceSeconds(31);
   const { expiring, stale, survey } = shown();
   const reasons = [expiring, stale].map((list) => list.map(({ cause }) => cause.reason));
   assert.deepEqual(reasons, [['secret-renewal-failing'], ['denied']]);
@@ -265,6 +265,6 @@ test('a sidecar that would open a reverse connection for a problem may be silent
   const rig = new FreshnessRig([WEB.withNamespaceRole().connectingTo('kv.home.svc:28200')]);
   rig.answer = () => undefined;
   rig.leads();
-  await rig.passes(10);
+  await rig.advanceSeconds(10);
   assert.deepEqual([rig.questions.length, await rig.samples()], [1, ['unchecked 0']]);
 });

@@ -41,15 +41,15 @@ function cluster() {
 }
 
 test("our sidecars' warnings are passed on, and the Events are searched only once", async () => {
-  const { record, follow, passes, seen, requests } = cluster();
+  const { record, follow, advanceMs, seen, requests } = cluster();
   record('before');
   using _following = follow();
-  await passes(1_000);
+  await advanceMs(1_000);
   record('of-an-app', 'moved');
   record('unhealthy', OURS, 'Unhealthy');
-  await passes(3_600_000);
+  await advanceMs(3_600_000);
   record('later');
-  await passes(1_000);
+  await advanceMs(1_000);
   assert.deepEqual(seen, ['before', 'later']);
   const searches = requests.filter(
     ({ name, query }) => name === 'list events' && query?.['fieldSelector'],
@@ -58,14 +58,14 @@ test("our sidecars' warnings are passed on, and the Events are searched only onc
 });
 
 test('without the right to watch Events, the log says so once, and the right takes effect when it is granted', async () => {
-  const { record, follow, passes, seen, faults, lines, requests } = cluster();
+  const { record, follow, advanceMs, seen, faults, lines, requests } = cluster();
   const grant = faults.order({ fault: refusal(403) });
   record('before');
   using _following = follow();
-  await passes(3_600_000);
+  await advanceMs(3_600_000);
   assert.match(lines.join('\n'), /^warn: the controller may not watch Events[^\n]*$/);
   assert.ok(requests.length < 25);
   grant();
-  await passes(310_000);
+  await advanceMs(310_000);
   assert.deepEqual([seen, lines.slice(1)], [['before'], ['info: can watch Events again']]);
 });

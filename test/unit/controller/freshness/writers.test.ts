@@ -58,7 +58,7 @@ async function leading(): Promise<Rig> {
   const rig = new Rig([writerPod(0)]);
   rig.put();
   rig.leads();
-  await rig.passes(71);
+  await rig.advanceSeconds(71);
   assert.deepEqual(rig.states(), ['ready']);
   return rig;
 }
@@ -67,10 +67,10 @@ test('a writer that a quota keeps out is reported within three minutes, again ev
   const rig = await leading();
   rig.lists([]);
   rig.losesPod({}, QUOTA);
-  await rig.passes(120);
+  await rig.advanceSeconds(120);
   assert.deepEqual([rig.states(), rig.events(), await rig.alarms()], [['starting'], [], []]);
 
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.deepEqual(
     rig.notices.map(({ pod }) => pod),
     [{ kind: 'Deployment', namespace: 'shop', name: 'secrets-writer', uid: 'shop/secrets-writer' }],
@@ -88,12 +88,12 @@ test('a writer that a quota keeps out is reported within three minutes, again ev
     'kubectl -n shop rollout restart deployment secrets-writer',
   ]);
 
-  await rig.passes(31 * 60);
+  await rig.advanceSeconds(31 * 60);
   assert.equal(rig.events().length, 1);
   assert.equal(rig.log.lines.filter((line) => line.startsWith('warn')).length, 1);
 
   rig.put();
-  await rig.passes(61);
+  await rig.advanceSeconds(61);
   assert.match(rig.events().join(), /^secrets-writer Normal VaultSecretCurrent [^,]*$/);
   assert.deepEqual(await rig.alarms(), []);
 });
@@ -101,11 +101,11 @@ test('a writer that a quota keeps out is reported within three minutes, again ev
 test('a writer on a dead node is reported, although its pod is still listed and had named a problem', async () => {
   const rig = await leading();
   rig.answer = () => BAD_ENTRY;
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   rig.answer = () => undefined;
-  await rig.passes(50);
+  await rig.advanceSeconds(50);
   rig.losesPod();
-  await rig.passes(180);
+  await rig.advanceSeconds(180);
   assert.match(
     rig.writerEvents().join(),
     messageFor('VaultSecretStale', 'no-ready-pod', 'describe pods -l ', ' --show-events'),
@@ -116,7 +116,7 @@ test('a writer on a dead node is reported, although its pod is still listed and 
 test('a writer whose pod stays unready is reported if its sidecar names no problem', async () => {
   const rig = await leading();
   rig.losesPod();
-  await rig.passes(180);
+  await rig.advanceSeconds(180);
   assert.deepEqual(rig.states(), ['missing']);
 });
 
@@ -124,7 +124,7 @@ test('a writer that is scaled to zero is reported at once', async () => {
   const rig = new Rig([]);
   rig.put({ replicas: 0, status: {} });
   rig.leads();
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.match(
     rig.events().join(),
     /kubectl -n shop scale deployment secrets-writer --replicas=1$/,
@@ -135,9 +135,9 @@ test('a writer that is away for less than two minutes is not reported, however o
   const rig = await leading();
   for (let round = 0; round < 10; round += 1) {
     rig.losesPod();
-    await rig.passes(119);
+    await rig.advanceSeconds(119);
     rig.put();
-    await rig.passes(67);
+    await rig.advanceSeconds(67);
   }
   assert.deepEqual(rig.events(), []);
 });
@@ -146,15 +146,15 @@ test('an uninstalled release is not reported, and its alert ends', async () => {
   const rig = await leading();
   rig.losesPod();
   rig.losesPod({ release: 'slow' });
-  await rig.passes(190);
+  await rig.advanceSeconds(190);
   assert.equal(rig.events().length, 2);
   rig.kube.server.remove(KINDS.deployments, 'shop', 'secrets-writer');
   const slow = aWriter({ release: 'slow', replicas: 0, status: {} });
   const metadata = { ...slow.metadata, deletionTimestamp: timeText(rig.clock.wallClock()) };
   rig.kube.server.put(KINDS.deployments, { ...slow, metadata });
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.deepEqual([rig.states(), await rig.alarms()], [[], []]);
-  await rig.passes(3_600);
+  await rig.advanceSeconds(3_600);
   assert.deepEqual(rig.events(), []);
 });
 
@@ -166,15 +166,15 @@ for (const [where, pods] of [
     const rig = new Rig([...sidecarPods(500), ...pods]);
     rig.answer = (ip) => (ip === ipOf(5_000) ? undefined : '{}');
     rig.losesPod();
-    await rig.passes(120);
+    await rig.advanceSeconds(120);
     assert.deepEqual(rig.kube.requests, []);
     const term = rig.leads();
-    await rig.passes(11);
+    await rig.advanceSeconds(11);
     assert.deepEqual([await rig.alarms(), rig.events().length], [MISSING, 1]);
 
     term.abort();
     rig.kube.requests.length = 0;
-    await rig.passes(3_600);
+    await rig.advanceSeconds(3_600);
     assert.deepEqual([await rig.alarms(), rig.events(), rig.kube.requests], [[], [], []]);
   });
 }
@@ -183,9 +183,9 @@ test('a writer that is unready because of an entry is not missing, even to a new
   const rig = new Rig([writerPod(0), writerPod(1)]);
   rig.answer = () => BAD_ENTRY;
   rig.losesPod();
-  await rig.passes(600);
+  await rig.advanceSeconds(600);
   rig.leads();
-  await rig.passes(600);
+  await rig.advanceSeconds(600);
   assert.deepEqual([rig.writerEvents(), await rig.alarms()], [[], []]);
   const [{ state, release, problems } = assert.fail()] = rig.writers().deployments;
   assert.deepEqual(
@@ -202,11 +202,11 @@ test('a writer that comes back with a bad entry is no longer missing, and is not
   const rig = new Rig([]);
   rig.losesPod();
   rig.leads();
-  await rig.passes(140);
+  await rig.advanceSeconds(140);
   assert.equal(rig.events().length, 1);
   rig.answer = () => BAD_ENTRY;
   rig.sees(writerPod(0));
-  await rig.passes(61);
+  await rig.advanceSeconds(61);
   assert.deepEqual([rig.states(), rig.writerEvents()], [['failing'], []]);
 });
 
@@ -217,7 +217,7 @@ test('of two writers in one release, each is judged by its own pods', async () =
   rig.losesPod({ name: 'secrets-b-writer' });
   rig.losesPod({ name: 'secrets-a-writer', namespace: 'billing' });
   rig.leads();
-  await rig.passes(180);
+  await rig.advanceSeconds(180);
   const listed = (filter: string) =>
     rig.writers(filter).deployments.map(({ name, state }) => `${name} ${state}`);
   assert.deepEqual(listed('namespace:shop'), [
@@ -240,7 +240,7 @@ for (const [annotated, release] of [
     const metadata = { ...writer.metadata, labels, annotations };
     rig.kube.server.put(KINDS.deployments, { ...writer, metadata });
     rig.leads();
-    await rig.passes(180);
+    await rig.advanceSeconds(180);
     assert.match(rig.events().join(), new RegExp(` ${release} .*/instance=app-tls --show-events$`));
   });
 }
@@ -248,7 +248,7 @@ for (const [annotated, release] of [
 test('a ready writer whose sidecar is out of reach gets no check mark, and no alarm', async () => {
   const rig = await leading();
   rig.answer = () => undefined;
-  await rig.passes(600);
+  await rig.advanceSeconds(600);
   assert.deepEqual([rig.states(), rig.events()], [['unchecked'], []]);
 });
 
@@ -267,7 +267,7 @@ for (const watched of [
     app.metadata.labels['app.kubernetes.io/name'] = 'web';
     for (const one of [foreign, app]) rig.kube.server.put(KINDS.deployments, one);
     rig.leads();
-    await rig.passes(200);
+    await rig.advanceSeconds(200);
     assert.deepEqual([rig.writers().count, rig.events()], [1, []]);
     assert.deepEqual(rig.kube.pauses('list deployments'), [10_000, 60_000, 60_000, 60_000]);
     assert.equal(rig.kube.requests[0]?.path.includes('/namespaces/shop/'), watched.kind === 'one');
@@ -277,27 +277,27 @@ for (const watched of [
 test('without the right to list Deployments, only the status and one line of the log say so', async () => {
   const rig = await leading();
   rig.losesPod();
-  await rig.passes(180);
+  await rig.advanceSeconds(180);
   rig.events();
   rig.log.lines.length = 0;
   const grant = rig.kube.faults.order({ fault: refusal(403) });
-  await rig.passes(3_600);
+  await rig.advanceSeconds(3_600);
   assert.deepEqual([rig.events(), await rig.alarms()], [[], []]);
   assert.match(rig.log.lines.join('\n'), /^info: cannot list Deployments.*$/);
   assert.match(rig.printed(), /^✓ .*could not be checked.*right to list Deployments/s);
   grant();
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.deepEqual([rig.states(), rig.writers().gap], [['missing'], null]);
 });
 
 test('an outage of the API server neither ends an alert nor starts one', async () => {
   const rig = await leading();
   rig.losesPod();
-  await rig.passes(120);
+  await rig.advanceSeconds(120);
   rig.losesPod({ release: 'starting' });
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   rig.kube.faults.order({ fault: refusal(503) });
-  await rig.passes(600);
+  await rig.advanceSeconds(600);
   assert.deepEqual(await rig.alarms(), MISSING);
   assert.match(rig.writers().gap ?? '', /could not be checked: 503/);
 });
@@ -308,7 +308,7 @@ test("a tenant's many writers with long texts do not hide other tenants' writers
     rig.losesPod({ namespace: 'greedy', release: `r${number}` }, '\u001b'.repeat(10_000));
   rig.losesPod();
   rig.leads();
-  await rig.passes(135);
+  await rig.advanceSeconds(135);
   const { count, missing, deployments, gap } = rig.writers();
   assert.deepEqual([count, missing, deployments.length], [101, 101, 50]);
   assert.match(gap ?? '', /^30 writers could not be checked/);
@@ -325,11 +325,11 @@ test("a writer's list of Secrets reaches rollouts twice a minute, however many s
   const rig = new Rig([...sidecarPods(2_000), { ...writer, status }]);
   rig.answer = () => JSON.stringify({ secrets: [['shop/db', 1, 0], ['shop/odd', -1], 7] });
   rig.leads();
-  await rig.passes(70);
+  await rig.advanceSeconds(70);
   assert.deepEqual(rig.reports, Array(3).fill('shop/default shop/db'));
 
   const annotations = { ...writer.metadata.annotations, 'pod.boostport.com/vault-refresh-at': '1' };
   rig.sees({ ...writer, status, metadata: { ...writer.metadata, annotations } });
-  await rig.passes(7);
+  await rig.advanceSeconds(7);
   assert.equal(rig.reports.length, 4, 'and soon after a request to refresh');
 });

@@ -5,44 +5,44 @@ import { API, aRunningWorkload } from '../../../support/rollouts/rollout-world.t
 
 /** A rollout whose old pods are gone and whose new pods are ready, except for the last one, which does not exist yet. */
 async function beforeLastPod(kind: string, replicas: number) {
-  const { world, web, kv, passes } = await aRunningWorkload({ kind, replicas }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ kind, replicas }, 5);
   const old = new Set(web.pods);
   kv.put(API, 'second');
   do {
     web.isOverQuota = web.pods.filter((pod) => !old.has(pod)).length === replicas - 1;
-    await passes(1);
+    await advanceSeconds(1);
   } while (!web.isOverQuota || world.patches.length === 0);
   web.pods = web.pods.filter((pod) => !old.has(pod));
-  await passes(30);
+  await advanceSeconds(30);
   const completions = () => world.notices.filter(({ reason }) => reason === 'VaultRolloutComplete');
-  return { world, web, kv, passes, completions };
+  return { world, web, kv, advanceSeconds, completions };
 }
 
 for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   for (const replicas of [1, 3]) {
     test(`the rollout of a ${kind} of ${replicas} is complete once, when its last pod is ready`, async () => {
-      const { web, passes, completions } = await beforeLastPod(kind, replicas);
+      const { web, advanceSeconds, completions } = await beforeLastPod(kind, replicas);
       web.isOverQuota = false;
       while (web.serving().length < replicas) {
         assert.equal(completions().length, 0);
-        await passes(1);
+        await advanceSeconds(1);
       }
-      await passes(30);
+      await advanceSeconds(30);
       assert.equal(completions().length, 1);
     });
   }
 }
 
 test('a rollout whose last pod is never created is stuck', async () => {
-  const { world, passes } = await beforeLastPod('StatefulSet', 3);
+  const { world, advanceSeconds } = await beforeLastPod('StatefulSet', 3);
   assert.deepEqual(world.conditions(), ['rolling rolling']);
-  await passes(600);
+  await advanceSeconds(600);
   assert.deepEqual(world.conditions(), ['stuck no-new-pod']);
 });
 
 test('a rollout is complete when the workload is scaled down to the new pods that it has', async () => {
-  const { web, passes, completions } = await beforeLastPod('StatefulSet', 3);
+  const { web, advanceSeconds, completions } = await beforeLastPod('StatefulSet', 3);
   web.spec = { ...web.spec, replicas: 2 };
-  await passes(10);
+  await advanceSeconds(10);
   assert.equal(completions().length, 1);
 });

@@ -20,9 +20,9 @@ for (const [value, what] of [
   ['unusable', 'the init container'],
 ] as const) {
   test(`a value that makes ${what} fail leaves all pods serving, and the next one repairs it`, async () => {
-    const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+    const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
     kv.put(API, value);
-    await passes(900);
+    await advanceSeconds(900);
     assert.deepEqual([web.serving(), world.patches.length], [three('first'), 1]);
     assert.match(
       world.events().slice(1).join('\n'),
@@ -30,102 +30,102 @@ for (const [value, what] of [
     );
     assert.equal((await world.samples()).at(-1), 'rollout_workloads{state="stuck"} 1');
     kv.put(API, 'good');
-    await passes(40);
+    await advanceSeconds(40);
     assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
   });
 }
 
 test('a takeover at any moment repeats no rollout and forgets none', async () => {
   for (let second = 0; second < 70; second += 1) {
-    const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+    const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
     world.clock.callAt(world.clock.now() + second * 1_000 + 1, () => world.newLeader());
     kv.put(API, 'bad');
-    await passes(30);
+    await advanceSeconds(30);
     kv.put(API, 'good');
-    await passes(60);
+    await advanceSeconds(60);
     assert.deepEqual([web.serving(), world.patches.length], [three('good'), 2], `at ${second} s`);
   }
 });
 
 test('a change while there is no leader is rolled out by the next leader', async () => {
-  const { world, kv, passes } = await aRunningWorkload();
+  const { world, kv, advanceSeconds } = await aRunningWorkload();
   world.killLeader();
   kv.put(API);
-  await passes(300);
+  await advanceSeconds(300);
   assert.deepEqual([world.patches, await world.samples()], [[], []]);
   world.newLeader();
-  await passes(1);
+  await advanceSeconds(1);
   assert.equal(world.patches.length, 1);
 });
 
 test('a new leader knows at once that a rollout is stuck, and updates the same Event', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   web.isOverQuota = true;
   kv.put(API);
-  await passes(700);
+  await advanceSeconds(700);
   world.newLeader();
-  await passes(2);
+  await advanceSeconds(2);
   const [, first, second] = world.notices;
   assert.match(first?.message ?? '', messageFor('VaultRolloutStuck', 'no-new-pod'));
   assert.deepEqual(second, first);
 });
 
 test('a leader whose term ends during the dry run does not patch', async () => {
-  const { world, kv, passes } = await aRunningWorkload();
+  const { world, kv, advanceSeconds } = await aRunningWorkload();
   world.intercept = ({ method }) => method === 'PATCH' && world.expireTerm();
   kv.put(API);
-  await passes(100);
+  await advanceSeconds(100);
   assert.deepEqual(world.patches, []);
 });
 
 test('a pod that was deleted while the watch was broken is forgotten', async () => {
-  const { world, passes } = await aRunningWorkload();
+  const { world, advanceSeconds } = await aRunningWorkload();
   world.workloads.pop();
   world.relist();
-  await passes(1);
+  await advanceSeconds(1);
   assert.deepEqual(world.conditions(), []);
 });
 
 test('a workload that is deleted and created again gets its warning again', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   web.isOverQuota = true;
   kv.put(API);
-  await passes(700);
+  await advanceSeconds(700);
   world.workloads.pop();
   world.relist();
-  await passes(120);
+  await advanceSeconds(120);
   world.events();
   world.workloads.push(web);
   world.relist();
-  await passes(700);
+  await advanceSeconds(700);
   assert.match(world.events().join(), /VaultRolloutStuck/);
 });
 
 test('an Event says which pod of a StatefulSet to delete', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ kind: 'StatefulSet' }, 5);
   kv.put(API, 'bad');
-  await passes(30);
+  await advanceSeconds(30);
   kv.put(API, 'good');
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(world.events().at(-1) ?? '', /Stuck .* kubectl delete pod web-4 -n shop$/);
   web.pods = web.pods.filter(({ name }) => name !== 'web-4');
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual([web.serving(), world.conditions()], [three('good'), ['current']]);
 });
 
 test('the only pod of a workload is stuck although its version is current', async () => {
-  const { world, kv, passes } = await aRunningWorkload({ kind: 'DaemonSet', replicas: 1 });
+  const { world, kv, advanceSeconds } = await aRunningWorkload({ kind: 'DaemonSet', replicas: 1 });
   kv.put(API, 'bad');
-  await passes(2_000);
+  await advanceSeconds(2_000);
   assert.deepEqual(world.conditions(), ['stuck pod-unready']);
 });
 
 test('a pod that fails more than an hour after the rollout does not make the rollout stuck', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   kv.put(API);
-  await passes(3_800);
+  await advanceSeconds(3_800);
   web.addPod().state = 'crashing';
-  await passes(10);
+  await advanceSeconds(10);
   assert.deepEqual(world.conditions(), ['current']);
 });
 
@@ -201,49 +201,49 @@ test('a pod that restarted twice long ago does not make a rollout stuck when it 
 });
 
 test('if the annotation is removed before a pod has failed, it is set again only after ten minutes', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ readyAfterMs: 30_000 }, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ readyAfterMs: 30_000 }, 5);
   kv.put(API);
-  await passes(20);
+  await advanceSeconds(20);
   web.setVersionsAnnotation(undefined);
-  await passes(570);
+  await advanceSeconds(570);
   assert.equal(world.patches.length, 1);
   assert.match(world.events().at(-1) ?? '', /VaultRolloutBlocked /);
   assert.deepEqual(world.conditions(), ['outdated undone']);
-  await passes(30);
+  await advanceSeconds(30);
   assert.equal(world.patches.length, 2);
 });
 
 test('after rollout undo, the next version does not wait', async () => {
-  const { web, kv, passes } = await aRunningWorkload({}, 5);
+  const { web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.put(API, 'bad');
-  await passes(20);
+  await advanceSeconds(20);
   web.setVersionsAnnotation(undefined);
   kv.put(API, 'good');
-  await passes(40);
+  await advanceSeconds(40);
   assert.deepEqual(web.serving(), three('good'));
 });
 
 test('a patch that conflicts with another change is sent again', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   let conflicts = 2;
   world.intercept = ({ query }) => {
     if (query?.['dryRun'] && conflicts-- > 0) web.resourceVersion += 1;
   };
   kv.put(API);
-  await passes(8);
+  await advanceSeconds(8);
   assert.deepEqual([world.patches.length, conflicts], [1, -1]);
   assert.equal(world.events().length, 1);
 });
 
 test('without the guard nothing is patched, and with it the rollout starts', async () => {
-  const { world, kv, passes } = await aRunningWorkload();
+  const { world, kv, advanceSeconds } = await aRunningWorkload();
   world.hasGuard = false;
   kv.put(API);
-  await passes(300);
+  await advanceSeconds(300);
   assert.deepEqual([world.patches, world.conditions()], [[], ['outdated unguarded']]);
   assert.equal(world.events().length, 1);
   world.hasGuard = true;
-  await passes(60);
+  await advanceSeconds(60);
   assert.equal(world.patches.length, 1);
 });
 
@@ -253,12 +253,12 @@ for (const [code, message] of [
   [500, 'failed calling webhook'],
 ] as const) {
   test(`a dry run that fails with ${code} is no proof of the guard`, async () => {
-    const { world, kv, passes } = await aRunningWorkload();
+    const { world, kv, advanceSeconds } = await aRunningWorkload();
     world.intercept = ({ name, query }) => {
       if (query?.['dryRun']) throw refusalError(name, { code, status: { message } });
     };
     kv.put(API);
-    await passes(300);
+    await advanceSeconds(300);
     assert.deepEqual(world.patches, []);
     assert.ok(
       world
@@ -267,7 +267,7 @@ for (const [code, message] of [
         .includes(code === 403 ? WORKLOADS_RBAC_RULE : message),
     );
     world.intercept = () => {};
-    await passes(60);
+    await advanceSeconds(60);
     assert.equal(world.patches.length, 1);
   });
 }

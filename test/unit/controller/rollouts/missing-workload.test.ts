@@ -10,13 +10,13 @@ for (const interval of [60, 900]) {
     const web = Object.assign(world.add(), { hasOrphans: true, isMissing: true });
     for (const restored of [{}, { hasOrphans: false }, { isMissing: false }]) {
       Object.assign(web, restored);
-      await world.passes(240);
+      await world.advanceSeconds(240);
       assert.doesNotMatch(world.conditions().join(), /no-workload/);
     }
-    await world.passes(interval);
+    await world.advanceSeconds(interval);
     assert.deepEqual([world.events(), world.conditions()], [[], ['current']]);
     world.kv.put(API, 'second');
-    await world.passes(interval + 60);
+    await world.advanceSeconds(interval + 60);
     assert.deepEqual(web.serving(), ['second', 'second', 'second']);
   });
 }
@@ -26,13 +26,13 @@ for (const [what, kind, change] of [
   ['a StatefulSet that is deleted without its pods', 'StatefulSet', { hasOrphans: true }],
 ] as const) {
   test(`${what} is reported only after ten minutes, however old the pods are`, async () => {
-    const { world, web, passes } = await aRunningWorkload({ kind, replicas: 1 });
+    const { world, web, advanceSeconds } = await aRunningWorkload({ kind, replicas: 1 });
     world.skippedMs += 3_600_000;
     Object.assign(web, change);
     world.newLeader();
-    await passes(590);
+    await advanceSeconds(590);
     assert.deepEqual(world.events(), []);
-    await passes(320);
+    await advanceSeconds(320);
     assert.match(
       world.events().join(),
       messageFor('VaultSecretNotFollowed', 'no-workload', 'VaultSecretNotFollowed'),

@@ -16,19 +16,19 @@ async function aWorkload(
   prepare?.(world);
   world.secrets.write('shop/db', 'first');
   const web = world.add({ secrets: [], realSecret: 'db', ...spec });
-  await world.passes(100);
-  return { world, web, secrets: world.secrets, passes: world.passes };
+  await world.advanceSeconds(100);
+  return { world, web, secrets: world.secrets, advanceSeconds: world.advanceSeconds };
 }
 
 for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   test(`a ${kind} without our container is rolled once, within a minute of the change`, async () => {
-    const { world, web, secrets, passes } = await aWorkload({ kind });
-    await passes(600);
+    const { world, web, secrets, advanceSeconds } = await aWorkload({ kind });
+    await advanceSeconds(600);
     assert.deepEqual([world.patches, world.events()], [[], []]);
     secrets.write('shop/db', 'second');
-    await passes(40);
+    await advanceSeconds(40);
     assert.equal(world.patches.length, 1);
-    await passes(600);
+    await advanceSeconds(600);
     assert.deepEqual([world.patches.length, web.serving()], [1, ['second', 'second', 'second']]);
     const [started = '', completed = '', ...more] = world.events();
     assert.match(started, messageFor('VaultRolloutStarted', 'real Secret', 'shop/db'));
@@ -38,118 +38,118 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
 }
 
 test('a StatefulSet whose replicas all fail with the old value gets one command for all of them', async () => {
-  const { world, secrets, passes } = await aWorkload({ kind: 'StatefulSet' });
+  const { world, secrets, advanceSeconds } = await aWorkload({ kind: 'StatefulSet' });
   world.kv.revoked.add('first');
   secrets.write('shop/db', 'second');
-  await passes(120);
+  await advanceSeconds(120);
   assert.match(world.events().join(), /kubectl delete pod web-1 web-2 web-3 -n shop/);
 });
 
 test('a pod follows a real Secret and a path in Vault, and each rolls it only when it has changed', async () => {
-  const { world, web, secrets, passes } = await aWorkload({ secrets: [API] });
+  const { world, web, secrets, advanceSeconds } = await aWorkload({ secrets: [API] });
   world.kv.put(API, 'new');
-  await passes(120);
+  await advanceSeconds(120);
   assert.equal(web.serving()[0], 'new,first');
   secrets.write('shop/db', 'second');
-  await passes(120);
+  await advanceSeconds(120);
   assert.deepEqual([world.patches.length, web.serving()[0]], [2, 'new,second']);
 });
 
 test('pods that have waited for the Secret, or are newer than its change, are left alone', async () => {
   const world = new RolloutWorld();
   const web = world.add({ secrets: [], realSecret: 'db' });
-  await world.passes(50);
+  await world.advanceSeconds(50);
   world.secrets.write('shop/db', 'first');
   world.secrets.write('shop/other', 'first');
   world.secrets.write('shop/other', 'second');
-  await world.passes(10);
+  await world.advanceSeconds(10);
   world.add({ name: 'later', secrets: [], realSecret: 'other' });
-  await world.passes(600);
+  await world.advanceSeconds(600);
   assert.deepEqual([world.patches, web.serving().length], [[], 3]);
 });
 
 test('a Secret that is created under running pods rolls them', async () => {
-  const { world, secrets, passes } = await aWorkload();
+  const { world, secrets, advanceSeconds } = await aWorkload();
   secrets.values.clear();
   secrets.write('shop/db', 'second');
-  await passes(40);
+  await advanceSeconds(40);
   assert.equal(world.patches.length, 1);
 });
 
 test('a wrong value stops at the first pod, and a corrected one repairs the workload', async () => {
-  const { world, web, secrets, passes } = await aWorkload();
+  const { world, web, secrets, advanceSeconds } = await aWorkload();
   secrets.write('shop/db', 'bad');
-  await passes(120);
+  await advanceSeconds(120);
   assert.deepEqual(web.serving(), ['first', 'first', 'first']);
   assert.match(
     world.events().join(),
     messageFor('VaultRolloutStuck', 'pod-unready, real Secret', 'shop/db'),
   );
   secrets.write('shop/db', 'good');
-  await passes(120);
+  await advanceSeconds(120);
   assert.deepEqual([web.serving(), world.conditions()], [['good', 'good', 'good'], ['current']]);
 });
 
 test('an undo is told that it restores no Secret', async () => {
-  const { world, web, secrets, passes } = await aWorkload();
+  const { world, web, secrets, advanceSeconds } = await aWorkload();
   secrets.write('shop/db', 'bad');
-  await passes(120);
+  await advanceSeconds(120);
   web.undo();
-  await passes(70);
+  await advanceSeconds(70);
   assert.match(world.events().join(), messageFor('VaultRolloutBlocked', 'secret-undone'));
 });
 
 test('a writer that has lost its Role in one namespace still rolls the others', async () => {
-  const { world, secrets, passes } = await aWorkload({}, (it) => {
+  const { world, secrets, advanceSeconds } = await aWorkload({}, (it) => {
     it.secrets.write('gone/db', 'first');
     it.add({ namespace: 'gone', secrets: [], realSecret: 'db' });
   });
   secrets.withoutRole.add('gone');
   for (const secret of ['gone/db', 'shop/db']) secrets.write(secret, 'second');
-  await passes(40);
+  await advanceSeconds(40);
   assert.deepEqual(world.patches, ['shop/web']);
 });
 
 test('a new leader repeats no rollout, and misses no change', async () => {
-  const { world, web, secrets, passes } = await aWorkload({ readyAfterMs: 30_000 });
+  const { world, web, secrets, advanceSeconds } = await aWorkload({ readyAfterMs: 30_000 });
   secrets.write('shop/db', 'second');
-  await passes(60);
+  await advanceSeconds(60);
   world.newLeader();
-  await passes(300);
+  await advanceSeconds(300);
   assert.equal(world.patches.length, 1);
   world.killLeader();
   secrets.write('shop/db', 'third');
-  await passes(60);
+  await advanceSeconds(60);
   world.newLeader();
-  await passes(300);
+  await advanceSeconds(300);
   assert.deepEqual([world.patches.length, web.serving()[0]], [2, 'third']);
 });
 
 test("another tenant's claims start no rollout, hide none, and cost one request for each namespace and poll", async () => {
-  const { world, secrets, passes } = await aWorkload();
+  const { world, secrets, advanceSeconds } = await aWorkload();
   world.add({ name: 'other', secrets: [], realSecret: 'other' });
   const change = { changedAt: world.clock.wallClock(), isNew: false };
   const claimed = new Map(['shop/unused', 'shop/db', 'shop/other'].map((name) => [name, change]));
   secrets.claims.push([{ namespace: 'bank', serviceAccount: 'writer' }, claimed]);
   world.requests.length = 0;
-  await passes(90);
+  await advanceSeconds(90);
   assert.deepEqual(world.patches, []);
   assert.equal(world.requests.filter((name) => name === REVIEW).length, 3);
   change.changedAt += 1e9;
   secrets.write('shop/db', 'second');
-  await passes(40);
+  await advanceSeconds(40);
   assert.deepEqual(world.patches, ['shop/web']);
 });
 
 test('a workload whose writer is too old, or that has none, is told so', async () => {
-  const { world, secrets, passes } = await aWorkload({}, (it) => {
+  const { world, secrets, advanceSeconds } = await aWorkload({}, (it) => {
     it.secrets.isReporting = false;
   });
   assert.deepEqual(world.events(), []);
-  await passes(120);
+  await advanceSeconds(120);
   assert.match(world.events().join(), messageFor('VaultSecretNotFollowed', 'no-writer'));
   secrets.isReporting = true;
-  await passes(40);
+  await advanceSeconds(40);
   assert.deepEqual([world.conditions(), world.patches], [['current'], []]);
 });
 

@@ -50,9 +50,9 @@ for (const [cause, on, spec] of [
   ['no-workload', 'Pod/web-1', { kind: 'ReplicaSet' }],
 ] as const) {
   test(`${JSON.stringify(spec)} is not patched, and is warned before and after a change`, async () => {
-    const { world, kv, passes } = await aRunningWorkload(spec);
+    const { world, kv, advanceSeconds } = await aRunningWorkload(spec);
     kv.put(API);
-    await passes(300);
+    await advanceSeconds(300);
     const [before = '', after = '', ...more] = world.events();
     assert.match(
       before,
@@ -77,26 +77,26 @@ test('a Job is told to remove the annotation, since restart would make it fail',
 });
 
 test('a Deployment that was paused in the meantime rolls when it is resumed', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   web.spec = { ...web.spec, spec: { paused: true } };
   kv.put(API);
-  await passes(100);
+  await advanceSeconds(100);
   assert.deepEqual([world.patches, world.conditions()], [[], ['outdated paused']]);
   web.spec = { ...web.spec, spec: {} };
-  await passes(60);
+  await advanceSeconds(60);
   assert.equal(world.patches.length, 1);
 });
 
 for (const reason of UNFOLLOWED_REASONS) {
   test(`a secret that is not followed (${reason}) gets an Event twice an hour, and the others roll`, async () => {
     const unfollowed = [{ reason, paths: ['other/path'] }];
-    const { world, kv, passes } = await aRunningWorkload({ report: { unfollowed } });
-    await passes(3_400);
+    const { world, kv, advanceSeconds } = await aRunningWorkload({ report: { unfollowed } });
+    await advanceSeconds(3_400);
     const events = world.events();
     assert.match(events[1] ?? '', /VaultSecretNotFollowed .*other\/path.*vault-on-change: restart/);
     assert.deepEqual([events.length, world.log.lines.length], [2, 1]);
     kv.put(API);
-    await passes(60);
+    await advanceSeconds(60);
     assert.equal(world.patches.length, 1);
   });
 }
@@ -112,7 +112,7 @@ test('the init container reports a static role as such, however long its passwor
     sources: [{ request, optional: false, answer }],
   };
   assert.deepEqual(
-    reportVersions([output], { cached: () => undefined }, { pinnedVault: undefined }, 0),
+    reportVersions([output], { cached: () => undefined }, { fixedVault: undefined }, 0),
     {
       ...NOTHING,
       unfollowed: [{ reason: 'static-role', paths: [request.path] }],
@@ -122,16 +122,16 @@ test('the init container reports a static role as such, however long its passwor
 });
 
 test('an init container that reports no versions gets a warning', async () => {
-  const { world, web, passes } = await aRunningWorkload();
+  const { world, web, advanceSeconds } = await aRunningWorkload();
   for (const pod of web.pods) pod.init = { at: 0, values: '', message: 'delivered: secret_id' };
-  await passes(2);
+  await advanceSeconds(2);
   assert.deepEqual(world.conditions(), ['unfollowed no-report']);
 });
 
 test("a path that the controllers' policy denies gets a warning, until it is allowed", async () => {
-  const { world, kv, passes } = await aRunningWorkload();
+  const { world, kv, advanceSeconds } = await aRunningWorkload();
   kv.denied.add(`secret/metadata/${API}`);
-  await passes(60);
+  await advanceSeconds(60);
   assert.match(
     world.events().join(),
     messageFor(
@@ -142,7 +142,7 @@ test("a path that the controllers' policy denies gets a warning, until it is all
     ),
   );
   kv.denied.clear();
-  await passes(60);
+  await advanceSeconds(60);
   assert.deepEqual(world.conditions(), ['current']);
 });
 
@@ -188,21 +188,21 @@ test('a namespace with too many paths gets a warning, and does not delay other n
     });
   }
   world.add();
-  await world.passes(20);
+  await world.advanceSeconds(20);
   world.kv.put(API);
-  await world.passes(5);
+  await world.advanceSeconds(5);
   assert.deepEqual(world.patches, ['shop/web']);
   assert.deepEqual(world.conditions().slice(19, 21), ['current', 'unfollowed too-many']);
 });
 
 test('a report that does not fit into the termination message says so, and the rest is followed', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({ secrets: names(100, API) });
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({ secrets: names(100, API) });
   const { message = '' } = web.pods[0]?.init ?? {};
   assert.ok(Buffer.byteLength(message) <= 4_096 && message.length > 4_000);
   assert.equal(parseToken(message)?.accessor, 'a');
   assert.deepEqual(world.conditions(), ['unfollowed report-cut']);
   kv.put(`${API}/0`);
-  await passes(60);
+  await advanceSeconds(60);
   assert.equal(world.patches.length, 1);
 });
 
@@ -224,10 +224,10 @@ test('the status lists what is stuck, outdated and rolling', async () => {
   world.add({ name: 'slow', secrets: ['shared/db'], readyAfterMs: 90_000 });
   world.add({ name: 'held', secrets: ['shared/db'], spec: { paused: true } });
   world.add();
-  await world.passes(10);
+  await world.advanceSeconds(10);
   world.kv.put(API, 'bad');
   world.kv.put('shared/db');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const rollouts = groupPods(listWorkloads(world.followed()));
   const time = new Date(world.clock.wallClock()).toISOString();
   const text = renderStatus(aStatus('a', 'a', { rollouts, time }), {

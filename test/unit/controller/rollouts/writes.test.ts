@@ -10,7 +10,7 @@ import { API, aRunningWorkload } from '../../../support/rollouts/rollout-world.t
 const { signal } = new AbortController();
 
 test('a workload that is paused just before its patch is not patched', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   const { send } = kv.client;
   kv.client.send = (request) => {
     // The leader asks this only when a rollout is due.
@@ -19,19 +19,19 @@ test('a workload that is paused just before its patch is not patched', async () 
     return send(request);
   };
   kv.put(API);
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual([world.patches, world.conditions()], [[], ['outdated paused']]);
 });
 
 test("a leader whose term ends during a request does not overwrite its successor's record", async () => {
-  const { world, web, passes } = await aRunningWorkload({}, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
   world.intercept = ({ name }) => {
     if (name !== 'get a Deployment') return;
     world.expireTerm();
     world.records.set('shop', 'of the next leader');
   };
   web.deploy('next');
-  await passes(30);
+  await advanceSeconds(30);
   assert.equal(world.records.get('shop'), 'of the next leader');
 });
 
@@ -40,11 +40,11 @@ for (const [what, hasGuard, isTermOver] of [
   ['after the end of its term', true, true],
 ] as const) {
   test(`the leader claims no annotation of kubectl ${what}`, async () => {
-    const { world, web, passes } = await aRunningWorkload({}, 5);
+    const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
     [web.isSyncedByFlux, world.hasGuard] = [true, hasGuard];
     world.intercept = ({ query }) => isTermOver && query?.['dryRun'] && world.expireTerm();
     web.restart();
-    await passes(30);
+    await advanceSeconds(30);
     assert.ok(world.requests.includes('patch a Deployment'), 'the dry run');
     assert.equal(web.ofKubectl.size, 1);
   });

@@ -19,11 +19,11 @@ const textOf = (world: RolloutWorld) =>
   });
 
 test('a wrong value is shown with both revisions, and its command returns to the good one', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   assert.doesNotMatch(textOf(world), /Revisions/);
   const good = web.hashOf(web.template);
   kv.put(API, 'bad');
-  await passes(30);
+  await advanceSeconds(30);
   const lines = textOf(world).split('\n\n')[1]?.split('\n') ?? [];
   assert.deepEqual(lines.slice(0, -1), [
     'Revisions',
@@ -35,15 +35,15 @@ test('a wrong value is shown with both revisions, and its command returns to the
     `  → To return to the last good revision (${good}, release A):`,
   ]);
   web.undo(lines.at(-1));
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(textOf(world), /✓ .*has worked, and only its secrets differ from the one before it/);
   assert.doesNotMatch(textOf(world), /To return/);
 });
 
 test('a failing release with the same secrets has no condition, and is shown all the same', async () => {
-  const { world, web, passes } = await aRunningWorkload({}, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({}, 5);
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   assert.deepEqual(world.conditions(), ['current']);
   assert.match(textOf(world), /^! No pod is stuck, but 1 workload has a failing revision\n/);
   assert.match(textOf(world), /only its release differs from the last good one\n.*release B/);
@@ -51,45 +51,45 @@ test('a failing release with the same secrets has no condition, and is shown all
 });
 
 test('a release that comes with a new version differs in both, and a restart in neither', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload();
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload();
   web.restart();
-  await passes(60);
+  await advanceSeconds(60);
   assert.match(textOf(world), /has worked, and neither the versions .* nor its release differ/);
   kv.put(API, 'second');
   web.deploy('broken');
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(textOf(world), /has failed, and both its secrets and its release differ/);
 });
 
 test('after a faulty release and a rotation, the only command returns to the previous release', async () => {
-  const { world, web, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, web, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   web.deploy('faulty');
-  await passes(60);
+  await advanceSeconds(60);
   kv.put(API, 'second');
-  await passes(60);
+  await advanceSeconds(60);
   assert.doesNotMatch(textOf(world), /To return to .*release B/);
   web.undo(/the previous release \(\w+, release A\):\n(.*)/.exec(textOf(world))?.[1] ?? '');
-  await passes(700);
+  await advanceSeconds(700);
   assert.deepEqual([web.template.release, web.serving()[0]], ['first', 'second']);
 });
 
 test('what the leader does not know is not guessed', async () => {
-  const { world, web, passes } = await aRunningWorkload({ readsAfterMs: 20_000 }, 5);
+  const { world, web, advanceSeconds } = await aRunningWorkload({ readsAfterMs: 20_000 }, 5);
   web.deploy('broken');
-  await passes(2);
+  await advanceSeconds(2);
   world.records.clear();
   world.newLeader();
-  await passes(10);
+  await advanceSeconds(10);
   assert.match(textOf(world), /has not worked yet, and it cannot be compared/);
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(textOf(world), /same secrets as the last good one, whose release is unknown/);
   assert.match(textOf(world), /has worked, release unknown, 3 of 3/);
 });
 
 test('a workload whose only revision fails is shown without a command', async () => {
-  const { world, kv, passes } = await aRunningWorkload({}, 5);
+  const { world, kv, advanceSeconds } = await aRunningWorkload({}, 5);
   kv.revoked.add('first');
-  await passes(30);
+  await advanceSeconds(30);
   assert.match(textOf(world), /has failed, and no earlier one is known\n.*0 of 3.*\n.*\n\n/);
 });
 
@@ -98,11 +98,11 @@ test('failing workloads and differing versions come first, the lists are bounded
   const secrets = Array.from({ length: 6 }, (_, at) => `${API}/${at}`);
   const web = world.add({ secrets });
   const others = Array.from({ length: 12 }, (_, at) => world.add({ name: `other-${at}` }));
-  await world.passes(20);
+  await world.advanceSeconds(20);
   world.kv.put(`${API}/5`, 'bad');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   for (const other of others) other.deploy('next');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const { count, failing, workloads } = listOf(world);
   assert.deepEqual([count, failing, workloads.length], [13, 1, 10]);
   const { hash, versions, omittedVersions } = workloads[0]?.revisions[0] ?? assert.fail();
@@ -121,11 +121,11 @@ test('failing workloads and differing versions come first, the lists are bounded
 test('workloads whose remedies differ are not grouped', async () => {
   const world = new RolloutWorld(5);
   const both = [world.add(), world.add({ name: 'api' })];
-  await world.passes(20);
+  await world.advanceSeconds(20);
   world.kv.put(API, 'bad');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   for (const one of both) one.undo();
-  await world.passes(30);
+  await world.advanceSeconds(30);
   const { groups } = groupPods(listWorkloads(world.followed()));
   assert.equal(groups.length, 2);
   for (const group of groups) {

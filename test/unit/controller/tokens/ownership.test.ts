@@ -69,7 +69,7 @@ for (const [what, pod, uid, isAlive] of [
     const kube = inMemoryKube();
     kube.putPod(pod);
     const answer = isPodAlive(kube.client, { ...CLAIM, uid });
-    await kube.passes(1_000);
+    await kube.advanceMs(1_000);
     assert.equal(await answer, isAlive);
   });
 }

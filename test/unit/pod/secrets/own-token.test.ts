@@ -14,12 +14,12 @@ for (const logsIn of [false, true]) {
       restarts: true,
       logsIn,
     };
-    using it = await aPod(spec, { token: 600, maxToken: 1_200 });
+    using rig = await aPod(spec, { token: 600, maxToken: 1_200 });
     for (let seconds = 0; seconds < 3_000; seconds += 20) {
-      await it.passes(20);
-      for (const token of [it.pod.file('token'), it.pod.variables?.['VAULT_TOKEN']])
+      await rig.advanceSeconds(20);
+      for (const token of [rig.pod.file('token'), rig.pod.variables?.['VAULT_TOKEN']])
         assert.ok(
-          (it.vault.tokens.get(token ?? '')?.endsAt ?? 0) > it.clock.now(),
+          (rig.vault.tokens.get(token ?? '')?.endsAt ?? 0) > rig.clock.now(),
           `after ${seconds} s`,
         );
     }
@@ -27,28 +27,28 @@ for (const logsIn of [false, true]) {
 }
 
 test('a token that lasts causes no warning, and a revoked one is replaced', async () => {
-  using it = await aPod({ secrets: `token = ${TOKEN}`, env: `VAULT_TOKEN = ${TOKEN}` });
-  const first = it.pod.file('token') ?? '';
-  it.pod.killSidecar();
-  await it.passes(1_000);
+  using rig = await aPod({ secrets: `token = ${TOKEN}`, env: `VAULT_TOKEN = ${TOKEN}` });
+  const first = rig.pod.file('token') ?? '';
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(1_000);
   assert.deepEqual(
-    [it.pod.file('token'), it.pod.warnings, it.pod.sidecar.saidAt('warn')],
+    [rig.pod.file('token'), rig.pod.warnings, rig.pod.sidecar.saidAt('warn')],
     [first, [], []],
   );
-  it.vault.revokeAll('tokens');
-  await it.passes(400);
-  assert.notEqual(it.pod.file('token'), first);
-  assert.partialDeepStrictEqual(await it.pod.problems(), [{ reason: 'variable-expired' }]);
+  rig.vault.revokeAll('tokens');
+  await rig.advanceSeconds(400);
+  assert.notEqual(rig.pod.file('token'), first);
+  assert.partialDeepStrictEqual(await rig.pod.problems(), [{ reason: 'variable-expired' }]);
 });
 
 test('a template gets the CA that came with the push', async () => {
-  using it = await aPod({ secrets: `token = ${TOKEN}` });
-  const { clock, vault, pod } = it;
+  using rig = await aPod({ secrets: `token = ${TOKEN}` });
+  const { clock, vault, pod } = rig;
   const environment = {
     VAULT_SECRETS: 'ca = {{ env "VAULT_CACERT_BYTES" }}',
     CREDENTIALS_PATH: pod.path(''),
   };
   virtualPod({ clock, vault: vault.client, environment, ca: 'the CA' }).logIn(vault.logIn());
-  await it.passes(1);
+  await rig.advanceSeconds(1);
   assert.equal(readFileSync(pod.path('ca'), 'utf8'), 'the CA');
 });

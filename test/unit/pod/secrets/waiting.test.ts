@@ -14,18 +14,18 @@ async function aWaitingPod(...[spec, ...rest]: Parameters<typeof aPod>) {
     LOG_LEVEL: 'info',
     ...spec.environment,
   };
-  const it = await aPod({ ...spec, environment }, ...rest);
-  const told = async () => parseFailure((await it.pod.sidecar.get('/waiting/uid')).body);
+  const rig = await aPod({ ...spec, environment }, ...rest);
+  const told = async () => parseFailure((await rig.pod.sidecar.get('/waiting/uid')).body);
   return {
-    ...it,
+    ...rig,
     told,
     lacks: async () =>
       (await told())?.diagnosis?.mistakes?.map(({ path, field }) =>
         field ? `${path}#${field}` : path,
       ),
     write() {
-      it.vault.kv.set('late', { key: 'here' });
-      it.vault.kv.set('app', { a: 'two', key: 'here' });
+      rig.vault.kv.set('late', { key: 'here' });
+      rig.vault.kv.set('app', { a: 'two', key: 'here' });
     },
   };
 }
@@ -38,67 +38,70 @@ for (const [env, lack] of [
   [template('index .Data.data "key"'), 'secret/app#key'],
 ] as const) {
   test(`${env} waits cheaply, and is written within 10 s of the secret`, async () => {
-    using it = await aWaitingPod({ env: `${env}\n${DATABASE}` });
-    assert.deepEqual(await it.lacks(), [lack]);
+    using rig = await aWaitingPod({ env: `${env}\n${DATABASE}` });
+    assert.deepEqual(await rig.lacks(), [lack]);
     for (const seconds of [50, 60, 60, 60, 60, 60, 60, 60, 60]) {
-      await it.passes(seconds);
-      const requests = it.vault.requests.splice(0);
+      await rig.advanceSeconds(seconds);
+      const requests = rig.vault.requests.splice(0);
       assert.ok(requests.length <= 12, requests.join());
     }
-    assert.equal(it.vault.leases.size, 0);
-    assert.deepEqual([it.pod.sidecar.saidAt('warn').length, it.pod.sidecar.lines.length], [1, 1]);
-    it.write();
-    await it.passes(10);
-    assert.equal(it.pod.latestVariables()['KEY'], 'here');
-    assert.deepEqual([it.pod.runs.length, it.vault.tokens.size, it.vault.leases.size], [1, 1, 1]);
-    assert.equal(await it.told(), undefined);
+    assert.equal(rig.vault.leases.size, 0);
+    assert.deepEqual([rig.pod.sidecar.saidAt('warn').length, rig.pod.sidecar.lines.length], [1, 1]);
+    rig.write();
+    await rig.advanceSeconds(10);
+    assert.equal(rig.pod.latestVariables()['KEY'], 'here');
+    assert.deepEqual(
+      [rig.pod.runs.length, rig.vault.tokens.size, rig.vault.leases.size],
+      [1, 1, 1],
+    );
+    assert.equal(await rig.told(), undefined);
   });
 }
 
 test('after hours, a pod has restarted twice an hour, holds one token, and gets its secret within 30 s', async () => {
-  using it = await aWaitingPod({ env: LATE }, { token: 120 });
-  await it.passes(3 * 3_600 + 1_200);
-  assert.deepEqual([it.pod.runs.length, it.vault.validTokens().length], [7, 1]);
-  it.write();
-  await it.passes(30);
-  assert.equal(it.pod.latestVariables()['KEY'], 'here');
-  await it.passes(600);
-  assert.deepEqual([it.pod.runs.length, it.pod.isReady], [7, true]);
+  using rig = await aWaitingPod({ env: LATE }, { token: 120 });
+  await rig.advanceSeconds(3 * 3_600 + 1_200);
+  assert.deepEqual([rig.pod.runs.length, rig.vault.validTokens().length], [7, 1]);
+  rig.write();
+  await rig.advanceSeconds(30);
+  assert.equal(rig.pod.latestVariables()['KEY'], 'here');
+  await rig.advanceSeconds(600);
+  assert.deepEqual([rig.pod.runs.length, rig.pod.isReady], [7, true]);
 });
 
 test('the reason names every mistake, follows Vault, and is told only with the UID', async () => {
-  using it = await aWaitingPod({
+  using rig = await aWaitingPod({
     env: `${LATE}\nB = secret/b#x\nC = secret/app#c\nD = secret/b#y`,
   });
-  assert.deepEqual(await it.lacks(), ['secret/late', 'secret/b', 'secret/app#c']);
+  assert.deepEqual(await rig.lacks(), ['secret/late', 'secret/b', 'secret/app#c']);
   for (const path of ['/waiting/other', '/expiry'])
-    assert.doesNotMatch((await it.pod.sidecar.get(path)).body, /late/);
-  it.vault.isAway = true;
-  await it.passes(10);
-  assert.equal((await it.told())?.reason, 'vault-unavailable');
-  it.vault.isAway = false;
-  it.vault.kv.set('b', { x: '1' });
-  await it.passes(10);
-  assert.deepEqual(await it.lacks(), ['secret/late', 'secret/app#c', 'secret/b#y']);
+    assert.doesNotMatch((await rig.pod.sidecar.get(path)).body, /late/);
+  rig.vault.isAway = true;
+  await rig.advanceSeconds(10);
+  assert.equal((await rig.told())?.reason, 'vault-unavailable');
+  rig.vault.isAway = false;
+  rig.vault.kv.set('b', { x: '1' });
+  await rig.advanceSeconds(10);
+  assert.deepEqual(await rig.lacks(), ['secret/late', 'secret/app#c', 'secret/b#y']);
 });
 
 test('the app starts with the values of the end of the wait, which were not read in between', async () => {
-  using it = await aWaitingPod({ env: `${LATE}\nA = secret/app#a` });
-  await it.passes(300);
-  it.write();
-  await it.passes(10);
-  assert.equal(it.pod.latestVariables()['A'], 'two');
-  assert.equal(it.vault.requests.filter((path) => path === 'secret/data/app').length, 2);
+  using rig = await aWaitingPod({ env: `${LATE}\nA = secret/app#a` });
+  await rig.advanceSeconds(300);
+  rig.write();
+  await rig.advanceSeconds(10);
+  assert.equal(rig.pod.latestVariables()['A'], 'two');
+  assert.equal(rig.vault.requests.filter((path) => path === 'secret/data/app').length, 2);
 });
 
 test('a template that needs its lease before the missing field makes one user while it waits, and a valid one after', async () => {
   const env = `KEY = {{(secret "${CREDS}").Data.username}}{{(secret "secret/app").Data.data.key}}`;
-  using it = await aWaitingPod({ env }, { lease: 60 });
-  await it.passes(300);
-  it.write();
-  await it.passes(10);
+  using rig = await aWaitingPod({ env }, { lease: 60 });
+  await rig.advanceSeconds(300);
+  rig.write();
+  await rig.advanceSeconds(10);
   assert.deepEqual(
-    [it.pod.latestVariables()['KEY'], it.vault.hasUser('user-2')],
+    [rig.pod.latestVariables()['KEY'], rig.vault.hasUser('user-2')],
     ['user-2here', true],
   );
 });
@@ -114,90 +117,90 @@ for (const [what, spec] of Object.entries({
   'a field whose name comes from a secret': { env: template('index .Data.data .Data.data.a') },
 })) {
   test(`${what} ends the container, and its token`, async () => {
-    using it = await aWaitingPod(spec, {}, (vault) => vault.denied.add('secret/data/denied'));
-    assert.equal(it.pod.runs[0]?.end(), 1);
-    assert.ok(!it.vault.validTokens().includes('hvs.token-1'));
-    assert.doesNotMatch(it.log(), /\bone\b/);
+    using rig = await aWaitingPod(spec, {}, (vault) => vault.denied.add('secret/data/denied'));
+    assert.equal(rig.pod.runs[0]?.end(), 1);
+    assert.ok(!rig.vault.validTokens().includes('hvs.token-1'));
+    assert.doesNotMatch(rig.log(), /\bone\b/);
   });
 }
 
 test('a waiting pod that is deleted revokes its token, and asks no more', async () => {
-  using it = await aWaitingPod({ env: LATE });
-  it.pod.sidecar.stop();
-  await it.passes(1);
-  assert.deepEqual([it.pod.sidecar.end(), it.vault.validTokens()], [143, []]);
+  using rig = await aWaitingPod({ env: LATE });
+  rig.pod.sidecar.stop();
+  await rig.advanceSeconds(1);
+  assert.deepEqual([rig.pod.sidecar.end(), rig.vault.validTokens()], [143, []]);
 });
 
 test('a token that is at its max TTL, or revoked, ends the run with the true cause', async () => {
-  using it = await aWaitingPod({ env: LATE }, { token: 200, maxToken: 400 });
-  await it.passes(400);
-  it.vault.revokeAll('tokens');
-  await it.passes(30);
-  const reasons = it.pod.runs.map((run) => parseFailure(run.termination() ?? '')?.reason);
+  using rig = await aWaitingPod({ env: LATE }, { token: 200, maxToken: 400 });
+  await rig.advanceSeconds(400);
+  rig.vault.revokeAll('tokens');
+  await rig.advanceSeconds(30);
+  const reasons = rig.pod.runs.map((run) => parseFailure(run.termination() ?? '')?.reason);
   assert.deepEqual(reasons, ['secret-missing', 'secret-missing', undefined]);
 });
 
 test('a corrected annotation ends the wait', async () => {
-  using it = await aWaitingPod({ env: LATE });
-  writeFileSync(it.pod.path('annotations/pod.boostport.com/vault-env'), 'KEY = secret/app#a');
-  await it.passes(25);
-  assert.equal(it.pod.latestVariables()['KEY'], 'one');
+  using rig = await aWaitingPod({ env: LATE });
+  writeFileSync(rig.pod.path('annotations/pod.boostport.com/vault-env'), 'KEY = secret/app#a');
+  await rig.advanceSeconds(25);
+  assert.equal(rig.pod.latestVariables()['KEY'], 'one');
 });
 
 test('without a sidecar, the controllers are told the TTL that is left after the wait', async () => {
-  using it = await aWaitingPod({
+  using rig = await aWaitingPod({
     env: LATE,
     environment: { KEEP_RENEWING: 'false', STATE_PATH: '' },
   });
-  await it.passes(490);
-  it.write();
-  await it.passes(10);
-  const ttl = parseToken(it.pod.runs[0]?.termination() ?? '')?.ttlSeconds ?? 0;
+  await rig.advanceSeconds(490);
+  rig.write();
+  await rig.advanceSeconds(10);
+  const ttl = parseToken(rig.pod.runs[0]?.termination() ?? '')?.ttlSeconds ?? 0;
   assert.ok(ttl >= 3_089 && ttl <= 3_100, String(ttl));
 });
 
 test('a pod that logs in by itself outlasts a long outage, and says why it waits', async () => {
-  using it = await aWaitingPod({ env: 'A = secret/app#a', logsIn: true }, {}, (vault) => {
+  using rig = await aWaitingPod({ env: 'A = secret/app#a', logsIn: true }, {}, (vault) => {
     vault.isAway = true;
   });
-  await it.passes(1_200);
-  assert.equal((await it.told())?.reason, 'vault-unavailable');
-  it.vault.isAway = false;
-  await it.passes(5);
+  await rig.advanceSeconds(1_200);
+  assert.equal((await rig.told())?.reason, 'vault-unavailable');
+  rig.vault.isAway = false;
+  await rig.advanceSeconds(5);
   assert.deepEqual(
-    [it.pod.runs.length, it.pod.latestVariables(), await it.told()],
+    [rig.pod.runs.length, rig.pod.latestVariables(), await rig.told()],
     [1, { A: 'one' }, undefined],
   );
 });
 
 test('the startup probe is held until the secrets are written', async () => {
-  using it = await aWaitingPod({ env: LATE });
-  const probe = it.pod.sidecar.get('/readyz', { prefer: 'wait' });
-  await it.passes(400);
-  it.write();
-  await it.passes(10);
+  using rig = await aWaitingPod({ env: LATE });
+  const probe = rig.pod.sidecar.get('/readyz', { prefer: 'wait' });
+  await rig.advanceSeconds(400);
+  rig.write();
+  await rig.advanceSeconds(10);
   assert.equal((await probe).status, 200);
 });
 
 test("the app's folder is a dangling link until its files are there, and never again", async () => {
-  using it = await aWaitingPod({ secrets: LATE, environment: { SUBPATH_COPY: 'true' } });
-  const folder = it.pod.path('volume/..files');
+  using rig = await aWaitingPod({ secrets: LATE, environment: { SUBPATH_COPY: 'true' } });
+  const folder = rig.pod.path('volume/..files');
   assert.deepEqual([lstatSync(folder).isSymbolicLink(), existsSync(folder)], [true, false]);
-  it.write();
-  await it.passes(10);
-  it.pod.killSidecar();
-  await it.passes(20);
-  assert.equal(it.pod.file('..files/KEY'), 'here');
+  rig.write();
+  await rig.advanceSeconds(10);
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(20);
+  assert.equal(rig.pod.file('..files/KEY'), 'here');
 });
 
 test('a field that was added while another secret was missing costs no further wait', async () => {
   const env =
     'KEY = {{(secret "secret/late").Data.data.key}}{{(secret "secret/app").Data.data.key}}';
-  using it = await aWaitingPod({ env });
-  it.write();
-  await it.passes(10);
+  using rig = await aWaitingPod({ env });
+  rig.write();
+  await rig.advanceSeconds(10);
   assert.deepEqual(
-    [it.pod.latestVariables()['KEY'], it.pod.sidecar.saidAt('warn').length],
+    [rig.pod.latestVariables()['KEY'], rig.pod.sidecar.saidAt('warn').length],
     ['herehere', 1],
   );
 });

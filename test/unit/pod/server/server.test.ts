@@ -43,20 +43,20 @@ async function aPort(take: () => Promise<Answer>, problems?: () => LocalProblem[
 }
 
 test('S21 the body contains the answer, and the status matches its result', async () => {
-  using it = await aPort(async () => REFUSED);
-  const reply = await post({ host: HOST, port: it.port, body: PUSH });
+  using rig = await aPort(async () => REFUSED);
+  const reply = await post({ host: HOST, port: rig.port, body: PUSH });
   assert.deepEqual(reply, { status: 502, body: encodeAnswer(REFUSED) });
 });
 
 test('S20 an internal error is answered with 500, without its text', async () => {
-  using it = await aPort(() => Promise.reject(new TypeError('hvs.secret')));
-  const { status, body } = await post({ host: HOST, port: it.port, body: PUSH });
+  using rig = await aPort(() => Promise.reject(new TypeError('hvs.secret')));
+  const { status, body } = await post({ host: HOST, port: rig.port, body: PUSH });
   assert.deepEqual([status, body], [500, 'The push could not be processed']);
 });
 
 test('S29 a client that knows the certificate accepts it for its address', async () => {
-  using it = await aPort(async () => REFUSED);
-  const socket = connect({ host: HOST, port: it.port, ca: it.identity.certificate });
+  using rig = await aPort(async () => REFUSED);
+  const socket = connect({ host: HOST, port: rig.port, ca: rig.identity.certificate });
   await once(socket, 'secureConnect');
   assert.deepEqual([socket.authorized, socket.getPeerCertificate().bits], [true, 256]);
   socket.destroy();
@@ -65,20 +65,20 @@ test('S29 a client that knows the certificate accepts it for its address', async
 test('S21 requests under way are waited for, but not those of clients that have disconnected', async () => {
   const taken = Promise.withResolvers<void>();
   const answer = Promise.withResolvers<Answer>();
-  using it = await aPort(() => {
+  using rig = await aPort(() => {
     taken.resolve();
     return answer.promise;
   });
-  const peer = connect({ host: HOST, port: it.port, rejectUnauthorized: false });
+  const peer = connect({ host: HOST, port: rig.port, rejectUnauthorized: false });
   peer.write(`POST / HTTP/1.1\r\nhost: x\r\ncontent-length: ${PUSH.length}\r\n\r\n${PUSH}`);
   await taken.promise;
   let drained = false;
-  const done = it.server.drained(PUSH_PATH).then(() => {
+  const done = rig.server.drained(PUSH_PATH).then(() => {
     drained = true;
   });
   peer.destroy();
   // Another complete request comes after the end of that connection.
-  await post({ host: HOST, port: it.port, path: '/other' });
+  await post({ host: HOST, port: rig.port, path: '/other' });
   assert.equal(drained, false);
   answer.resolve(REFUSED);
   await within('the port has drained', done);
@@ -86,20 +86,20 @@ test('S21 requests under way are waited for, but not those of clients that have 
 
 test('probes are answered with a warning that passes them, and then with why the pod is unready', async () => {
   let problems: LocalProblem[] = [];
-  using it = await aPort(
+  using rig = await aPort(
     async () => REFUSED,
     () => problems,
   );
-  const probe = { host: HOST, port: it.port, path: '/readyz?verbose', method: 'GET' };
+  const probe = { host: HOST, port: rig.port, path: '/readyz?verbose', method: 'GET' };
   assert.deepEqual(await post(probe), { status: 200, body: 'ok' });
-  problems = [{ reason: 'expired', name: 'db.json', reportFrom: it.clock.now(), isFatal: true }];
+  problems = [{ reason: 'expired', name: 'db.json', reportFrom: rig.clock.now(), isFatal: true }];
   const warning = await post(probe);
   assert.equal(warning.status, 300);
   assert.match(
     warning.body,
     messageFor('VaultSecretStale', 'expired', /^kubernetes-vault: db\.json: /),
   );
-  it.clock.advance(12_000);
+  rig.clock.advance(12_000);
   assert.deepEqual(await post(probe), { ...warning, status: 503 });
   problems = [];
   assert.deepEqual(await post(probe), { status: 200, body: 'ok' });
@@ -107,8 +107,8 @@ test('probes are answered with a warning that passes them, and then with why the
 });
 
 test('S20 an init container that renews nothing has only the path /', async () => {
-  using it = await aPort(async () => REFUSED);
-  const probe = { host: HOST, port: it.port, path: '/readyz', method: 'GET' };
+  using rig = await aPort(async () => REFUSED);
+  const probe = { host: HOST, port: rig.port, path: '/readyz', method: 'GET' };
   assert.equal((await post(probe)).status, 404);
 });
 

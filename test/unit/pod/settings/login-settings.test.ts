@@ -35,7 +35,7 @@ test("the namespace's role is pinned, and has a folder of its name", () => {
   const { settings, problems, warnings } = read({ ...NAMESPACE, VAULT_KV_FOLDER: 'secret/apps/' });
   assert.deepEqual([problems, warnings], [[], []]);
   assert.deepEqual(
-    [settings.pinnedVault?.role, settings.serviceAccountLogin?.folder],
+    [settings.fixedVault?.role, settings.serviceAccountLogin?.folder],
     ['shop', 'secret/apps/shop/'],
   );
 });

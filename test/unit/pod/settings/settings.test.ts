@@ -65,7 +65,7 @@ test('with only a role_id, everything else is as in the original', () => {
     listenAddress: undefined,
     listenPort: 50_000,
     controllers: [],
-    pinnedVault: undefined,
+    fixedVault: undefined,
     clientCertificate: undefined,
   });
 });
@@ -202,7 +202,7 @@ test('S28 all problems are reported at once', () => {
 });
 
 test('S24 with VAULT_ADDR alone, there is no namespace, the mount is approle, the system’s CAs count, and any role is accepted', () => {
-  assert.deepEqual(good(PINNED).settings.pinnedVault, {
+  assert.deepEqual(good(PINNED).settings.fixedVault, {
     address: 'https://vault:8200',
     ca: undefined,
     caFile: undefined,
@@ -214,13 +214,13 @@ test('S24 with VAULT_ADDR alone, there is no namespace, the mount is approle, th
 });
 
 test('S24 every pin is accepted, and the role is spelled as in Vault', () => {
-  const pinnedVault = {
+  const fixedVault = {
     VAULT_CACERT: '/ca.pem',
     VAULT_NAMESPACE: 'team/a',
     VAULT_APPROLE: 'MyRole',
     VAULT_APPROLE_MOUNT: '/team/approle/',
   };
-  assert.deepEqual(good({ ...PINNED, ...pinnedVault }).settings.pinnedVault, {
+  assert.deepEqual(good({ ...PINNED, ...fixedVault }).settings.fixedVault, {
     address: 'https://vault:8200',
     ca: CA,
     caFile: '/ca.pem',
@@ -301,8 +301,8 @@ const PINS: readonly [Environment, object][] = [
 
 for (const [environment, expected] of PINS) {
   test(`S24 the pin ${JSON.stringify(environment)} is corrected`, () => {
-    const { pinnedVault } = good({ ...PINNED, ...environment }).settings;
-    assert.deepEqual({ ...pinnedVault, ...expected }, pinnedVault);
+    const { fixedVault } = good({ ...PINNED, ...environment }).settings;
+    assert.deepEqual({ ...fixedVault, ...expected }, fixedVault);
   });
 }
 
@@ -324,7 +324,7 @@ test('a TOKEN_FILE with the path of vault-token keeps the JSON there, and causes
 
 test('an address that ends in /v1 is kept, with a warning', () => {
   const { settings, warnings } = good({ VAULT_ADDR: 'https://proxy/vault/v1' });
-  assert.equal(settings.pinnedVault?.address, 'https://proxy/vault/v1');
+  assert.equal(settings.fixedVault?.address, 'https://proxy/vault/v1');
   assert.match(warnings.join(), /^VAULT_ADDR ends in \/v1/);
 });
 

@@ -45,7 +45,7 @@ async function sidecarRig({ ttl, maxTtl = 0, renewable = true, begun = true }: O
     fillDisk: fill,
     /** When Vault got requests for renewals: ms since the login. */
     renewals: () => vault.askedAt('auth/token/renew-self').map((at) => at - startedAt),
-    passes: (ms: number) => clock.advanceAsync(ms),
+    advanceMs: (ms: number) => clock.advanceAsync(ms),
   };
 }
 
@@ -53,14 +53,14 @@ const UNAVAILABLE = { kind: 'answer', status: 503, body: '' } as const;
 
 test('a token is renewed at half its TTL for as long as the pod lives', async () => {
   const rig = await sidecarRig({ ttl: 20 });
-  await rig.passes(60_000);
+  await rig.advanceMs(60_000);
   assert.deepEqual(rig.renewals(), [10_000, 20_000, 30_000, 40_000, 50_000, 60_000]);
   assert.deepEqual([rig.isGood(), await rig.unready(), rig.end()], [true, undefined, undefined]);
 });
 
 test('Vault gets only renewals, because the token may not be allowed to look itself up', async () => {
   const rig = await sidecarRig({ ttl: 20 });
-  await rig.passes(25_000);
+  await rig.advanceMs(25_000);
   assert.deepEqual(
     [...new Set(rig.vault.requests.map(({ path }) => path))],
     ['auth/token/renew-self'],
@@ -69,17 +69,17 @@ test('Vault gets only renewals, because the token may not be allowed to look its
 
 test('the file is written again only when Vault gives another TTL', async () => {
   const rig = await sidecarRig({ ttl: 20, maxTtl: 36 });
-  await rig.passes(10_001);
+  await rig.advanceMs(10_001);
   assert.equal(rig.rewritten(), undefined);
-  await rig.passes(10_000);
+  await rig.advanceMs(10_000);
   assert.equal(rig.rewritten()?.leaseDuration, 16);
 });
 
 test('with a token near its max TTL, the container exits while the token is valid, to get another push', async () => {
   const rig = await sidecarRig({ ttl: 20, maxTtl: 36 });
-  await rig.passes(27_999);
+  await rig.advanceMs(27_999);
   assert.equal(rig.end(), undefined);
-  await rig.passes(1);
+  await rig.advanceMs(1);
   assert.deepEqual([rig.end(), rig.isGood()], [EXIT.spent, true]);
   assert.deepEqual(rig.saidAt('warn'), [
     'the token cannot be renewed: exiting to get a new one on restart',
@@ -88,16 +88,16 @@ test('with a token near its max TTL, the container exits while the token is vali
 
 test('with a token that is not renewable, the container exits at half its TTL', async () => {
   const rig = await sidecarRig({ ttl: 20, renewable: false });
-  await rig.passes(9_999);
+  await rig.advanceMs(9_999);
   assert.equal(rig.end(), undefined);
-  await rig.passes(1);
+  await rig.advanceMs(1);
   assert.deepEqual([rig.end(), rig.renewals(), rig.isGood()], [EXIT.spent, [], true]);
 });
 
 test('with a revoked token, the container exits at the next renewal, and the log says why', async () => {
   const rig = await sidecarRig({ ttl: 20 });
   rig.revoke();
-  await rig.passes(10_000);
+  await rig.advanceMs(10_000);
   assert.equal(rig.end(), EXIT.spent);
   assert.match(rig.saidAt('error').join(), /no longer accepts the token/);
 });
@@ -105,11 +105,11 @@ test('with a revoked token, the container exits at the next renewal, and the log
 test('while Vault is unavailable the token is kept, and renewed when Vault is back', async () => {
   const rig = await sidecarRig({ ttl: 100 });
   const back = rig.vault.faults.order({ url: /renew/, fault: UNAVAILABLE });
-  await rig.passes(95_000);
+  await rig.advanceMs(95_000);
   assert.deepEqual([rig.end(), await rig.unready()], [undefined, undefined]);
   assert.equal((await rig.expiry()).tokenMs, 5_000);
   back();
-  await rig.passes(20_000);
+  await rig.advanceMs(20_000);
   assert.equal((await rig.expiry()).tokenMs, undefined);
   assert.deepEqual([rig.isGood(), rig.end()], [true, undefined]);
 });
@@ -117,19 +117,19 @@ test('while Vault is unavailable the token is kept, and renewed when Vault is ba
 test('while Vault is unavailable for an hour, the pod stays in service, and gets another token afterwards', async () => {
   const rig = await sidecarRig({ ttl: 100 });
   const back = rig.vault.faults.order({ url: /./, fault: UNAVAILABLE });
-  await rig.passes(3_600_000);
+  await rig.advanceMs(3_600_000);
   assert.deepEqual([rig.end(), await rig.unready()], [undefined, undefined]);
   back();
-  await rig.passes(30_000);
+  await rig.advanceMs(30_000);
   assert.equal(rig.end(), EXIT.spent);
 });
 
 test('when the pod ends, its token is revoked, and nothing is renewed afterwards', async () => {
   const rig = await sidecarRig({ ttl: 20 });
   rig.stop();
-  await rig.passes(0);
+  await rig.advanceMs(0);
   assert.deepEqual([rig.end(), rig.isGood()], [EXIT.written, false]);
-  await rig.passes(20_000);
+  await rig.advanceMs(20_000);
   assert.deepEqual(rig.renewals(), []);
 });
 
@@ -137,7 +137,7 @@ test('when the pod ends, it waits for Vault for 5 s at most, and the log says th
   const rig = await sidecarRig({ ttl: 60 });
   rig.vault.faults.order({ url: /revoke/, fault: UNAVAILABLE });
   rig.stop();
-  await rig.passes(5_000);
+  await rig.advanceMs(5_000);
   assert.deepEqual([rig.end(), rig.isGood()], [EXIT.failed, true]);
   assert.match(
     rig.saidAt('warn').join(),
@@ -148,7 +148,7 @@ test('when the pod ends, it waits for Vault for 5 s at most, and the log says th
 test('if the file cannot be written again, its token stays valid', async () => {
   const rig = await sidecarRig({ ttl: 20, maxTtl: 36 });
   rig.fillDisk();
-  await rig.passes(20_001);
+  await rig.advanceMs(20_001);
   assert.match(rig.saidAt('warn').join(), /could not write the new TTL of the token to its file/);
   assert.deepEqual([rig.end(), rig.isGood()], [undefined, true]);
 });
@@ -158,12 +158,12 @@ test('a probe before the token is answered when there is one, or after 800 ms', 
   const answers: (string | undefined)[] = [];
   const probe = () => void rig.unready().then((it) => answers.push(it));
   probe();
-  await rig.passes(799);
+  await rig.advanceMs(799);
   assert.deepEqual(answers, []);
-  await rig.passes(1);
+  await rig.advanceMs(1);
   assert.deepEqual(answers, ['waiting for a push']);
   probe();
   rig.begin();
-  await rig.passes(0);
+  await rig.advanceMs(0);
   assert.deepEqual(answers, ['waiting for a push', undefined]);
 });

@@ -41,27 +41,27 @@ for (const [what, spec, change] of [
   ['a pod without STATE_PATH', { environment: { STATE_PATH: '' } }],
 ] as const) {
   test(`the restored copy of ${what} gets its own token and secrets, and revokes only those`, async () => {
-    using it = await aPod(withUid('original', spec));
-    await it.passes(30);
-    const tokens = it.vault.validTokens();
-    it.vault.kv.set('app', { a: 'rotated' });
-    const restored = { ...spec, ...restoredFrom(it.pod, change) };
-    using copy = new ModelPod(it.clock, it.vault, withUid('copy', restored));
-    await it.passes(90);
+    using rig = await aPod(withUid('original', spec));
+    await rig.advanceSeconds(30);
+    const tokens = rig.vault.validTokens();
+    rig.vault.kv.set('app', { a: 'rotated' });
+    const restored = { ...spec, ...restoredFrom(rig.pod, change) };
+    using copy = new ModelPod(rig.clock, rig.vault, withUid('copy', restored));
+    await rig.advanceSeconds(90);
     assert.deepEqual([copy.variables?.['A'], copy.appStarts], ['rotated', 1]);
-    assert.notEqual(copy.variables?.['DB_USER'], it.pod.variables?.['DB_USER']);
-    assert.notEqual(copy.file('vault-token'), it.pod.file('vault-token'));
+    assert.notEqual(copy.variables?.['DB_USER'], rig.pod.variables?.['DB_USER']);
+    assert.notEqual(copy.file('vault-token'), rig.pod.file('vault-token'));
     copy.sidecar.stop();
-    await it.passes(5);
-    assert.deepEqual(it.vault.validTokens(), tokens);
+    await rig.advanceSeconds(5);
+    assert.deepEqual(rig.vault.validTokens(), tokens);
   });
 }
 
 test("a copy that can't log in keeps none of the original's files, and its app doesn't start", async () => {
-  using it = await aPod(withUid('original'));
-  it.vault.isAway = true;
-  using copy = new ModelPod(it.clock, it.vault, withUid('copy', restoredFrom(it.pod)));
-  await it.passes(90);
+  using rig = await aPod(withUid('original'));
+  rig.vault.isAway = true;
+  using copy = new ModelPod(rig.clock, rig.vault, withUid('copy', restoredFrom(rig.pod)));
+  await rig.advanceSeconds(90);
   assert.equal(copy.appStarts, 0);
   assert.deepEqual(readdirSync(copy.path('volume')), ['..files']);
   assert.equal(copy.file('..files'), undefined, 'it is a dangling link');
@@ -70,10 +70,10 @@ test("a copy that can't log in keeps none of the original's files, and its app d
 });
 
 test("a copy fails in every run if it can't remove the original's state", async () => {
-  using it = await aPod(withUid('original'));
-  const restored = restoredFrom(it.pod, (pod) => mkdirSync(pod.path('state/trial.json')));
-  using copy = new ModelPod(it.clock, it.vault, withUid('copy', restored));
-  await it.passes(15);
+  using rig = await aPod(withUid('original'));
+  const restored = restoredFrom(rig.pod, (pod) => mkdirSync(pod.path('state/trial.json')));
+  using copy = new ModelPod(rig.clock, rig.vault, withUid('copy', restored));
+  await rig.advanceSeconds(15);
   assert.deepEqual(
     copy.runs.map((run) => run.end()),
     [1, 1],
@@ -82,12 +82,12 @@ test("a copy fails in every run if it can't remove the original's state", async 
 });
 
 test('a sidecar continues from its own state, even if an earlier release saved it without an owner', async () => {
-  using it = await aPod(withUid('original'));
-  rmSync(it.pod.path('state/owner.json'));
+  using rig = await aPod(withUid('original'));
+  rmSync(rig.pod.path('state/owner.json'));
   for (const state of ['without an owner', 'with an owner']) {
-    it.pod.killSidecar();
-    await it.passes(30);
-    assert.deepEqual([it.pod.isReady, it.vault.tokens.size], [true, 1], state);
+    rig.pod.killSidecar();
+    await rig.advanceSeconds(30);
+    assert.deepEqual([rig.pod.isReady, rig.vault.tokens.size], [true, 1], state);
   }
 });
 

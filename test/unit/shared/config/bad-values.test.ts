@@ -19,7 +19,7 @@ const NOT_PORT = 'is not a port, a whole number from 1 to 65535';
 const NOT_NAME = 'is not a Kubernetes name (letters, digits and `-` inside, 63 at most)';
 const REGEX = 'is not a supported regular expression';
 
-for (const [value, wrong] of [
+for (const [value, message] of [
   ['""', 'is empty'],
   ['~', 'is empty'],
   ['vault:8200', `"vault:8200" ${NOT_URL}`],
@@ -33,7 +33,9 @@ for (const [value, wrong] of [
   ['{https: //v}', 'is a mapping, not a single value'],
 ] as const) {
   test(`refuses the address ${value}`, () => {
-    assert.deepEqual(problemsOf(withKey('addr', value)), [`2:9 vault.addr: ${wrong}; ${ADDRESS}`]);
+    assert.deepEqual(problemsOf(withKey('addr', value)), [
+      `2:9 vault.addr: ${message}; ${ADDRESS}`,
+    ]);
   });
 }
 
@@ -236,7 +238,7 @@ test('the advice does not repeat an address from the environment', () => {
 });
 
 function aProblem(line: number, column: number, key: string): ConfigProblem {
-  return { at: { line, column }, key, wrong: 'is wrong', write: 'write it right' };
+  return { at: { line, column }, key, message: 'is wrong', remedy: 'write it right' };
 }
 
 test('problems are printed one per line in the order of the file, with a count at the end', () => {

@@ -204,15 +204,15 @@ for (const [text, place, port, other] of [
   });
 }
 
-for (const [file, wrong] of [
+for (const [file, message] of [
   ['/nowhere', 'does not exist'],
   ['/empty', 'holds no key'],
   ['/no-keys', 'has an invalid key on line 2 (expected 32 bytes in base64)'],
 ]) {
-  test(`refuses a file of cluster keys that ${wrong}`, () => {
+  test(`refuses a file of cluster keys that ${message}`, () => {
     assertRefused(
       withRaft(`keyFile: ${file}`),
-      `9:20 cluster.keyFile: the file "${file}" ${wrong}; ${KEYS}`,
+      `9:20 cluster.keyFile: the file "${file}" ${message}; ${KEYS}`,
     );
   });
 }
@@ -247,7 +247,7 @@ test('the reasons why a file cannot be read are distinguished', () => {
     const loaded = loadSettings(inVault('tls: {caCert: /f}'), environment, () => {
       throw Object.assign(new Error('secret'), { code });
     });
-    assert.equal(loaded.ok ? '' : loaded.problems[0]?.wrong, `the file "/f" ${reason}`);
+    assert.equal(loaded.ok ? '' : loaded.problems[0]?.message, `the file "/f" ${reason}`);
   }
 });
 

@@ -29,10 +29,10 @@ function check(text: string): void {
   if (loaded.ok) return;
   assert.ok(loaded.problems.length > 0, 'there is a reason');
   const lines = text.split(/\r\n|\r|\n/).length;
-  for (const { at, wrong, write } of loaded.problems) {
-    assert.ok(at.line >= 1 && at.line <= lines, `line ${at.line} of ${lines}: ${wrong}`);
-    assert.ok(Number.isInteger(at.column) && at.column >= 1, `column ${at.column}: ${wrong}`);
-    assert.ok(wrong !== '' && write !== '');
+  for (const { at, message, remedy } of loaded.problems) {
+    assert.ok(at.line >= 1 && at.line <= lines, `line ${at.line} of ${lines}: ${message}`);
+    assert.ok(Number.isInteger(at.column) && at.column >= 1, `column ${at.column}: ${message}`);
+    assert.ok(message !== '' && remedy !== '');
   }
   const report = formatProblems('f', loaded.problems);
   assert.equal(report.split('\n').length, loaded.problems.length + 2, 'one line a problem');

@@ -53,7 +53,7 @@ function recording() {
     events,
     async give(notices: readonly PodNotice[], thenMs = 0) {
       for (const one of notices) recorder.write(one);
-      await kube.passes(thenMs);
+      await kube.advanceMs(thenMs);
     },
     /** The messages in the order of their requests. */
     sent: () => kube.requests.map(({ body }) => String(fields(body?.value)['message'])),

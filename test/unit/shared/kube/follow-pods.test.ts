@@ -45,10 +45,10 @@ async function following(...orders: Parameters<FaultPlan['order']>[0][]) {
       if (report.kind === 'recovered' || report.kind === 'relisting') reports.push(report.kind);
     },
   });
-  await kube.passes(0);
+  await kube.advanceMs(0);
   /** The events since the last call, after `ms` more milliseconds. */
   const seen = async (ms = 0) => {
-    await kube.passes(ms);
+    await kube.advanceMs(ms);
     return events.splice(0).join(' ');
   };
   return { ...kube, seen, reports, follower };
@@ -116,8 +116,8 @@ const PAUSES: readonly (readonly ['list' | 'watch', string, Fault, number[]])[] 
 
 for (const [verb, title, fault, expected] of PAUSES) {
   test(`S2 S7 the pauses when each ${verb} ${title}`, async () => {
-    const { passes, pauses } = await following({ url: verb === 'list' ? LIST : WATCH, fault });
-    await passes(expected.reduce((sum, ms) => sum + ms));
+    const { advanceMs, pauses } = await following({ url: verb === 'list' ? LIST : WATCH, fault });
+    await advanceMs(expected.reduce((sum, ms) => sum + ms));
     assert.deepEqual(pauses(`${verb} pods`), expected);
   });
 }
@@ -135,11 +135,15 @@ test('S7 a list continues at the page that failed, and a refusal after an outage
 
 test('S7 a watch has recovered when it gets an event or lasts, not when it is accepted', async () => {
   for (const hasEvent of [true, false]) {
-    const { passes, putPod, reports } = await following({ url: WATCH, fault: answer(), times: 2 });
-    await passes(450 + 4_999);
+    const { advanceMs, putPod, reports } = await following({
+      url: WATCH,
+      fault: answer(),
+      times: 2,
+    });
+    await advanceMs(450 + 4_999);
     assert.deepEqual(reports.toSorted(), ['6 pods', 'watch unreachable']);
     if (hasEvent) putPod(pod('new'));
-    await passes(hasEvent ? 0 : 1);
+    await advanceMs(hasEvent ? 0 : 1);
     assert.deepEqual(reports.slice(2), ['recovered']);
   }
 });

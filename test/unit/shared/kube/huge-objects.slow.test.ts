@@ -11,7 +11,7 @@ import type { KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts
 import { EventRecorder } from '../../../../src/shared/kube/events/recorder.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
-import { LARGEST_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
+import { MAX_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import { PROBE_WARNING_PREFIX } from '../../../../src/shared/wire/secret-problem.ts';
 import { KINDS } from '../../../embedded/api-server/kinds.ts';
 import { hugePartsOf } from '../../../support/kube/huge-parts.ts';
@@ -108,20 +108,20 @@ test('long topics that differ only at their ends have Events of their own', asyn
     const topic = end.padStart(HUGE, 'x');
     recorder.write({ ...NOTICE, topic, sharedId: topic });
   }
-  await kube.passes(1_000);
+  await kube.advanceMs(1_000);
   assert.equal(kube.server.list(KINDS.events).items.length, 2);
 });
 
 test('a shared Event has the name that controllers of earlier versions give it', async () => {
   const kube = inMemoryKube();
   recorderOn(kube).write(NOTICE);
-  await kube.passes(1_000);
+  await kube.advanceMs(1_000);
   assert.equal(kube.server.list(KINDS.events).items[0]?.metadata.name, 'web.f467e386e4ca3400545e');
 });
 
 test("little stays in memory of a sidecar's answer, however many names it packs into it", async () => {
   for (const name of ['', 'ab', '\u007f', 'ж'.repeat(20)]) {
-    const length = Math.floor((LARGEST_ANSWER_BYTES - 60) / (Buffer.byteLength(name) + 3));
+    const length = Math.floor((MAX_ANSWER_BYTES - 60) / (Buffer.byteLength(name) + 3));
     const problems = [{ reason: 'denied', time: 1, names: Array(length).fill(name) }];
     const answers = Array(50).fill(JSON.stringify({ problems }));
     const each = (await bytesHeldBy(async () => answers.map(parseExpiry))) / answers.length;

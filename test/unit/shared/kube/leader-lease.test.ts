@@ -85,7 +85,7 @@ test('S43 a request takes 1.25 s at most, ends with its signal, and names missin
 });
 
 test('S7 after two slow writes, the next ones get 2.5 s, until one is fast again', async () => {
-  const { api, faults, passes, requests } = start();
+  const { api, faults, advanceMs, requests } = start();
   let lease = await api.create(HELD, signal);
   const outcomes: string[] = [];
   for (const ms of [1_500, 1_500, 1_500, 1_900, 5, 1_500]) {
@@ -94,7 +94,7 @@ test('S7 after two slow writes, the next ones get 2.5 s, until one is fast again
       () => 'written',
       ({ kind }) => kind,
     );
-    await passes(2_500);
+    await advanceMs(2_500);
     outcomes.push(`${await write} ${requests.at(-1)?.deadlineMs}`);
     // Reads are fast all the time.
     lease = (await api.read(signal)) ?? assert.fail();
@@ -104,10 +104,10 @@ test('S7 after two slow writes, the next ones get 2.5 s, until one is fast again
 });
 
 test('S7 a Lease is seen although each list takes 1.5 s', async () => {
-  const { faults, passes, follow, holders } = start();
+  const { faults, advanceMs, follow, holders } = start();
   faults.order({ fault: { kind: 'delay', ms: 1_500 } });
   follow();
-  await passes(4_500);
+  await advanceMs(4_500);
   assert.deepEqual(holders, ['none']);
 });
 
@@ -133,29 +133,29 @@ test('empty values in a Lease count as missing', () => {
 });
 
 test('S42 a follower sees each change of its Lease, until it is disposed of', async () => {
-  const { api, server, clock, passes, follow, holders, errors } = start();
+  const { api, server, clock, advanceMs, follow, holders, errors } = start();
   const follower = follow();
   await api.update(await api.create(HELD, signal), { holder: null }, signal);
   server.create(KINDS.leases, 'default', { metadata: { name: 'another' } });
   server.delete(LEASE, {});
-  await passes(0);
+  await advanceMs(0);
   void api.create(HELD, signal);
   follower[Symbol.dispose]();
-  await passes(0);
+  await advanceMs(0);
   assert.deepEqual(holders, ['none', 'one', 'free', 'none']);
   assert.deepEqual([errors, server.watchCount(), clock.nextWake()], [[], 0, undefined]);
 });
 
 test('S2 S41 when a watch that has lasted ends, breaks or is silent for 3 s, a list follows at once', async () => {
-  const { api, server, passes, pauses, follow, errors } = start();
+  const { api, server, advanceMs, pauses, follow, errors } = start();
   follow();
   for (const how of ['closed', 'broken'] as const) {
-    await passes(1_000);
+    await advanceMs(1_000);
     server.endWatches(how);
   }
-  await passes(2_000);
+  await advanceMs(2_000);
   await api.create(HELD, signal);
-  await passes(3_000);
+  await advanceMs(3_000);
   assert.deepEqual([pauses('list the Lease'), errors], [[1_000, 1_000, 5_000], []]);
 });
 
@@ -180,13 +180,13 @@ const TROUBLES: readonly (readonly ['list' | 'watch', Fault, RegExp, number[]])[
 
 for (const [verb, fault, says, expected] of TROUBLES) {
   test(`S2 a ${verb} that fails with ${says} is reported once, and retried until a watch lasts`, async () => {
-    const { faults, passes, pauses, follow, errors } = start();
+    const { faults, advanceMs, pauses, follow, errors } = start();
     faults.order({ url: verb === 'watch' ? /watch=/ : /./, fault, times: expected.length });
     follow();
-    await passes(expected.reduce((sum, ms) => sum + ms) + 999);
+    await advanceMs(expected.reduce((sum, ms) => sum + ms) + 999);
     assert.deepEqual([pauses('list the Lease'), errors.length], [expected, 1]);
     assert.match(String(errors), new RegExp(`^${verb} the Lease: .*${says.source}`));
-    await passes(1);
+    await advanceMs(1);
     assert.equal(errors[1], 'recovered');
   });
 }

@@ -46,7 +46,7 @@ const ENDPOINTS = {
 };
 
 test('S46 peers are followed by the EndpointSlices of their Service, whether they are ready or not', async () => {
-  const { server, passes, seen, reports } = following();
+  const { server, advanceMs, seen, reports } = following();
   const kind = KINDS.endpointslices;
   server.create(
     kind,
@@ -56,7 +56,7 @@ test('S46 peers are followed by the EndpointSlices of their Service, whether the
   server.create(kind, namespace, { metadata: { namespace, name: 'of-another-service' } });
   server.create(kind, namespace, slice('two', { addresses: ['10.0.0.2'], ...target('b') }));
   server.delete({ kind, namespace, name: 'one' }, {});
-  await passes(0);
+  await advanceMs(0);
   assert.deepEqual(seen, ['', '?@10.0.0.1', '?@10.0.0.1 b@10.0.0.2', 'b@10.0.0.2']);
   assert.deepEqual(reports, []);
 });
@@ -70,7 +70,7 @@ test('a peer has the UID, the node and the readiness of its pod', async () => {
   let seen: readonly Peer[] = [];
   const { logger } = namingLog({});
   followPeers(kube.client, { namespace, service: 'kv' }, kube, (peers) => (seen = peers), logger);
-  await kube.passes(0);
+  await kube.advanceMs(0);
   assert.deepEqual(
     seen.map(({ podUid, nodeName, isUnready }) => [podUid, nodeName, isUnready]),
     [
@@ -108,9 +108,9 @@ const SETS: ReadonlyArray<[string, readonly ObjectInput[], string]> = [
 
 for (const [title, slices, expected] of SETS) {
   test(`each peer is listed once: ${title}`, async () => {
-    const { server, passes, seen } = following();
+    const { server, advanceMs, seen } = following();
     for (const one of slices) server.create(KINDS.endpointslices, namespace, one);
-    await passes(0);
+    await advanceMs(0);
     assert.equal(seen.at(-1), expected);
   });
 }
@@ -121,26 +121,26 @@ for (const [title, refused, code] of [
   ['can be listed but not watched', /endpointslices.*watch/, 403],
 ] as const) {
   test(`if EndpointSlices ${title}, Endpoints are followed instead`, async () => {
-    const { server, passes, seen, reports } = following(refused, code);
-    await passes(0);
+    const { server, advanceMs, seen, reports } = following(refused, code);
+    await advanceMs(0);
     server.create(KINDS.endpoints, namespace, ENDPOINTS);
-    await passes(0);
+    await advanceMs(0);
     assert.deepEqual([seen.at(-1), kinds(reports)], ['?@10.0.0.1 b@10.0.0.2', ['closed']]);
   });
 }
 
 test('with the original’s rights, Endpoints are read every ten seconds', async () => {
-  const { server, passes, seen, reports } = following(CLOSED[2]);
-  await passes(9_999);
+  const { server, advanceMs, seen, reports } = following(CLOSED[2]);
+  await advanceMs(9_999);
   server.create(KINDS.endpoints, namespace, ENDPOINTS);
-  await passes(1);
+  await advanceMs(1);
   assert.deepEqual(seen, ['', '?@10.0.0.1 b@10.0.0.2']);
   assert.deepEqual(kinds(reports), ['closed', 'closed']);
 });
 
 test('without any access, each source is reported once with its rule, and all are tried again', async () => {
-  const { server, faults, passes, pauses, seen, reports } = following(CLOSED[3]);
-  await passes(60_000);
+  const { server, faults, advanceMs, pauses, seen, reports } = following(CLOSED[3]);
+  await advanceMs(60_000);
   assert.deepEqual(pauses('list endpointslices'), [30_000, 30_000]);
   assert.deepEqual(kinds(reports), ['closed', 'closed', 'all-closed']);
   assert.match(
@@ -148,32 +148,32 @@ test('without any access, each source is reported once with its rule, and all ar
     /\[endpointslices\].*\n.*\[endpoints\].*\nget endpoints.*a Role in namespace default/,
   );
   faults.clear();
-  await passes(40_000);
+  await advanceMs(40_000);
   assert.deepEqual(seen, ['']);
   faults.order({ fault: refusal(403), times: 1 });
   server.endWatches('closed');
-  await passes(0);
+  await advanceMs(0);
   assert.equal(reports.length, 4, 'a right that is taken away later is reported again');
 });
 
 test('other errors do not change the source, and are reported once, and when they end', async () => {
   for (const refused of CLOSED.slice(0, 3)) {
-    const { server, faults, passes, reports } = following(refused);
-    await passes(0);
+    const { server, faults, advanceMs, reports } = following(refused);
+    await advanceMs(0);
     reports.length = 0;
     faults.order({ fault: DROP, times: 3 });
     server.endWatches('broken');
-    await passes(30_000);
+    await advanceMs(30_000);
     assert.deepEqual(kinds(reports), ['failing', 'recovered']);
   }
 });
 
 test('after its disposal no watch or timer is left', async () => {
   for (const refused of CLOSED) {
-    const { server, clock, passes, follower } = following(refused);
-    await passes(0);
+    const { server, clock, advanceMs, follower } = following(refused);
+    await advanceMs(0);
     follower[Symbol.dispose]();
-    await passes(0);
+    await advanceMs(0);
     assert.deepEqual([server.watchCount(), clock.nextWake()], [0, undefined]);
   }
 });

@@ -7,7 +7,7 @@ import type { Diagnosis } from '../../../../src/shared/wire/diagnosis.ts';
 import { oldKubeletProblem } from '../../../../src/shared/wire/old-kubelet.ts';
 import {
   encodeAnswer,
-  LARGEST_ANSWER_BYTES,
+  MAX_ANSWER_BYTES,
   parseReply,
   withReason,
 } from '../../../../src/shared/wire/push-answer.ts';
@@ -72,7 +72,7 @@ test('the longest answer is one that a controller still reads', () => {
     read: ['a/'.padEnd(176, 'a'), 'b/'.padEnd(176, 'b')],
   };
   const answer = answerWith({ text: '…'.repeat(5_000), grant, cause: 'missing-rule' });
-  assert.ok(Buffer.byteLength(answer) <= LARGEST_ANSWER_BYTES);
+  assert.ok(Buffer.byteLength(answer) <= MAX_ANSWER_BYTES);
 });
 
 test('invalid and unknown fields are left out', () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
-import { LARGEST_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
+import { MAX_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import {
   describeProblem,
   encodeProbeWarning,
@@ -44,7 +44,7 @@ test('every problem of a pod with many long names fits into one answer, which co
     PROBLEM_REASONS.map((reason) => ({ reason, names, time, ...details[reason] })),
   );
   const body = JSON.stringify({ tokenMs: -time, secretMs: -time, problems });
-  assert.ok(Buffer.byteLength(body) < LARGEST_ANSWER_BYTES);
+  assert.ok(Buffer.byteLength(body) < MAX_ANSWER_BYTES);
   for (const { names: shown } of problems) assert.equal(shown.at(-1), `${301 - shown.length} more`);
 });
 

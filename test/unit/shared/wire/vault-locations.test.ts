@@ -28,7 +28,7 @@ for (const [written, text] of [
   });
 }
 
-for (const [written, wrong] of [
+for (const [written, message] of [
   ['', /^is not a URL that starts with https/],
   ['vault:8200', /^is not a URL/],
   ['https:/vault.example', /^is not a URL/],
@@ -46,9 +46,9 @@ for (const [written, wrong] of [
 ] as const) {
   test(`${JSON.stringify(written)} is refused`, () => {
     const address = readVaultAddress(written);
-    assert.ok('wrong' in address);
-    assert.match(address.wrong, wrong);
-    assert.doesNotMatch(address.wrong, /secret/);
+    assert.ok('message' in address);
+    assert.match(address.message, message);
+    assert.doesNotMatch(address.message, /secret/);
   });
 }
 

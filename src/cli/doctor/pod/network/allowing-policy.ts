@@ -19,7 +19,7 @@ export interface NeededConnection extends Connection {
 }
 
 /** Leaves room for the suffix in a name of 253 characters. */
-const LONGEST_PREFIX = 170;
+const MAX_PREFIX_LENGTH = 170;
 
 /**
  * A policy isolates every pod that it selects. So the new one takes the namespace, the selector and the
@@ -44,7 +44,7 @@ export function allowingPolicy(
       ])
     : [{ port, protocol }];
   // The name tells the policies for different connections apart, so that applying one doesn't replace another.
-  const prefix = (text(name) ?? '').slice(0, LONGEST_PREFIX).replace(/[-.]+$/, '');
+  const prefix = (text(name) ?? '').slice(0, MAX_PREFIX_LENGTH).replace(/[-.]+$/, '');
   const where = peer && (other.pod?.namespace ?? other.ip?.toLowerCase().replace(/[.:]/g, '-'));
   return {
     apiVersion: 'networking.k8s.io/v1',

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { count, text } from '../../../../shared/base/json.ts';
-import { pinnedVaultUrl } from '../../../../shared/kube/init-facts.ts';
+import { fixedVaultUrl } from '../../../../shared/kube/init-facts.ts';
 import type { Namespace, Pod, Service, StringMap } from '../../../../shared/wire/kubernetes.ts';
 import { NAMESPACE_LABEL, type NeededConnection } from './allowing-policy.ts';
 import type { ClusterObjects } from './cluster-objects.ts';
@@ -88,7 +88,7 @@ export async function findNeeds(
       },
     );
   }
-  const url = pinnedVaultUrl(initContainer, json.spec) ?? vaultUrl;
+  const url = fixedVaultUrl(initContainer, json.spec) ?? vaultUrl;
   if (ipOf(url) === undefined) {
     const connections = fromPod(await findDns(objects, json));
     needs.push({ subject: 'dns', words: 'the pod from reaching DNS', connections });

@@ -110,7 +110,7 @@ function take(step: RaftStep, input: RaftInput): void {
     case 'failed':
       return takeFailure(step, input.id);
     case 'leader-gone':
-      return missLeader(step, input.leader);
+      return onLeaderExit(step, input.leader);
     case 'propose':
       return propose(step, input.entry, input.data);
     case 'change':
@@ -138,7 +138,7 @@ function answer(step: RaftStep, from: string, request: Request): Response {
 }
 
 /** Starts an election after a short random time, so that not all servers start one at once. */
-function missLeader({ state, settings, now, random }: RaftStep, leader: string): void {
+function onLeaderExit({ state, settings, now, random }: RaftStep, leader: string): void {
   if (state.role.kind !== 'follower' || state.leader !== leader) return;
   state.leader = undefined;
   state.electionAt = Math.min(state.electionAt, now + settings.heartbeatMs * random);

@@ -3,7 +3,7 @@ import { isHeartbeat } from '../core/replicating.ts';
 import type { Request, Response } from '../raft-messages.ts';
 import type { StateChange } from '../storage/kept-state.ts';
 
-interface OutboxParts {
+interface OutboxDeps {
   /** The term that is on the disk. */
   readonly term: number;
   readonly save: (change: StateChange) => Promise<void>;
@@ -24,37 +24,37 @@ type Messages = Pick<RaftOutput, 'requests' | 'responses'>;
  * Carries out outputs in order, each one after its own write to the disk. Only heartbeats and their answers may
  * overtake, once their term is on the disk: they say nothing about the log.
  */
-export function outbox(parts: OutboxParts): Outbox {
-  let writtenTerm = parts.term;
+export function outbox(deps: OutboxDeps): Outbox {
+  let writtenTerm = deps.term;
   let waiting = 0;
   let last: Promise<unknown> = Promise.resolve();
   return (output, done) => {
     const { persist } = output;
     if (waiting === 0 && persist === undefined) {
-      say(parts, output);
+      say(deps, output);
       return done();
     }
-    const { quick, slow } = sorted(parts, output, writtenTerm);
-    say(parts, quick);
+    const { quick, slow } = sorted(deps, output, writtenTerm);
+    say(deps, quick);
     waiting += 1;
-    const written = persist === undefined ? undefined : parts.save(persist);
+    const written = persist === undefined ? undefined : deps.save(persist);
     last = Promise.all([last, written]).then(() => {
       waiting -= 1;
       writtenTerm = persist?.hardState?.term ?? writtenTerm;
-      say(parts, slow);
+      say(deps, slow);
       done();
     });
-    last.catch(parts.failed);
+    last.catch(deps.failed);
   };
 }
 
-function say(parts: OutboxParts, { requests, responses }: Messages): void {
-  for (const request of requests) parts.send(request);
-  for (const { call, response } of responses) parts.answer(call, response);
+function say(deps: OutboxDeps, { requests, responses }: Messages): void {
+  for (const request of requests) deps.send(request);
+  for (const { call, response } of responses) deps.answer(call, response);
 }
 
 function sorted(
-  parts: OutboxParts,
+  deps: OutboxDeps,
   { requests, responses }: RaftOutput,
   writtenTerm: number,
 ): { readonly quick: Messages; readonly slow: Messages } {
@@ -62,7 +62,7 @@ function sorted(
     question !== undefined && isHeartbeat(question) && 'term' in said && said.term <= writtenTerm;
   const asked = Map.groupBy(requests, ({ request }) => mayOvertake(request, request));
   const answered = Map.groupBy(responses, ({ call, response }) =>
-    mayOvertake(parts.questionOf(call), response),
+    mayOvertake(deps.questionOf(call), response),
   );
   return {
     quick: { requests: asked.get(true) ?? [], responses: answered.get(true) ?? [] },

@@ -10,7 +10,7 @@ import {
   halt,
   hasHalted,
   nodeStatusOf,
-  type RaftNodeParts,
+  type RaftNodeDeps,
   type RunningNode,
   wakeInTime,
 } from './running-node.ts';
@@ -27,7 +27,7 @@ export interface RaftNode {
   /** Hands over to `to`, or to the voter with the longest log. */
   transfer(to?: string): RaftResult;
   /** The leader's process has ended, so there is no need to wait for the election timeout. */
-  missLeader(leader: string): void;
+  onLeaderExit(leader: string): void;
   /** Stops sending at once. Resolves when the storage is closed. Never rejects. */
   stop(): Promise<void>;
 }
@@ -36,10 +36,10 @@ export interface RaftNode {
  * Starts a server with the state in `storage`. Nothing that depends on a write is sent before the write is on the disk.
  * @throws StorageError; what `listen` throws
  */
-export async function startRaftNode(parts: RaftNodeParts): Promise<RaftNode> {
-  const { storage } = parts;
+export async function startRaftNode(deps: RaftNodeDeps): Promise<RaftNode> {
+  const { storage } = deps;
   try {
-    const running = createRunningNode(parts, await beginning(parts));
+    const running = createRunningNode(deps, await beginning(deps));
     await startServer(running);
     return nodeOf(running);
   } catch (error) {
@@ -48,7 +48,7 @@ export async function startRaftNode(parts: RaftNodeParts): Promise<RaftNode> {
   }
 }
 
-async function beginning({ storage, bootstrap, address }: RaftNodeParts): Promise<KeptState> {
+async function beginning({ storage, bootstrap, address }: RaftNodeDeps): Promise<KeptState> {
   const { restored, serverId } = storage;
   if (!bootstrap || !isNothing(restored)) return restored;
   const first = bootstrapped(serverId, address);
@@ -57,7 +57,7 @@ async function beginning({ storage, bootstrap, address }: RaftNodeParts): Promis
 }
 
 async function startServer(running: RunningNode): Promise<void> {
-  const { storage, streams, address, listen, report } = running.parts;
+  const { storage, streams, address, listen, report } = running.deps;
   const server = await startRaftServer({
     streams,
     self: { id: storage.serverId, address },
@@ -78,13 +78,13 @@ const NOT_LEADER: RaftResult = { kind: 'refused', why: 'not-leader' };
 
 function nodeOf(running: RunningNode): RaftNode {
   return {
-    id: running.parts.storage.serverId,
+    id: running.deps.storage.serverId,
     status: () => nodeStatusOf(running),
     change: (change) => feedRaft(running, { kind: 'change', change }) ?? NOT_LEADER,
     transfer: (to) =>
       feedRaft(running, to === undefined ? { kind: 'transfer' } : { kind: 'transfer', to }) ??
       NOT_LEADER,
-    missLeader: (leader) => void feedRaft(running, { kind: 'leader-gone', leader }),
+    onLeaderExit: (leader) => void feedRaft(running, { kind: 'leader-gone', leader }),
     stop: () => halt(running),
   };
 }

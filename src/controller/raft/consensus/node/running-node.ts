@@ -21,7 +21,7 @@ import type { Streams } from '../transport/streams.ts';
 import { type ReceivedRequest, WIRE_LIMITS } from '../wire/readers.ts';
 import { type Calls, createCalls, type Outbox, outbox } from './outbox.ts';
 
-export interface RaftNodeParts {
+export interface RaftNodeDeps {
   /** Owned by the node, which closes it when it stops or fails to start. */
   readonly storage: Storage;
   /** Starts a cluster as its only voter, if the storage is empty. */
@@ -52,7 +52,7 @@ export type RaftNodeReport =
 
 /** The core, and the parts that run it. */
 export interface RunningNode {
-  readonly parts: RaftNodeParts;
+  readonly deps: RaftNodeDeps;
   readonly raft: Raft;
   readonly client: RaftClient;
   readonly calls: Calls;
@@ -69,13 +69,13 @@ export interface RunningNode {
 const NO_DATA = new Uint8Array();
 const HALTED = 'this server has stopped';
 
-export function createRunningNode(parts: RaftNodeParts, kept: KeptState): RunningNode {
-  const { storage, streams, clock, random, settings, address } = parts;
+export function createRunningNode(deps: RaftNodeDeps, kept: KeptState): RunningNode {
+  const { storage, streams, clock, random, settings, address } = deps;
   const id = storage.serverId;
   const raft = createRaft({ ...settings, id }, kept, clock.now(), random());
   const calls = createCalls();
   const running: RunningNode = {
-    parts,
+    deps,
     raft,
     calls,
     client: raftClient({
@@ -106,9 +106,9 @@ export function createRunningNode(parts: RaftNodeParts, kept: KeptState): Runnin
 
 /** Gives the core an input, and carries out its output. Undefined if the node has stopped. */
 export function feedRaft(running: RunningNode, input: RaftInput): RaftResult | undefined {
-  const { raft, parts, put } = running;
+  const { raft, deps, put } = running;
   if (hasHalted(running)) return undefined;
-  const output = raft.step(input, parts.clock.now(), parts.random());
+  const output = raft.step(input, deps.clock.now(), deps.random());
   const { term, leadsUntil } = raft.status();
   put(output, () => {
     if (leadsUntil !== undefined) running.believedTerm = term;
@@ -127,16 +127,16 @@ export function wakeInTime({ raft, timer }: RunningNode): void {
 
 /** Makes a snapshot when the log is long. It has no data, because there is no state besides the configuration. */
 function compactIfLong(running: RunningNode): void {
-  const { raft, parts } = running;
+  const { raft, deps } = running;
   const { commit, snapshotIndex } = raft.status();
-  if (commit - snapshotIndex <= 2 * parts.settings.trailingEntries) return;
+  if (commit - snapshotIndex <= 2 * deps.settings.trailingEntries) return;
   feedRaft(running, { kind: 'compact', index: commit, data: NO_DATA });
 }
 
 /** Reports a changed status, but never during a call of the owner. */
 function tell(running: RunningNode): void {
   const status = nodeStatusOf(running);
-  const { settings, changed } = running.parts;
+  const { settings, changed } = running.deps;
   if (!isNews(running.told, status, settings.electionMinMs)) return;
   running.told = status;
   queueMicrotask(() => {
@@ -169,7 +169,7 @@ function send(running: RunningNode, { id, to, address, request }: OutgoingReques
   if (hasHalted(running)) return;
   const failed = (error: unknown) => {
     if (hasHalted(running)) return;
-    running.parts.report({ kind: 'unanswered', to, error });
+    running.deps.report({ kind: 'unanswered', to, error });
     feedRaft(running, { kind: 'failed', id });
   };
   void running.client.send(address, request).then(({ from, response }) => {
@@ -196,8 +196,8 @@ export function hasHalted({ closing }: RunningNode): boolean {
 /** Stops everything. Resolves when the storage is closed, even after an error. */
 export function halt(running: RunningNode): Promise<void> {
   if (running.closing !== undefined) return running.closing;
-  const { timer, server, client, calls, parts } = running;
-  running.closing = parts.storage.close().catch(() => undefined);
+  const { timer, server, client, calls, deps } = running;
+  running.closing = deps.storage.close().catch(() => undefined);
   timer.stop();
   server?.[Symbol.dispose]();
   client[Symbol.dispose]();
@@ -208,7 +208,7 @@ export function halt(running: RunningNode): Promise<void> {
 function fail(running: RunningNode, cause: unknown): void {
   if (hasHalted(running)) return;
   void halt(running);
-  running.parts.failed(
+  running.deps.failed(
     cause instanceof StorageError ? cause : new StorageError('failed', messageOf(cause), { cause }),
   );
 }

@@ -29,7 +29,7 @@ export interface Storage {
 const FILE = 'raft.log';
 const NEW_FILE = 'raft.log.new';
 /** When the changes in a file exceed this size, a new file is started. */
-const MOST_CHANGES_BYTES = 1_024 * 1_024;
+const MAX_CHANGES_BYTES = 1_024 * 1_024;
 
 /**
  * Opens or creates the data of a server in `folder`. It is one file: first the whole state, then each change. A
@@ -176,5 +176,5 @@ async function appendToLog(
 }
 
 function isOvergrown({ size, beginningSize }: Log): boolean {
-  return size > 2 * beginningSize + MOST_CHANGES_BYTES;
+  return size > 2 * beginningSize + MAX_CHANGES_BYTES;
 }

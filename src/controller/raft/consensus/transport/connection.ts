@@ -9,7 +9,7 @@ import { encodeRequest } from '../wire/requests.ts';
 import type { Reply } from '../wire/responses.ts';
 import type { Streams } from './streams.ts';
 
-export interface ConnectionParts {
+export interface ConnectionDeps {
   readonly streams: Streams;
   /** Who we are. */
   readonly self: Sender;
@@ -37,7 +37,7 @@ export interface RaftConnection {
 }
 
 /** The longest queue. */
-const MOST_WAITING = 16;
+const MAX_WAITING = 16;
 
 interface Call extends PromiseWithResolvers<Answer> {
   readonly request: Request;
@@ -45,7 +45,7 @@ interface Call extends PromiseWithResolvers<Answer> {
 }
 
 interface State {
-  readonly parts: ConnectionParts;
+  readonly deps: ConnectionDeps;
   readonly address: string;
   readonly replies: ReplyReader;
   readonly waiting: Call[];
@@ -55,11 +55,11 @@ interface State {
 }
 
 /** Starts to connect at once. Requests wait until it is connected. */
-export function openConnection(parts: ConnectionParts, address: string): RaftConnection {
+export function openConnection(deps: ConnectionDeps, address: string): RaftConnection {
   const state: State = {
-    parts,
+    deps,
     address,
-    replies: replyReader(parts.limits),
+    replies: replyReader(deps.limits),
     waiting: [],
     sent: [],
     abort: new AbortController(),
@@ -74,9 +74,9 @@ export function openConnection(parts: ConnectionParts, address: string): RaftCon
 }
 
 async function dial(state: State): Promise<void> {
-  const { parts, address, abort } = state;
+  const { deps, address, abort } = state;
   try {
-    const stream = await parts.streams.dial(address, abort.signal);
+    const stream = await deps.streams.dial(address, abort.signal);
     if (abort.signal.aborted) return void stream.destroy();
     follow(state, stream);
     writeNext(state);
@@ -96,28 +96,28 @@ function follow(state: State, stream: Duplex): void {
 }
 
 function send(state: State, request: Request, timeoutMs: number): Promise<Answer> {
-  const { address, abort, parts, waiting } = state;
+  const { address, abort, deps, waiting } = state;
   if (abort.signal.aborted) return Promise.reject(abort.signal.reason);
-  if (waiting.length >= MOST_WAITING) {
+  if (waiting.length >= MAX_WAITING) {
     return Promise.reject(new TransportError('busy', address, 'too many requests are pending'));
   }
   const late = () =>
     end(state, new TransportError('late', address, `no answer within ${timeoutMs} ms`));
-  const cancelDeadline = parts.clock.callAt(parts.clock.now() + timeoutMs, late);
+  const cancelDeadline = deps.clock.callAt(deps.clock.now() + timeoutMs, late);
   const call = { ...Promise.withResolvers<Answer>(), request, cancelDeadline };
   waiting.push(call);
   writeNext(state);
   return call.promise;
 }
 
-function writeNext({ parts, stream, replies, waiting, sent }: State): void {
+function writeNext({ deps, stream, replies, waiting, sent }: State): void {
   if (stream === undefined) return;
-  while (sent.length < parts.maxInFlight) {
+  while (sent.length < deps.maxInFlight) {
     const call = waiting.shift();
     if (call === undefined) return;
     sent.push(call);
     replies.expect(call.request.kind);
-    stream.write(encodeRequest(parts.self, call.request));
+    stream.write(encodeRequest(deps.self, call.request));
   }
 }
 

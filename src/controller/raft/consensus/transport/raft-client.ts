@@ -2,7 +2,7 @@ import { isHeartbeat } from '../core/replicating.ts';
 import type { Request } from '../raft-messages.ts';
 import {
   type Answer,
-  type ConnectionParts,
+  type ConnectionDeps,
   openConnection,
   type RaftConnection,
   TransportError,
@@ -18,7 +18,7 @@ export interface RaftClient extends Disposable {
   send(address: string, request: Request): Promise<Answer>;
 }
 
-export interface RaftClientParts extends ConnectionParts {
+export interface RaftClientDeps extends ConnectionDeps {
   /** The longest time for an answer. For a snapshot: for each 256 KiB. */
   readonly timeoutMs: number;
 }
@@ -32,8 +32,8 @@ type Lane = 'heartbeats' | 'appends' | 'others';
  * Keeps up to three connections to each server, so that appends to a slow disk delay neither heartbeats nor elections.
  * Each snapshot has its own connection.
  */
-export function raftClient(parts: RaftClientParts): RaftClient {
-  const { timeoutMs } = parts;
+export function raftClient(deps: RaftClientDeps): RaftClient {
+  const { timeoutMs } = deps;
   let isClosed = false;
   const connections = new Map<string, RaftConnection>();
   const snapshots = new Set<RaftConnection>();
@@ -43,12 +43,12 @@ export function raftClient(parts: RaftClientParts): RaftClient {
     if (known !== undefined && !known.hasEnded()) return known;
     // Most old addresses are never used again.
     for (const [past, { hasEnded }] of connections) if (hasEnded()) connections.delete(past);
-    const opened = openConnection(parts, address);
+    const opened = openConnection(deps, address);
     connections.set(name, opened);
     return opened;
   };
   const sendSnapshot = async (address: string, request: Request, bytes: number) => {
-    const connection = openConnection(parts, address);
+    const connection = openConnection(deps, address);
     snapshots.add(connection);
     const scale = Math.max(1, Math.ceil(bytes / SNAPSHOT_BYTES_PER_TIMEOUT));
     try {

@@ -7,7 +7,7 @@ import { type ReceivedRequest, requestReader, type WireLimits } from '../wire/re
 import { encodeRefusal, encodeResponse } from '../wire/responses.ts';
 import type { Streams } from './streams.ts';
 
-export interface RaftServerParts {
+export interface RaftServerDeps {
   readonly streams: Streams;
   /** This server. */
   readonly self: Sender;
@@ -27,7 +27,7 @@ export type RaftServerReport =
   | { readonly kind: 'failed'; readonly error: unknown };
 
 /** The most connections in all. */
-const MOST_CONNECTIONS = 200;
+const MAX_CONNECTIONS = 200;
 const NO_ANSWER = encodeRefusal('this server cannot answer');
 
 /**
@@ -35,15 +35,15 @@ const NO_ANSWER = encodeRefusal('this server cannot answer');
  * connections.
  * @throws what `listen` throws
  */
-export async function startRaftServer(parts: RaftServerParts): Promise<Disposable> {
-  const connections = connectionLimit(MOST_CONNECTIONS);
-  const server = parts.streams.server({
-    onStream: (stream) => void answer(parts, stream),
-    onStranger: (error) => parts.report({ kind: 'stranger', error }),
+export async function startRaftServer(deps: RaftServerDeps): Promise<Disposable> {
+  const connections = connectionLimit(MAX_CONNECTIONS);
+  const server = deps.streams.server({
+    onStream: (stream) => void answer(deps, stream),
+    onStranger: (error) => deps.report({ kind: 'stranger', error }),
   });
   server.on('connection', (socket: Socket) => connections.add(socket));
-  await parts.listen(server);
-  server.on('error', (error) => parts.report({ kind: 'failed', error }));
+  await deps.listen(server);
+  server.on('error', (error) => deps.report({ kind: 'failed', error }));
   return {
     [Symbol.dispose]() {
       server.close();
@@ -52,27 +52,27 @@ export async function startRaftServer(parts: RaftServerParts): Promise<Disposabl
   };
 }
 
-async function answer(parts: RaftServerParts, stream: Duplex): Promise<void> {
-  const reader = requestReader(parts.limits);
+async function answer(deps: RaftServerDeps, stream: Duplex): Promise<void> {
+  const reader = requestReader(deps.limits);
   stream.on('error', () => {});
   try {
     // Reading stops until the answer is sent, so a fast sender has to wait.
     for await (const chunk of stream) {
-      for (const received of reader.push(chunk)) stream.write(await replyTo(parts, received));
+      for (const received of reader.push(chunk)) stream.write(await replyTo(deps, received));
     }
   } catch (error) {
-    if (error instanceof RaftWireError) parts.report({ kind: 'malformed', error });
+    if (error instanceof RaftWireError) deps.report({ kind: 'malformed', error });
     // Other errors only say that a connection broke.
   } finally {
     stream.destroy();
   }
 }
 
-async function replyTo(parts: RaftServerParts, received: ReceivedRequest): Promise<Uint8Array> {
+async function replyTo(deps: RaftServerDeps, received: ReceivedRequest): Promise<Uint8Array> {
   try {
-    return encodeResponse(parts.self, await parts.handle(received));
+    return encodeResponse(deps.self, await deps.handle(received));
   } catch (error) {
-    parts.report({ kind: 'failed', error });
+    deps.report({ kind: 'failed', error });
     return NO_ANSWER;
   }
 }

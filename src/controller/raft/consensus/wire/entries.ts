@@ -14,11 +14,11 @@ import type { Configuration, Entry, ServerInfo } from '../raft-messages.ts';
 import { RaftWireError, readIfComplete } from './header.ts';
 
 /** Far more than any cluster has. */
-const MOST_SERVERS = 1_000;
+const MAX_SERVERS = 1_000;
 const SUFFRAGE = ['voter', 'nonvoter'] as const;
 
 const server = struct({ Address: text, ID: text, Suffrage: int64 });
-const configuration = struct({ Servers: arrayOf(server, MOST_SERVERS) });
+const configuration = struct({ Servers: arrayOf(server, MAX_SERVERS) });
 
 /** Encodes the list of servers for an entry or a snapshot (hashicorp's EncodeConfiguration). */
 export function encodeConfiguration({ servers }: Configuration): Uint8Array {

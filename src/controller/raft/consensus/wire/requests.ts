@@ -15,9 +15,9 @@ import { decodeConfiguration, encodeConfiguration, entry } from './entries.ts';
 import { header, headerOf, RaftWireError, type Sender, senderOf } from './header.ts';
 
 /** hashicorp's MaxAppendEntries is at most 1,024. */
-const MOST_ENTRIES = 4_096;
+const MAX_ENTRIES = 4_096;
 
-const someEntries = arrayOf(entry, MOST_ENTRIES);
+const someEntries = arrayOf(entry, MAX_ENTRIES);
 /** Go's nil slice where there is none, as in hashicorp's heartbeats. */
 const entries: Field<readonly Entry[]> = {
   ...someEntries,

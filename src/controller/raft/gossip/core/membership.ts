@@ -167,11 +167,11 @@ export function leave(step: GossipStep): void {
 }
 
 /** Incarnations have 32 bits. This limit leaves room for refutations and new descriptions. */
-const MOST_REFUTABLE = 2 ** 31 - 1;
+const MAX_REFUTABLE = 2 ** 31 - 1;
 
 /** No member reaches such an incarnation by counting. It could not be refuted, so it is ignored. */
 export function isRefutable(incarnation: number): boolean {
-  return incarnation <= MOST_REFUTABLE;
+  return incarnation <= MAX_REFUTABLE;
 }
 
 /**

@@ -4,7 +4,7 @@ import type { Serf } from '../serf/serf.ts';
 import type { SerfAction, SerfInput, SerfMember } from '../serf/serf-io.ts';
 import { type GossipSockets, openSockets } from './listening.ts';
 import { createLocalMember, requireShort, sealing } from './local-member.ts';
-import type { GossipNodeParts, NodeReport } from './node-parts.ts';
+import type { GossipNodeDeps, NodeReport } from './node-deps.ts';
 import { type GossipWire, gossipWire } from './wire.ts';
 
 /** A running gossip member, over UDP and TCP. */
@@ -24,20 +24,20 @@ export interface GossipNode extends Disposable {
 }
 
 /** @throws GossipListenError; RangeError for a meta of more than 512 bytes */
-export async function startGossipNode(parts: GossipNodeParts): Promise<GossipNode> {
-  requireShort(parts.meta);
-  return run(parts, await openSockets(parts.bind, parts.endpoint.host));
+export async function startGossipNode(deps: GossipNodeDeps): Promise<GossipNode> {
+  requireShort(deps.meta);
+  return run(deps, await openSockets(deps.bind, deps.endpoint.host));
 }
 
-function run(given: GossipNodeParts, sockets: GossipSockets): GossipNode {
+function run(given: GossipNodeDeps, sockets: GossipSockets): GossipNode {
   const stack = new DisposableStack();
   const report = (what: NodeReport) => {
     if (!stack.disposed) given.report(what);
   };
-  const parts = { ...given, report };
-  const { clock } = parts;
-  const seals = sealing(parts);
-  const { serf, rules, packetBytes } = createLocalMember(parts, seals);
+  const deps = { ...given, report };
+  const { clock } = deps;
+  const seals = sealing(deps);
+  const { serf, rules, packetBytes } = createLocalMember(deps, seals);
   const left = Promise.withResolvers<void>();
   stack.defer(left.resolve);
   const feed = (input: SerfInput) => feeder.feed(input);
@@ -45,11 +45,11 @@ function run(given: GossipNodeParts, sockets: GossipSockets): GossipNode {
   const wireParts = { sealing: seals, clock, report, feed, packetBytes, pingMs };
   const wire = stack.use(gossipWire(sockets, wireParts));
   const end = () => stack.dispose();
-  const perform = (action: SerfAction) => carryOut(action, parts, wire, end);
-  const feeder = drive({ core: serf, clock, random: parts.random, perform });
+  const perform = (action: SerfAction) => carryOut(action, deps, wire, end);
+  const feeder = drive({ core: serf, clock, random: deps.random, perform });
   stack.defer(feeder.stop);
   return {
-    ...commands(serf, parts.endpoint, feed),
+    ...commands(serf, deps.endpoint, feed),
     leave() {
       feed({ kind: 'leave' });
       return left.promise;
@@ -79,7 +79,7 @@ function commands(
 
 function carryOut(
   action: SerfAction,
-  { member, report }: GossipNodeParts,
+  { member, report }: GossipNodeDeps,
   wire: GossipWire,
   end: () => void,
 ): void {

@@ -3,9 +3,9 @@ import type { SerfInput } from '../serf/serf-io.ts';
 import { encodeMessage } from '../wire/message-codec.ts';
 import type { PushPullMessage } from '../wire/stream-messages.ts';
 import { GossipWireError, malformed } from '../wire/wire-error.ts';
-import type { NodeReport } from './node-parts.ts';
+import type { NodeReport } from './node-deps.ts';
 
-export interface IntakeParts {
+export interface IntakeDeps {
   readonly report: (report: NodeReport) => void;
   readonly feed: (input: SerfInput) => void;
   /** Room for messages in a packet. */
@@ -13,7 +13,7 @@ export interface IntakeParts {
 }
 
 export function handleMessages(
-  { report, feed, packetBytes }: IntakeParts,
+  { report, feed, packetBytes }: IntakeDeps,
   from: Endpoint,
   messages: readonly Message[],
 ): void {
@@ -24,7 +24,7 @@ export function handleMessages(
 
 /** The valid part of a push/pull. */
 export function takeState(
-  { report, packetBytes }: Omit<IntakeParts, 'feed'>,
+  { report, packetBytes }: Omit<IntakeDeps, 'feed'>,
   from: Endpoint,
   { state, refused = 0 }: PushPullMessage,
 ): PushPullMessage['state'] {

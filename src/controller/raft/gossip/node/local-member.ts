@@ -12,12 +12,12 @@ import {
 } from '../wire/serf-codec.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
 import { sizeOf } from './intake.ts';
-import type { GossipNodeParts, NodeReport } from './node-parts.ts';
+import type { GossipNodeDeps, NodeReport } from './node-deps.ts';
 
 /** The packet size of memberlist, which fits every network. */
 const UDP_BYTES = 1_400;
 /** memberlist's MetaMaxSize. */
-const LONGEST_META = 512;
+const MAX_META_BYTES = 512;
 
 export interface LocalMember {
   readonly serf: Serf;
@@ -27,9 +27,9 @@ export interface LocalMember {
 }
 
 /** Creates the core and its settings. */
-export function createLocalMember(parts: GossipNodeParts, seals: Sealing): LocalMember {
-  const { node, endpoint, meta, clock, random, report } = parts;
-  const rules = { ...NODE_RULES, ...parts.rules };
+export function createLocalMember(deps: GossipNodeDeps, seals: Sealing): LocalMember {
+  const { node, endpoint, meta, clock, random, report } = deps;
+  const rules = { ...NODE_RULES, ...deps.rules };
   const packetBytes = UDP_BYTES - packetOverhead(seals.envelope());
   const own = { node, endpoint, meta, versions: VERSIONS };
   const gossip = { ...rules, ...own, packetBytes, sizeOf };
@@ -39,8 +39,8 @@ export function createLocalMember(parts: GossipNodeParts, seals: Sealing): Local
 
 /** @throws RangeError for more than any member takes */
 export function requireShort({ length }: Uint8Array): void {
-  if (length > LONGEST_META) {
-    throw new RangeError(`a meta of ${length} bytes, more than ${LONGEST_META}`);
+  if (length > MAX_META_BYTES) {
+    throw new RangeError(`a meta of ${length} bytes, more than ${MAX_META_BYTES}`);
   }
 }
 
@@ -96,7 +96,7 @@ export interface Sealing {
 /** 20 idle controllers send this many messages in a quarter of an hour. */
 const REMEMBERED_NONCES = 4_096;
 
-export function sealing({ label, keyring, randomBytes }: GossipNodeParts): Sealing {
+export function sealing({ label, keyring, randomBytes }: GossipNodeDeps): Sealing {
   const replays = replayFilter(REMEMBERED_NONCES);
   return {
     envelope: () => ({ label, keyring: keyring(), replays }),

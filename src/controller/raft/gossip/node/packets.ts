@@ -6,9 +6,9 @@ import { decodePacket, encodePacket } from '../wire/packet.ts';
 import { malformed } from '../wire/wire-error.ts';
 import { reportFaults } from './intake.ts';
 import type { Sealing } from './local-member.ts';
-import type { NodeReport } from './node-parts.ts';
+import type { NodeReport } from './node-deps.ts';
 
-export interface PacketsParts {
+export interface PacketsDeps {
   readonly sealing: Sealing;
   readonly report: (report: NodeReport) => void;
   readonly heard: (from: Endpoint, messages: readonly Message[]) => void;
@@ -19,8 +19,8 @@ export interface Packets extends Disposable {
 }
 
 /** Sends and receives packets over a bound socket. Disposing of it closes the socket. */
-export function packets(udp: Socket, parts: PacketsParts): Packets {
-  const { sealing, report, heard } = parts;
+export function packets(udp: Socket, deps: PacketsDeps): Packets {
+  const { sealing, report, heard } = deps;
   udp.on('error', (error) => report({ kind: 'failed', error }));
   udp.on('message', (packet, remote) => {
     const from = endpointOf(remote);

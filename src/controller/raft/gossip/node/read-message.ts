@@ -3,14 +3,14 @@ import type { Clock } from '../../../../shared/base/clock.ts';
 import type { StreamDecoder } from '../wire/stream-decoder.ts';
 import type { StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
-import { StreamError } from './node-parts.ts';
+import { StreamError } from './node-deps.ts';
 
 /** Room for two messages of the largest size. The state of 20 controllers takes some kilobytes. */
-const MOST_BYTES_WAITING = 8 * 1024 * 1024;
+const MAX_BYTES_WAITING = 8 * 1024 * 1024;
 
 export function streamBudget(): ByteBudget<Socket> {
   const refusal = () => new GossipWireError('too-large', 'too much data is waiting on all streams');
-  return byteBudget(MOST_BYTES_WAITING, refusal);
+  return byteBudget(MAX_BYTES_WAITING, refusal);
 }
 
 /** Closes `socket` after `ms`, in any case. */

@@ -5,13 +5,13 @@ import type { Endpoint, Ping, PushPull } from '../messages.ts';
 import { streamDecoder } from '../wire/stream-decoder.ts';
 import { encodeStream, type StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
-import { type IntakeParts, takeState } from './intake.ts';
+import { type IntakeDeps, takeState } from './intake.ts';
 import type { Sealing } from './local-member.ts';
-import { StreamError } from './node-parts.ts';
+import { StreamError } from './node-deps.ts';
 import { closeAfter, readMessage, streamBudget } from './read-message.ts';
 import { STREAM_MS } from './stream-server.ts';
 
-interface StreamClientParts {
+interface StreamClientDeps {
   readonly sealing: Sealing;
   readonly clock: Clock;
 }
@@ -26,7 +26,7 @@ interface StreamClient extends Disposable {
 }
 
 /** Disposing of it closes all connections. */
-export function streamClient({ sealing, clock }: StreamClientParts): StreamClient {
+export function streamClient({ sealing, clock }: StreamClientDeps): StreamClient {
   const budget = streamBudget();
   const open = new Set<Socket>();
   return {
@@ -52,7 +52,7 @@ export function streamClient({ sealing, clock }: StreamClientParts): StreamClien
   };
 }
 
-interface AskingParts extends IntakeParts {
+interface AskingDeps extends IntakeDeps {
   readonly client: StreamClient;
   /** The longest useful time for an answer to a ping over TCP. */
   readonly pingMs: number;
@@ -71,17 +71,17 @@ interface Question<Kind extends StreamMessage['kind']> {
   readonly ms: number;
 }
 
-export function asking(parts: AskingParts): Asking {
-  const { feed, pingMs } = parts;
+export function asking(deps: AskingDeps): Asking {
+  const { feed, pingMs } = deps;
   const exchanging = new Set<string>();
   const exchange = async (to: Endpoint, state: PushPull) => {
     const message = { kind: 'push-pull', state } as const;
-    const answer = await ask(parts, to, { message, expects: 'push-pull', ms: STREAM_MS });
+    const answer = await ask(deps, to, { message, expects: 'push-pull', ms: STREAM_MS });
     if (answer === undefined) return;
-    feed({ kind: 'pulled', isJoin: state.isJoin, state: takeState(parts, to, answer) });
+    feed({ kind: 'pulled', isJoin: state.isJoin, state: takeState(deps, to, answer) });
   };
   const ping = async (to: Endpoint, message: Ping) => {
-    const answer = await ask(parts, to, { message, expects: 'ack', ms: pingMs });
+    const answer = await ask(deps, to, { message, expects: 'ack', ms: pingMs });
     if (answer !== undefined) feed({ kind: 'stream-acked', sequence: answer.sequence });
   };
   return {
@@ -98,7 +98,7 @@ export function asking(parts: AskingParts): Asking {
 
 /** Undefined if there was no valid answer, which is then reported. */
 async function ask<Kind extends StreamMessage['kind']>(
-  { client, report }: AskingParts,
+  { client, report }: AskingDeps,
   to: Endpoint,
   { message, expects, ms }: Question<Kind>,
 ): Promise<Extract<StreamMessage, { readonly kind: Kind }> | undefined> {

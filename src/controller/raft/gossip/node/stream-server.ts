@@ -7,10 +7,10 @@ import { streamDecoder } from '../wire/stream-decoder.ts';
 import { encodeStream, type StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
 import type { Sealing } from './local-member.ts';
-import { type DropReason, type NodeReport, StreamError } from './node-parts.ts';
+import { type DropReason, type NodeReport, StreamError } from './node-deps.ts';
 import { type ByteBudget, closeAfter, readMessage, streamBudget } from './read-message.ts';
 
-export interface StreamServerParts {
+export interface StreamServerDeps {
   readonly sealing: Sealing;
   readonly clock: Clock;
   readonly report: (report: NodeReport) => void;
@@ -23,21 +23,21 @@ export interface StreamServer extends Disposable {
 }
 
 /** The most connections in all. A member rarely needs more than one at a time. */
-const MOST_CONNECTIONS = 100;
+const MAX_CONNECTIONS = 100;
 /** The same as in memberlist. */
 export const STREAM_MS = 10_000;
 
 /** Reads the one message of each incoming connection, and sends the answer. */
-export function streamServer(tcp: Server, parts: StreamServerParts): StreamServer {
-  const { sealing, clock, report, heard } = parts;
-  const connections = connectionLimit(MOST_CONNECTIONS);
+export function streamServer(tcp: Server, deps: StreamServerDeps): StreamServer {
+  const { sealing, clock, report, heard } = deps;
+  const connections = connectionLimit(MAX_CONNECTIONS);
   const budget = streamBudget();
   const waiting = new Map<ConnectionId, Socket>();
   let count = 0;
   const serve = async (socket: Socket) => {
     const connection = count++;
     const from = endpointOf(socket);
-    const message = await handleOrReport(parts, socket, budget);
+    const message = await handleOrReport(deps, socket, budget);
     if (message === undefined) return void socket.destroy();
     waiting.set(connection, socket);
     heard(connection, from, message);
@@ -64,7 +64,7 @@ export function streamServer(tcp: Server, parts: StreamServerParts): StreamServe
 }
 
 async function handleOrReport(
-  { sealing, report }: StreamServerParts,
+  { sealing, report }: StreamServerDeps,
   socket: Socket,
   budget: ByteBudget<Socket>,
 ): Promise<StreamMessage | undefined> {

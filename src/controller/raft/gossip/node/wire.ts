@@ -3,14 +3,14 @@ import type { ConnectionId } from '../core/gossip-io.ts';
 import type { Endpoint } from '../messages.ts';
 import type { SerfAction } from '../serf/serf-io.ts';
 import type { StreamMessage } from '../wire/stream-messages.ts';
-import { handleMessages, type IntakeParts, takeState } from './intake.ts';
+import { handleMessages, type IntakeDeps, takeState } from './intake.ts';
 import type { GossipSockets } from './listening.ts';
 import type { Sealing } from './local-member.ts';
 import { packets } from './packets.ts';
 import { asking, streamClient } from './stream-client.ts';
 import { streamServer } from './stream-server.ts';
 
-export interface GossipWireParts extends IntakeParts {
+export interface GossipWireDeps extends IntakeDeps {
   readonly sealing: Sealing;
   readonly clock: Clock;
   /** The longest useful time for an answer to a ping over TCP. */
@@ -28,16 +28,16 @@ export interface GossipWire extends Disposable {
 }
 
 /** Sends messages to other members, and gives theirs to the core, until it is disposed of. */
-export function gossipWire({ udp, tcp }: GossipSockets, parts: GossipWireParts): GossipWire {
+export function gossipWire({ udp, tcp }: GossipSockets, deps: GossipWireDeps): GossipWire {
   const stack = new DisposableStack();
   const heard = (from: Endpoint, messages: Parameters<typeof handleMessages>[2]) =>
-    handleMessages(parts, from, messages);
-  const datagrams = stack.use(packets(udp, { ...parts, heard }));
+    handleMessages(deps, from, messages);
+  const datagrams = stack.use(packets(udp, { ...deps, heard }));
   const heardOnStream = (connection: ConnectionId, from: Endpoint, message: StreamMessage) =>
-    handleStream(parts, connection, from, message);
-  const server = stack.use(streamServer(tcp, { ...parts, heard: heardOnStream }));
-  const client = stack.use(streamClient(parts));
-  const ask = asking({ ...parts, client });
+    handleStream(deps, connection, from, message);
+  const server = stack.use(streamServer(tcp, { ...deps, heard: heardOnStream }));
+  const client = stack.use(streamClient(deps));
+  const ask = asking({ ...deps, client });
   return {
     carryOut(action) {
       switch (action.kind) {
@@ -58,18 +58,18 @@ export function gossipWire({ udp, tcp }: GossipSockets, parts: GossipWireParts):
 }
 
 function handleStream(
-  parts: IntakeParts,
+  deps: IntakeDeps,
   connection: ConnectionId,
   from: Endpoint,
   message: StreamMessage,
 ): void {
   switch (message.kind) {
     case 'push-pull':
-      return parts.feed({ kind: 'pushed', connection, state: takeState(parts, from, message) });
+      return deps.feed({ kind: 'pushed', connection, state: takeState(deps, from, message) });
     case 'ping':
-      return parts.feed({ kind: 'stream-pinged', connection, ping: message });
+      return deps.feed({ kind: 'stream-pinged', connection, ping: message });
     case 'user':
-      return handleMessages(parts, from, [message]);
+      return handleMessages(deps, from, [message]);
     default:
       // An answer without a request.
       return;

@@ -3,7 +3,7 @@ import type { Endpoint, Versions } from '../messages.ts';
 import { malformed } from './wire-error.ts';
 
 /** memberlist's MetaMaxSize. */
-const LONGEST_META = 512;
+const MAX_META_BYTES = 512;
 
 /** @throws GossipWireError */
 export function readEndpoint(address: Uint8Array, port: number): Endpoint {
@@ -13,7 +13,7 @@ export function readEndpoint(address: Uint8Array, port: number): Endpoint {
 
 /** @throws GossipWireError */
 export function readMeta(meta: Uint8Array): Uint8Array {
-  if (meta.length > LONGEST_META) throw malformed(`${meta.length} bytes of meta`);
+  if (meta.length > MAX_META_BYTES) throw malformed(`${meta.length} bytes of meta`);
   return meta;
 }
 

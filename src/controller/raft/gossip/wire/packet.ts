@@ -4,13 +4,13 @@ import { ENCRYPTION_BYTES, type Keyring, open, type ReplayFilter, seal } from '.
 import { decodeMessage, MESSAGE_TYPE } from './message-codec.ts';
 import { GossipWireError, malformed } from './wire-error.ts';
 
-const LONGEST_LABEL = 255;
+const MAX_LABEL_LENGTH = 255;
 
 /** `[244][length][label]`, at the start of each packet and each connection. Empty without a label. */
 export function labelHeader(label: string): Uint8Array {
   const bytes = Buffer.from(label);
   if (bytes.length === 0) return bytes;
-  if (bytes.length > LONGEST_LABEL) throw new RangeError(`a label of ${bytes.length} bytes`);
+  if (bytes.length > MAX_LABEL_LENGTH) throw new RangeError(`a label of ${bytes.length} bytes`);
   return Buffer.concat([Uint8Array.of(MESSAGE_TYPE.label, bytes.length), bytes]);
 }
 
@@ -39,7 +39,7 @@ export interface Envelope {
 }
 
 const CHECKSUM_BYTES = 5;
-const MOST_PARTS = 255;
+const MAX_PARTS = 255;
 
 /** How many bytes a packet has besides its message or compound. */
 export function packetOverhead(envelope: Envelope): number {
@@ -68,7 +68,7 @@ export function encodePacket(
 }
 
 function compound(messages: readonly Uint8Array[]): Uint8Array {
-  if (messages.length > MOST_PARTS) throw new RangeError('too many messages for one packet');
+  if (messages.length > MAX_PARTS) throw new RangeError('too many messages for one packet');
   const header = Buffer.alloc(2 + 2 * messages.length);
   header.writeUInt8(MESSAGE_TYPE.compound, 0);
   header.writeUInt8(messages.length, 1);

@@ -8,8 +8,8 @@ import { GossipWireError, malformed, reading } from './wire-error.ts';
 // The structs of serf's messages.go. Go reads any number of items. These limits are far above what a cluster of
 // controllers has.
 
-const MOST_MEMBERS = 65_536;
-const MOST_TAGS = 512;
+const MAX_MEMBERS = 65_536;
+const MAX_TAGS = 512;
 
 /** The highest time that is accepted. A clock must be able to advance beyond it. */
 const LATEST_TIME = 2 ** 52;
@@ -39,12 +39,12 @@ const stateStruct = struct({
   EventLTime: firstTime,
   Events: noEvents,
   LTime: lamportTime,
-  LeftMembers: arrayOf(text, MOST_MEMBERS),
+  LeftMembers: arrayOf(text, MAX_MEMBERS),
   QueryLTime: firstTime,
-  StatusLTimes: mapOf(lamportTime, MOST_MEMBERS),
+  StatusLTimes: mapOf(lamportTime, MAX_MEMBERS),
 });
 
-const tagsField = mapOf(text, MOST_TAGS);
+const tagsField = mapOf(text, MAX_TAGS);
 
 /** The first byte of a user message of serf's (its messages.go). */
 const SERF_TYPE = { leave: 0, join: 1, state: 2, event: 3, query: 4, queryResponse: 5 } as const;

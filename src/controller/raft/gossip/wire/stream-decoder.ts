@@ -6,7 +6,7 @@ import {
   type BodyReader,
   bodyReader,
   FRAME_HEADER_BYTES,
-  MOST_STREAM_BYTES,
+  MAX_STREAM_BYTES,
   type StreamEnd,
   type StreamMessage,
 } from './stream-messages.ts';
@@ -41,7 +41,7 @@ export function streamDecoder(envelope: Envelope, end: StreamEnd): StreamDecoder
         if (!('stage' in next)) return next;
         stage = next.stage;
       }
-      if (input.bytes().length > MOST_STREAM_BYTES) throw tooLarge(input.bytes().length);
+      if (input.bytes().length > MAX_STREAM_BYTES) throw tooLarge(input.bytes().length);
       return undefined;
     },
   };
@@ -99,7 +99,7 @@ function readEncrypted(
     throw new GossipWireError('unreadable', 'an encrypted stream, but there are no keys here');
   if (bytes.length < FRAME_HEADER_BYTES) return undefined;
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
-  if (length > MOST_STREAM_BYTES - FRAME_HEADER_BYTES) throw tooLarge(length);
+  if (length > MAX_STREAM_BYTES - FRAME_HEADER_BYTES) throw tooLarge(length);
   if (bytes.length < FRAME_HEADER_BYTES + length) return undefined;
   const authenticated = Buffer.concat([bytes.subarray(0, FRAME_HEADER_BYTES), Buffer.from(label)]);
   const sealed = bytes.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length);
@@ -117,5 +117,5 @@ function readWhole(plain: Uint8Array): StreamMessage {
 }
 
 function tooLarge(bytes: number): GossipWireError {
-  return new GossipWireError('too-large', `${bytes} bytes, more than ${MOST_STREAM_BYTES}`);
+  return new GossipWireError('too-large', `${bytes} bytes, more than ${MAX_STREAM_BYTES}`);
 }

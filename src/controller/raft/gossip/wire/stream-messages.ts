@@ -45,7 +45,7 @@ export type StreamEnd = 'dialler' | 'answerer';
  * The most bytes that are read from a stream. memberlist allows five times as much, and 20 controllers need some
  * kilobytes.
  */
-export const MOST_STREAM_BYTES = 4 * 1024 * 1024;
+export const MAX_STREAM_BYTES = 4 * 1024 * 1024;
 
 /** `[10][length]`, before the encrypted bytes of a stream. */
 export const FRAME_HEADER_BYTES = 5;
@@ -118,13 +118,13 @@ function encodeUser({ payload }: User): Uint8Array {
 export type BodyReader = (body: Uint8Array) => StreamMessage;
 
 /** A node takes about 60 bytes, so a stream cannot hold more. */
-const MOST_NODES = 65_536;
+const MAX_NODES = 65_536;
 
 /**
  * The longest valid struct is far shorter. An incomplete struct is read again with each new piece, so without a limit
  * an attacker could cause a lot of work.
  */
-const MOST_STRUCT_BYTES = 8_192;
+const MAX_STRUCT_BYTES = 8_192;
 
 /** @throws GossipWireError if messages of this type are not sent over streams */
 export function bodyReader(type: number): BodyReader {
@@ -146,7 +146,7 @@ export function bodyReader(type: number): BodyReader {
 
 function readUser(body: Uint8Array): StreamMessage {
   const { value, end } = readStruct(body, 0, userStruct.read);
-  const length = limited(value.UserMsgLen, MOST_STREAM_BYTES, 'bytes');
+  const length = limited(value.UserMsgLen, MAX_STREAM_BYTES, 'bytes');
   return { kind: 'user', payload: new MsgpackReader(body, end).verbatim(length) };
 }
 
@@ -163,8 +163,8 @@ function pushPullReader(): BodyReader {
   return (body) => {
     if (header === undefined) {
       header = take(body, pushPullStruct.read);
-      limited(header.Nodes, MOST_NODES, 'nodes');
-      limited(header.UserStateLen, MOST_STREAM_BYTES, 'bytes');
+      limited(header.Nodes, MAX_NODES, 'nodes');
+      limited(header.UserStateLen, MAX_STREAM_BYTES, 'bytes');
     }
     for (; read < header.Nodes; read += 1) {
       const node = take(body, readNode);
@@ -181,14 +181,14 @@ function readStruct<T>(
   start: number,
   read: (reader: MsgpackReader) => T,
 ): { readonly value: T; readonly end: number } {
-  const window = body.subarray(start, start + MOST_STRUCT_BYTES);
+  const window = body.subarray(start, start + MAX_STRUCT_BYTES);
   const reader = new MsgpackReader(window);
   try {
     return { value: read(reader), end: start + reader.position };
   } catch (error) {
     const isCut = error instanceof MsgpackError && error.kind === 'truncated';
-    if (!isCut || window.length < MOST_STRUCT_BYTES) throw error;
-    const detail = `a struct of more than ${MOST_STRUCT_BYTES} bytes`;
+    if (!isCut || window.length < MAX_STRUCT_BYTES) throw error;
+    const detail = `a struct of more than ${MAX_STRUCT_BYTES} bytes`;
     throw new GossipWireError('too-large', detail, { cause: error });
   }
 }

@@ -58,50 +58,50 @@ async function bothEnds(t: TestContext, host = HOST) {
 }
 
 test('the direct connection comes first', async (t) => {
-  const it = await bothEnds(t);
-  await it.podConnects();
-  assert.deepEqual([await it.push(it.podPort), it.ways], ['replied', ['direct']]);
+  const rig = await bothEnds(t);
+  await rig.podConnects();
+  assert.deepEqual([await rig.push(rig.podPort), rig.ways], ['replied', ['direct']]);
 });
 
 test('a connection that arrives wins against a silent port, and another follows for the next request', async (t) => {
   await using silent = await tcpPeer(() => {});
-  const it = await bothEnds(t);
+  const rig = await bothEnds(t);
   for (const _ of [1, 2]) {
-    const outcome = it.push(silent.port);
-    await it.podConnects();
+    const outcome = rig.push(silent.port);
+    await rig.podConnects();
     assert.equal(await outcome, 'replied');
   }
-  assert.deepEqual(it.ways, ['reverse', 'reverse']);
+  assert.deepEqual(rig.ways, ['reverse', 'reverse']);
   await until('the direct connections are closed', () => silent.open() === 0);
 });
 
 test('a connection is used if the port refuses, but never for another address', async (t) => {
-  const it = await bothEnds(t);
-  await it.podConnects();
-  assert.deepEqual([await it.push(await freePort(), ['127.0.0.2']), it.ways], ['unsent', []]);
-  assert.equal(await it.push(await freePort()), 'replied');
+  const rig = await bothEnds(t);
+  await rig.podConnects();
+  assert.deepEqual([await rig.push(await freePort(), ['127.0.0.2']), rig.ways], ['unsent', []]);
+  assert.equal(await rig.push(await freePort()), 'replied');
 });
 
 test('a dual-stack pod may connect from its second address', {
   skip: !HAS_IPV6 && 'no IPv6',
 }, async (t) => {
-  const it = await bothEnds(t, '::1');
-  await it.podConnects();
-  assert.equal(await it.push(await freePort(), [HOST, '0:0:0:0:0:0:0:1']), 'replied');
+  const rig = await bothEnds(t, '::1');
+  await rig.podConnects();
+  assert.equal(await rig.push(await freePort(), [HOST, '0:0:0:0:0:0:0:1']), 'replied');
 });
 
 test("a dead connection from the address's last pod does not cost the attempt", async (t) => {
   await using silent = await tcpPeer(() => {});
-  const it = await bothEnds(t);
-  const dead = connect(it.port, HOST).on('data', () => dead.resetAndDestroy());
-  await once(it.listener, 'connection');
+  const rig = await bothEnds(t);
+  const dead = connect(rig.port, HOST).on('data', () => dead.resetAndDestroy());
+  await once(rig.listener, 'connection');
   let outcome: string | undefined;
-  void it.push(silent.port).then((kind) => {
+  void rig.push(silent.port).then((kind) => {
     outcome = kind;
   });
-  await Promise.all([once(dead, 'close'), it.clock.advanceAsync(50)]);
-  await it.podConnects();
-  await until('the push has ended', () => it.clock.advanceAsync(10).then(() => outcome));
+  await Promise.all([once(dead, 'close'), rig.clock.advanceAsync(50)]);
+  await rig.podConnects();
+  await until('the push has ended', () => rig.clock.advanceAsync(10).then(() => outcome));
   assert.equal(outcome, 'replied');
 });
 
@@ -110,13 +110,13 @@ for (const [direct, portOf] of [
   ['refuses', () => freePort()],
 ] as const) {
   test(`a handshake that stalls on a reverse connection is the error, though the port ${direct}`, async (t) => {
-    const it = await bothEnds(t);
+    const rig = await bothEnds(t);
     const target = { ip: HOST, port: await portOf(t), connectsFrom: [HOST] };
-    const stalled = connect(it.port, HOST).on('error', () => {});
-    await once(it.listener, 'connection');
-    const outcome = it.pusher.push(target, TOKEN, { signal: t.signal, onConnected() {} });
-    await Promise.all([once(stalled, 'data'), it.clock.advanceAsync(50)]);
-    it.clock.advance(3_000);
+    const stalled = connect(rig.port, HOST).on('error', () => {});
+    await once(rig.listener, 'connection');
+    const outcome = rig.pusher.push(target, TOKEN, { signal: t.signal, onConnected() {} });
+    await Promise.all([once(stalled, 'data'), rig.clock.advanceAsync(50)]);
+    rig.clock.advance(3_000);
     assert.deepEqual(await outcome, {
       kind: 'unsent',
       timeout: 'tls-timeout',

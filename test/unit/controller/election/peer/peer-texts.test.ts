@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   encodeHello,
-  LONGEST_HELLO_BYTES,
+  MAX_HELLO_BYTES,
   readHello,
 } from '../../../../../src/controller/election/peer-port.ts';
 import { hostPort, parseHostPort } from '../../../../../src/shared/base/ip.ts';
@@ -44,7 +44,7 @@ for (const text of NO_ADDRESSES) {
 test('S41 the longest hello can be read back', () => {
   const longest = `${'p'.repeat(253)}_${'u'.repeat(36)}`;
   assert.equal(readHello(encodeHello(longest))?.identity, longest);
-  assert.ok(Buffer.byteLength(encodeHello(longest)) <= LONGEST_HELLO_BYTES);
+  assert.ok(Buffer.byteLength(encodeHello(longest)) <= MAX_HELLO_BYTES);
 });
 
 for (const line of [

@@ -64,7 +64,7 @@ function aNode(stop: () => void): RaftNode {
     status: () => aRaftStatus(),
     change: () => refused,
     transfer: () => refused,
-    missLeader() {},
+    onLeaderExit() {},
     stop: async () => stop(),
   };
 }

@@ -23,7 +23,7 @@ function addSharing(
 }
 
 async function changed(world: RolloutWorld, value: string): Promise<void> {
-  await world.passes(40);
+  await world.advanceSeconds(40);
   world.kv.put(SHARED, value);
 }
 
@@ -41,7 +41,7 @@ test(
     for (let second = 1; servingNew(world).length < 300; second += 1) {
       assert.ok(second < 900);
       if (second % 97 === 0) world.newLeader();
-      await world.passes(1);
+      await world.advanceSeconds(1);
       most = Math.max(most, world.patches.length - servingNew(world).length);
     }
     assert.deepEqual([most, world.patches.length], [5, 300]);
@@ -60,14 +60,14 @@ for (const kind of ['Deployment', 'DaemonSet']) {
       const world = new RolloutWorld(5);
       addSharing(world, 60, 20, { kind });
       await changed(world, 'bad');
-      await world.passes(700);
+      await world.advanceSeconds(700);
       world.newLeader();
-      await world.passes(100);
+      await world.advanceSeconds(100);
       assert.equal(world.patches.length, 5);
       assert.equal(world.conditions().filter((one) => one === 'outdated halted').length, 55);
       const stuck = world.patches.splice(0);
       world.kv.put(SHARED, 'new');
-      await world.passes(200);
+      await world.advanceSeconds(200);
       assert.deepEqual(world.patches.slice(0, 5).sort(), stuck.sort());
       assert.equal(servingNew(world).length, 60);
     },
@@ -78,7 +78,7 @@ test('in one namespace, a bad version stops after three workloads', AT_SCALE, as
   const world = new RolloutWorld(5);
   addSharing(world, 20, 1);
   await changed(world, 'bad');
-  await world.passes(1_300);
+  await world.advanceSeconds(1_300);
   assert.equal(world.patches.length, 3);
 });
 
@@ -91,7 +91,7 @@ for (const [what, spec] of [
     addSharing(world, 10, 1, { ...spec, namespace: 'slow' });
     addSharing(world, 20, 2);
     await changed(world, 'new');
-    await world.passes(100);
+    await world.advanceSeconds(100);
     assert.equal(servingNew(world).length, 20);
   });
 }
@@ -101,9 +101,9 @@ test('slow rollouts of several tenants stop counting against the limit after ten
   addSharing(world, 5, 5, { replicas: 5, readyAfterMs: 500_000 });
   addSharing(world, 1, 1, { namespace: 'late' });
   await changed(world, 'new');
-  await world.passes(590);
+  await world.advanceSeconds(590);
   assert.equal(world.conditions().at(-1), 'waiting turn');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   assert.equal(world.conditions().at(-1), 'current');
 });
 
@@ -115,7 +115,7 @@ test('workloads that were broken before do not halt a good version', async () =>
   }
   addSharing(world, 10, 5);
   await changed(world, 'new');
-  await world.passes(100);
+  await world.advanceSeconds(100);
   assert.equal(servingNew(world).length, 10);
 });
 
@@ -128,9 +128,9 @@ test(
     world.add({ secrets: [SHARED, API] });
     world.add({ name: 'tls', secrets: [SHARED], report: { replaceAfterSeconds: 2_400 } });
     await changed(world, 'bad');
-    await world.passes(100);
+    await world.advanceSeconds(100);
     world.kv.put(API);
-    await world.passes(2_300);
+    await world.advanceSeconds(2_300);
     assert.deepEqual(world.patches.slice(5), ['shop/web']);
   },
 );
@@ -143,7 +143,7 @@ test('a tenant that writes the annotation into its own templates takes no place 
   const { createdAt } = world.kv.read(SHARED);
   const line = `secret/${SHARED} version 2 of ${new Date(createdAt).toISOString()}`;
   for (const forger of forgers) forger.setVersionsAnnotation(line);
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.deepEqual(servingNew(world), others);
 });
 
@@ -151,8 +151,8 @@ test('a bad version stays halted when the workloads that it broke are rolled bac
   const world = new RolloutWorld(5);
   addSharing(world, 10, 10);
   await changed(world, 'bad');
-  await world.passes(30);
+  await world.advanceSeconds(30);
   for (const workload of world.workloads) if (workload.history.length > 0) workload.undo();
-  await world.passes(60);
+  await world.advanceSeconds(60);
   assert.equal(world.patches.length, 5);
 });

@@ -5,9 +5,9 @@ import { API, aRunningWorkload } from '../../../../support/rollouts/rollout-worl
 
 /** For each revision of the workload, oldest first, the versions that its next pod would read. */
 async function pinsDuringRolloutOf(value: string, seconds: number) {
-  const { world, kv, passes } = await aRunningWorkload({ readyAfterMs: 20_000 }, 5);
+  const { world, kv, advanceSeconds } = await aRunningWorkload({ readyAfterMs: 20_000 }, 5);
   kv.put(API, value);
-  await passes(seconds);
+  await advanceSeconds(seconds);
   const { revisions } = world.followed()[0] ?? assert.fail();
   return revisions.map(({ pins }) => pins.map(({ version }) => version));
 }

@@ -48,39 +48,39 @@ async function failureOf(spec: Spec) {
 }
 
 test('files and variables follow the secret, and the folder of the annotations has neither', async () => {
-  using it = await aPod(referencing({ env: [variable('a')], sources: [{ secret: APP }] }));
-  assert.deepEqual(filesOf(it.pod), { a: 'one', b: 'one', empty: '' });
-  assert.equal(variablesOf(it.pod), "from-vault.app#a='one'\n");
-  assert.deepEqual(readdirSync(it.pod.path('volume/..data')), []);
-  it.vault.kv.set('app', { a: 'three', c: '' });
-  await it.passes(100);
-  assert.deepEqual(filesOf(it.pod), { a: 'three', c: '' });
-  assert.deepEqual(await it.problems(), ['variable-outdated from-vault.app#a']);
+  using rig = await aPod(referencing({ env: [variable('a')], sources: [{ secret: APP }] }));
+  assert.deepEqual(filesOf(rig.pod), { a: 'one', b: 'one', empty: '' });
+  assert.equal(variablesOf(rig.pod), "from-vault.app#a='one'\n");
+  assert.deepEqual(readdirSync(rig.pod.path('volume/..data')), []);
+  rig.vault.kv.set('app', { a: 'three', c: '' });
+  await rig.advanceSeconds(100);
+  assert.deepEqual(filesOf(rig.pod), { a: 'three', c: '' });
+  assert.deepEqual(await rig.problems(), ['variable-outdated from-vault.app#a']);
 });
 
 test('a volume that loses a required key keeps all its files, also through a restart of the sidecar', async () => {
   const items = ['a', 'b'].map((key) => ({ key, path: `./${key}.txt` }));
-  using it = await aPod(referencing({ sources: [{ secret: APP, items }] }));
-  it.vault.kv.set('app', { a: 'three' });
-  await it.passes(100);
-  it.pod.killSidecar();
-  await it.passes(100);
-  assert.deepEqual(filesOf(it.pod), { 'a.txt': 'one', 'b.txt': 'one' });
-  assert.deepEqual(await it.problems(), ['unusable volume files']);
+  using rig = await aPod(referencing({ sources: [{ secret: APP, items }] }));
+  rig.vault.kv.set('app', { a: 'three' });
+  await rig.advanceSeconds(100);
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(100);
+  assert.deepEqual(filesOf(rig.pod), { 'a.txt': 'one', 'b.txt': 'one' });
+  assert.deepEqual(await rig.problems(), ['unusable volume files']);
 });
 
 test('optional keys and Secrets are left out until they exist, and the last source wins', async () => {
   const later = { secret: 'from-vault.later', optional: true };
   const items = ['a', 'x'].map((key) => ({ key, path: key }));
   const env = [variable('x', { optional: true }), variable('a', later)];
-  using it = await aPod(
+  using rig = await aPod(
     referencing({ env, sources: [{ secret: APP, optional: true, items }, later] }),
   );
-  assert.deepEqual([filesOf(it.pod), variablesOf(it.pod)], [{ a: 'one' }, '']);
-  it.vault.kv.set('later', { a: 'later' });
-  await it.passes(400);
-  assert.deepEqual(filesOf(it.pod), { a: 'later' });
-  assert.equal(variablesOf(it.pod), "from-vault.later#a='later'\n");
+  assert.deepEqual([filesOf(rig.pod), variablesOf(rig.pod)], [{ a: 'one' }, '']);
+  rig.vault.kv.set('later', { a: 'later' });
+  await rig.advanceSeconds(400);
+  assert.deepEqual(filesOf(rig.pod), { a: 'later' });
+  assert.equal(variablesOf(rig.pod), "from-vault.later#a='later'\n");
 });
 
 test('vault-as-secret gives one database user to all references, and takes fields and templates', async () => {
@@ -89,14 +89,14 @@ test('vault-as-secret gives one database user to all references, and takes field
     app/url = {{ with secret "${CREDS}" }}pg://{{ .Data.username }}{{ end }}
     unused/ = secret/data/missing`;
   const env = [variable('username', { secret: 'db' })];
-  using it = await aPod(referencing({ asSecret, env, sources: [{ secret: 'app' }] }));
-  assert.deepEqual(filesOf(it.pod), { first: 'one', url: 'pg://user-1' });
-  assert.equal(variablesOf(it.pod), "db#username='user-1'\n");
+  using rig = await aPod(referencing({ asSecret, env, sources: [{ secret: 'app' }] }));
+  assert.deepEqual(filesOf(rig.pod), { first: 'one', url: 'pg://user-1' });
+  assert.equal(variablesOf(rig.pod), "db#username='user-1'\n");
 });
 
 test('a volume that no container mounts needs no secret', async () => {
-  using it = await aPod(referencing({ sources: [{ secret: 'from-vault.missing' }], readers: [] }));
-  assert.ok(it.pod.isReady && !existsSync(it.pod.path('volumes/files/..data')));
+  using rig = await aPod(referencing({ sources: [{ secret: 'from-vault.missing' }], readers: [] }));
+  assert.ok(rig.pod.isReady && !existsSync(rig.pod.path('volumes/files/..data')));
 });
 
 test('a failure names the Secret or the key, and the path in Vault', async () => {
@@ -179,15 +179,15 @@ test('the volume gets a folder for each mount directly inside it', async () => {
   const expected = ['a/b', 'kubernetes.io/serviceaccount', 'boostport.com'];
   assert.deepEqual(mountPointsIn('files', references), expected);
   // The folder `a` takes the place of the key `a`, as in the kubelet's volume.
-  using it = await aPod(spec);
-  assert.ok(it.pod.isReady && statSync(it.pod.path('volumes/files/a/b')).isDirectory());
+  using rig = await aPod(spec);
+  assert.ok(rig.pod.isReady && statSync(rig.pod.path('volumes/files/a/b')).isDirectory());
 });
 
 test('the volume gets a folder for a vault-folder inside it', async () => {
   const spec = referencing({ sources: [{ secret: APP }] });
   const environment = { ...spec.environment, APP_FOLDER: '/files/vault' };
-  using it = await aPod({ ...spec, environment });
-  assert.ok(statSync(it.pod.path('volumes/files/vault')).isDirectory());
+  using rig = await aPod({ ...spec, environment });
+  assert.ok(statSync(rig.pod.path('volumes/files/vault')).isDirectory());
 });
 
 for (const path of ['a/../../../env/env', '/other/a']) {

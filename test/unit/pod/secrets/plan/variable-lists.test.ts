@@ -6,24 +6,24 @@ import { aPod, CREDS } from '../../../../support/secrets/started-pod.ts';
 
 test('each name of a list takes its own field, and all of one answer', async () => {
   const env = `username ,password = ${CREDS}\n  a,\tb = secret/app\r\nX, Y [optional] = secret/none`;
-  using it = await aPod({ env });
+  using rig = await aPod({ env });
   const expected = { username: 'user-1', password: 'password-of-user-1', a: 'one', b: 'one' };
-  assert.deepEqual([it.pod.variables, it.vault.leases.size], [expected, 1]);
+  assert.deepEqual([rig.pod.variables, rig.vault.leases.size], [expected, 1]);
 });
 
 test('the options of a list apply to each name', async () => {
-  using it = await aPod({ env: 'A, B [base64] = secret/coded' }, {}, (vault) => {
+  using rig = await aPod({ env: 'A, B [base64] = secret/coded' }, {}, (vault) => {
     vault.kv.set('coded', { A: btoa('one'), B: btoa('two') });
   });
-  assert.deepEqual(it.pod.variables, { A: 'one', B: 'two' });
+  assert.deepEqual(rig.pod.variables, { A: 'one', B: 'two' });
 });
 
 test('a field of another spelling is named, with the line that would find it', async () => {
   const endOf = async (env: string) => {
-    using it = await aPod({ env }, {}, (vault) => {
+    using rig = await aPod({ env }, {}, (vault) => {
       vault.kv.set('db', { db_host: 'db', DB_USER: 'shop', unrelated: '' });
     });
-    return it.pod.runs[0]?.termination() ?? '';
+    return rig.pod.runs[0]?.termination() ?? '';
   };
   assert.match(await endOf('DB_USER, DB_HOST = secret/db'), /DB_HOST = secret\/db#db_host/);
   assert.match(await endOf('DB_USER, PORT = secret/db'), /PORT = secret\/db#FIELD/);
@@ -38,9 +38,9 @@ test("a malformed line gets an example from the pod's own folder", async () => {
     POD_NAMESPACE: 'shop',
   };
   for (const env of ['KEY', 'KEY = db#password', 'KEY = https://vault/db#password']) {
-    using it = await aPod({ env, environment });
+    using rig = await aPod({ env, environment });
     const { remedy } = explainInitFailure(
-      parseFailure(it.pod.runs[0]?.termination() ?? '') ?? assert.fail(),
+      parseFailure(rig.pod.runs[0]?.termination() ?? '') ?? assert.fail(),
       {},
     );
     assert.match(String(remedy), / kv\/teams\/shop\/db/);

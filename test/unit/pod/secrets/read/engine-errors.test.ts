@@ -37,14 +37,14 @@ for (const [text, isEngine] of [
 ] as const) {
   test(`a new pod that gets "${text}" ${isEngine ? 'says so at once' : "doesn't blame the engine"}, and keeps trying`, async () => {
     let isBroken = true;
-    using it = await aPod({ env: DATABASE }, {}, ({ client }) => {
+    using rig = await aPod({ env: DATABASE }, {}, ({ client }) => {
       const { send } = client;
       client.send = (request) =>
         isBroken && request.path === CREDS ? Promise.reject(failure(text)) : send(request);
     });
-    assert.equal(it.pod.sidecar.saidAt('error').length, isEngine ? 1 : 0);
+    assert.equal(rig.pod.sidecar.saidAt('error').length, isEngine ? 1 : 0);
     isBroken = false;
-    await it.passes(10);
-    assert.deepEqual([it.pod.runs.length, it.pod.appStarts], [1, 1]);
+    await rig.advanceSeconds(10);
+    assert.deepEqual([rig.pod.runs.length, rig.pod.appStarts], [1, 1]);
   });
 }

@@ -64,44 +64,44 @@ function scheduledRole(due: number, done: number) {
 }
 
 test('a scheduled role is asked until Vault has rotated it, although its ttl has started again', async () => {
-  using it = scheduledRole(1_000, 1_004);
-  await it.until(1_005);
-  assert.equal(it.pod.file('password'), 'new');
-  await it.until(2_000);
-  assert.ok(it.reads.filter((second) => second > 1_020).length <= 4, it.reads.join());
+  using rig = scheduledRole(1_000, 1_004);
+  await rig.until(1_005);
+  assert.equal(rig.pod.file('password'), 'new');
+  await rig.until(2_000);
+  assert.ok(rig.reads.filter((second) => second > 1_020).length <= 4, rig.reads.join());
 });
 
 test('a pod that starts just before a scheduled rotation gets the new password', async () => {
-  using it = scheduledRole(-1, 4);
-  await it.until(6);
-  assert.equal(it.pod.file('password'), 'new');
+  using rig = scheduledRole(-1, 4);
+  await rig.until(6);
+  assert.equal(rig.pod.file('password'), 'new');
 });
 
 test('a scheduled rotation that Vault skips leaves the pod ready, and is not asked for in a tight loop', async () => {
-  using it = scheduledRole(1_000, Infinity);
-  await it.until(4_600);
-  assert.deepEqual([it.pod.isReady, await it.problems()], [true, []]);
-  assert.ok(it.reads.length < 3_600 / 10, `${it.reads.length}`);
+  using rig = scheduledRole(1_000, Infinity);
+  await rig.until(4_600);
+  assert.deepEqual([rig.pod.isReady, await rig.problems()], [true, []]);
+  assert.ok(rig.reads.length < 3_600 / 10, `${rig.reads.length}`);
 });
 
 test('a token that is new at each read is replaced at half its life, not at each refresh', async () => {
-  using it = aPod('token = gcp/roleset/web/token#token', {
+  using rig = aPod('token = gcp/roleset/web/token#token', {
     described: { path: 'gcp/', type: 'gcp' },
     answer: (_, second) => ({ data: { token: `t${second}`, token_ttl: 3_600 } }),
   });
-  await it.until(3_601);
-  assert.deepEqual(it.reads, [0, 1_800, 3_600]);
+  await rig.until(3_601);
+  assert.deepEqual(rig.reads, [0, 1_800, 3_600]);
 });
 
 test('a generated password stays, also when the sidecar restarts', async () => {
-  using it = aPod('password = sys/policies/password/web/generate#password', {
+  using rig = aPod('password = sys/policies/password/web/generate#password', {
     described: { path: 'sys/', type: 'system' },
     answer: (_, second) => ({ data: { password: `p${second}` } }),
   });
-  await it.until(1_000);
-  it.pod.killSidecar();
-  await it.until(2_000);
-  assert.deepEqual([it.reads, it.pod.file('password'), it.pod.isReady], [[0], 'p0', true]);
+  await rig.until(1_000);
+  rig.pod.killSidecar();
+  await rig.until(2_000);
+  assert.deepEqual([rig.reads, rig.pod.file('password'), rig.pod.isReady], [[0], 'p0', true]);
 });
 
 test('after an upgrade of KV, a line follows, and a template keeps its file with a warning', async () => {
@@ -109,41 +109,41 @@ test('after an upgrade of KV, a line follows, and a template keeps its file with
     described: { path: 'kv/', type: 'kv' },
     answer: () => ({ lease_duration: DAY, data: { v: 'one' } }),
   };
-  using it = aPod('line = kv/a#v\ntemplate = {{or (secret "kv/b").Data.v "default"}}', kv);
-  await it.until(10);
+  using rig = aPod('line = kv/a#v\ntemplate = {{or (secret "kv/b").Data.v "default"}}', kv);
+  await rig.until(10);
   kv.described = { ...kv.described, options: { version: '2' } };
   kv.answer = (path) =>
     path.startsWith('kv/data/')
       ? { data: { data: { v: 'two' }, metadata: { version: 2 } } }
       : 'HTTP 404';
-  const state = async () => [it.pod.file('line'), it.pod.file('template'), await it.problems()];
-  await it.until(400);
+  const state = async () => [rig.pod.file('line'), rig.pod.file('template'), await rig.problems()];
+  await rig.until(400);
   assert.deepEqual(await state(), ['two', 'one', ['engine-changed template']]);
-  it.pod.killSidecar();
-  await it.until(500);
+  rig.pod.killSidecar();
+  await rig.until(500);
   assert.deepEqual(await state(), ['two', 'one', ['engine-changed template']]);
-  it.model.revokeAll('tokens');
-  await it.until(1_000);
-  assert.equal(it.model.tokens.size, 2);
+  rig.model.revokeAll('tokens');
+  await rig.until(1_000);
+  assert.equal(rig.model.tokens.size, 2);
   assert.deepEqual(await state(), ['two', 'one', ['engine-changed template']]);
 });
 
 test('an optional file stays, with a warning, for as long as its engine is gone', async () => {
-  using it = aPod('a [optional] = kv/a#v', {
+  using rig = aPod('a [optional] = kv/a#v', {
     described: { path: 'kv/', type: 'kv' },
     answer: (_, second) =>
       second > 10 && second < 400 ? 'no handler for route "kv/a"' : { data: { v: 'one' } },
   });
-  await it.until(390);
-  assert.deepEqual([it.pod.file('a'), await it.problems()], ['one', ['engine-changed a']]);
+  await rig.until(390);
+  assert.deepEqual([rig.pod.file('a'), await rig.problems()], ['one', ['engine-changed a']]);
   const warning = messageFor('VaultSecretStale', 'engine-changed', ' a: ');
-  assert.ok(it.pod.warnings.some(({ text }) => warning.test(text)));
-  await it.until(440);
-  assert.deepEqual(await it.problems(), []);
+  assert.ok(rig.pod.warnings.some(({ text }) => warning.test(text)));
+  await rig.until(440);
+  assert.deepEqual(await rig.problems(), []);
 });
 
 test('the rule for renewing a lease names its child namespace', async () => {
-  using it = aPod('a = team/db/creds/web#v', {
+  using rig = aPod('a = team/db/creds/web#v', {
     described: { path: 'team/db/', type: 'database' },
     answer: () => ({
       lease_id: 'db/creds/web/x.ns',
@@ -152,7 +152,7 @@ test('the rule for renewing a lease names its child namespace', async () => {
       data: { v: 1 },
     }),
   });
-  it.model.denied.add('sys/leases/renew');
-  await it.until(60);
-  assert.match(JSON.stringify(it.pod.sidecar.lines), /path \\"team\/sys\/leases\/renew\\"/);
+  rig.model.denied.add('sys/leases/renew');
+  await rig.until(60);
+  assert.match(JSON.stringify(rig.pod.sidecar.lines), /path \\"team\/sys\/leases\/renew\\"/);
 });

@@ -15,14 +15,17 @@ for (const logsIn of [true, false]) {
   const runs = logsIn ? 1 : 2;
 
   test(`${pod} gets a new token when its role has another policy, gives no advice, and revokes the unused one`, async () => {
-    using it = await aPod({ secrets: `${KV}\n${OTHER}`, logsIn }, {}, putOther);
-    it.vault.deletePolicyOf('secret/');
-    it.vault.kv.set('app', { a: 'two' });
-    await it.passes(90);
-    assert.deepEqual([it.pod.file('a'), it.pod.runs.length, it.pod.isReady], ['two', runs, true]);
-    assert.deepEqual([it.vault.tokens.size, it.vault.validTokens()], [2, [SECOND]]);
-    assert.deepEqual(it.pod.warnings, []);
-    assert.doesNotMatch(it.log(), /advice|hvs\.token/);
+    using rig = await aPod({ secrets: `${KV}\n${OTHER}`, logsIn }, {}, putOther);
+    rig.vault.deletePolicyOf('secret/');
+    rig.vault.kv.set('app', { a: 'two' });
+    await rig.advanceSeconds(90);
+    assert.deepEqual(
+      [rig.pod.file('a'), rig.pod.runs.length, rig.pod.isReady],
+      ['two', runs, true],
+    );
+    assert.deepEqual([rig.vault.tokens.size, rig.vault.validTokens()], [2, [SECOND]]);
+    assert.deepEqual(rig.pod.warnings, []);
+    assert.doesNotMatch(rig.log(), /advice|hvs\.token/);
   });
 
   for (const [what, spec] of [
@@ -30,25 +33,25 @@ for (const logsIn of [true, false]) {
     ['the token', { secrets: KV, environment: { WRITE_TOKEN: 'true' } }],
   ] as const) {
     test(`${pod} whose app may hold ${what} revokes the old token only at its end, even after a crash`, async () => {
-      using it = await aPod({ ...spec, logsIn });
-      it.vault.deletePolicyOf('secret/');
-      await it.passes(300);
-      it.pod.killSidecar();
-      await it.passes(30);
-      assert.deepEqual(it.vault.validTokens(), [FIRST, SECOND]);
-      it.pod.sidecar.stop();
-      await it.passes(1);
-      assert.deepEqual(it.vault.validTokens(), []);
+      using rig = await aPod({ ...spec, logsIn });
+      rig.vault.deletePolicyOf('secret/');
+      await rig.advanceSeconds(300);
+      rig.pod.killSidecar();
+      await rig.advanceSeconds(30);
+      assert.deepEqual(rig.vault.validTokens(), [FIRST, SECOND]);
+      rig.pod.sidecar.stop();
+      await rig.advanceSeconds(1);
+      assert.deepEqual(rig.vault.validTokens(), []);
     });
   }
 
   test(`${pod} revokes a token that it has replaced near its max TTL when it ends`, async () => {
-    using it = await aPod({ secrets: USER_FILE, logsIn }, { token: 600, maxToken: 600 });
-    await it.passes(500);
-    assert.deepEqual(it.vault.validTokens(), [FIRST, SECOND]);
-    it.pod.sidecar.stop();
-    await it.passes(1);
-    assert.deepEqual(it.vault.validTokens(), []);
+    using rig = await aPod({ secrets: USER_FILE, logsIn }, { token: 600, maxToken: 600 });
+    await rig.advanceSeconds(500);
+    assert.deepEqual(rig.vault.validTokens(), [FIRST, SECOND]);
+    rig.pod.sidecar.stop();
+    await rig.advanceSeconds(1);
+    assert.deepEqual(rig.vault.validTokens(), []);
   });
 
   for (const [what, roleLacks] of [
@@ -56,45 +59,45 @@ for (const logsIn of [true, false]) {
     ['would lose another secret', ['database/']],
   ] as const) {
     test(`${pod} keeps its token and leases for hours if a new token ${what}`, async () => {
-      using it = await aPod({ secrets: `${BOTH}\n${OTHER}`, logsIn }, {}, putOther);
-      it.vault.deletePolicyOf('secret/');
-      it.vault.roleLacks = roleLacks;
-      await it.passes(2 * 3_600);
-      assert.deepEqual([it.vault.validTokens(), it.vault.leases.size], [[FIRST], 1]);
-      assert.deepEqual([it.pod.runs.length, it.pod.isReady], [runs, true]);
-      assert.deepEqual(await it.problems(), ['denied a,b']);
-      const logins = it.vault.tokens.size - 1;
+      using rig = await aPod({ secrets: `${BOTH}\n${OTHER}`, logsIn }, {}, putOther);
+      rig.vault.deletePolicyOf('secret/');
+      rig.vault.roleLacks = roleLacks;
+      await rig.advanceSeconds(2 * 3_600);
+      assert.deepEqual([rig.vault.validTokens(), rig.vault.leases.size], [[FIRST], 1]);
+      assert.deepEqual([rig.pod.runs.length, rig.pod.isReady], [runs, true]);
+      assert.deepEqual(await rig.problems(), ['denied a,b']);
+      const logins = rig.vault.tokens.size - 1;
       assert.ok(logsIn ? logins >= 10 && logins <= 18 : logins === 1, `${logins}`);
     });
   }
 }
 
 test('a pod with vault-role finds a policy that its role gets long after the denial began', async () => {
-  using it = await aPod({ secrets: KV, logsIn: true });
-  it.vault.deletePolicyOf('secret/');
-  it.vault.roleLacks = ['secret/'];
-  await it.passes(3_600);
-  it.vault.roleLacks = [];
-  await it.passes(630);
-  assert.deepEqual([await it.problems(), it.vault.validTokens().length], [[], 1]);
+  using rig = await aPod({ secrets: KV, logsIn: true });
+  rig.vault.deletePolicyOf('secret/');
+  rig.vault.roleLacks = ['secret/'];
+  await rig.advanceSeconds(3_600);
+  rig.vault.roleLacks = [];
+  await rig.advanceSeconds(630);
+  assert.deepEqual([await rig.problems(), rig.vault.validTokens().length], [[], 1]);
 });
 
 test('a pod with vault-role whose new login is refused keeps its token, and gives its advice', async () => {
-  using it = await aPod({ secrets: BOTH, logsIn: true });
-  it.vault.deletePolicyOf('secret/');
-  it.vault.acceptedJwt = 'another';
-  await it.passes(90);
-  assert.deepEqual([await it.problems(), it.vault.hasUser('user-1')], [['denied a'], true]);
+  using rig = await aPod({ secrets: BOTH, logsIn: true });
+  rig.vault.deletePolicyOf('secret/');
+  rig.vault.acceptedJwt = 'another';
+  await rig.advanceSeconds(90);
+  assert.deepEqual([await rig.problems(), rig.vault.hasUser('user-1')], [['denied a'], true]);
 });
 
 test('a sidecar that gets no push continues with its old token, and does not exit again', async () => {
-  using it = await aPod({ secrets: BOTH });
-  it.vault.deletePolicyOf('secret/');
-  it.pod.hasController = false;
-  await it.passes(120);
-  assert.deepEqual([it.pod.isReady, await it.problems()], [true, ['denied a']]);
-  await it.passes(2 * 3_600);
-  assert.deepEqual([it.pod.runs.length, it.vault.hasUser('user-1')], [2, true]);
+  using rig = await aPod({ secrets: BOTH });
+  rig.vault.deletePolicyOf('secret/');
+  rig.pod.hasController = false;
+  await rig.advanceSeconds(120);
+  assert.deepEqual([rig.pod.isReady, await rig.problems()], [true, ['denied a']]);
+  await rig.advanceSeconds(2 * 3_600);
+  assert.deepEqual([rig.pod.runs.length, rig.vault.hasUser('user-1')], [2, true]);
 });
 
 test('a sidecar does not exit for one denied path, or without STATE_PATH, and says when to recreate the pod', async () => {
@@ -102,9 +105,9 @@ test('a sidecar does not exit for one denied path, or without STATE_PATH, and sa
   one.vault.denied.add('secret/data/app');
   using stateless = await aPod({ secrets: KV, environment: { STATE_PATH: '' } });
   stateless.vault.deletePolicyOf('secret/');
-  for (const it of [one, stateless]) {
-    await it.passes(600);
-    assert.deepEqual([it.pod.runs.length, it.vault.tokens.size], [1, 1]);
-    assert.ok(it.warned(adviceFor('VaultSecretStale', 'denied')));
+  for (const rig of [one, stateless]) {
+    await rig.advanceSeconds(600);
+    assert.deepEqual([rig.pod.runs.length, rig.vault.tokens.size], [1, 1]);
+    assert.ok(rig.warned(adviceFor('VaultSecretStale', 'denied')));
   }
 });

@@ -18,7 +18,7 @@ function rig({
   containers = 'app 3',
   headers = '',
   startSeconds = 0,
-  heldBackSince = NEVER,
+  blockedSince = NEVER,
 } = {}) {
   const folder = new ScratchFolder('restarts');
   const clock = virtualClock();
@@ -47,7 +47,7 @@ function rig({
         deps,
         parseRestartableContainers(environment, assert.fail),
         folder.path,
-        () => heldBackSince,
+        () => blockedSince,
       ),
     /** Probes like the kubelet up to that second, and returns the seconds at which it has restarted the app. */
     async restartsUntil(restarts: Restarts, second: number, neighbor?: () => Promise<unknown>) {
@@ -237,11 +237,11 @@ test('a restarted sidecar restarts the app only if that was due, or if the secre
 });
 
 for (const [why, options, readinessProbes, count] of [
-  ['is held back', { heldBackSince: 0 }, [0, 10, 20, 30, 40, 50], 0],
+  ['is held back', { blockedSince: 0 }, [0, 10, 20, 30, 40, 50], 0],
   ['could start at any time', {}, [0, 10, 20, 30, 40, 50], 1],
-  ['may still be starting', { heldBackSince: 0, startSeconds: 45 }, [0, 10, 20, 30, 40, 50], 1],
-  ['has lost its kubelet', { heldBackSince: 0 }, [0, 10], 1],
-  ['has only just got its kubelet back', { heldBackSince: 0 }, [0, 10, 50], 1],
+  ['may still be starting', { blockedSince: 0, startSeconds: 45 }, [0, 10, 20, 30, 40, 50], 1],
+  ['has lost its kubelet', { blockedSince: 0 }, [0, 10], 1],
+  ['has only just got its kubelet back', { blockedSince: 0 }, [0, 10, 50], 1],
 ] as const) {
   test(`an app that gets no probes and ${why} is ${count ? '' : 'not '}restarted`, async () => {
     const { sidecar, restartsUntil, clock } = rig(options);
@@ -255,7 +255,7 @@ for (const [why, options, readinessProbes, count] of [
 }
 
 test('after a short hold, an app is not restarted if its probes stay away until it has started', async () => {
-  const { sidecar, restartsUntil, clock } = rig({ heldBackSince: 0 });
+  const { sidecar, restartsUntil, clock } = rig({ blockedSince: 0 });
   const restarts = sidecar();
   for (const second of [0, 10, 20]) clock.callAt(second * 1_000, () => restarts.recordKubelet());
   clock.advance(5_000);

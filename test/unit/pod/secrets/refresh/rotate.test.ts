@@ -90,7 +90,7 @@ async function aRig(
     doubts: () => doubts,
     file: (name: string) => readFileSync(join(root, name), 'utf8'),
     asked,
-    passes: (seconds: number) => clock.advanceAsync(seconds * 1_000),
+    advanceSeconds: (seconds: number) => clock.advanceAsync(seconds * 1_000),
     [Symbol.dispose]: () => stop.abort(),
   };
 }
@@ -108,14 +108,14 @@ test('a lease is renewed at half its TTL, and replaced as soon as Vault shortens
   using rig = await aRig(`db/ = ${CREDS}`, ({ path }, nth) =>
     path === RENEW ? { lease_duration: ttls[nth - 1] } : lease(nth),
   );
-  await rig.passes(149);
+  await rig.advanceSeconds(149);
   assert.deepEqual([rig.asked(RENEW), rig.asked(CREDS)], [[50, 100], [0]]);
   assert.equal(rig.file('db/username'), 'u1');
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.deepEqual(rig.asked(RENEW), [50, 100, 150]);
   assert.deepEqual(rig.asked(CREDS), [0, 150]);
   assert.equal(rig.file('db/username'), 'u2');
-  await rig.passes(50);
+  await rig.advanceSeconds(50);
   assert.deepEqual(rig.asked(RENEW), [50, 100, 150, 200]);
 });
 
@@ -127,13 +127,13 @@ test('while Vault is unavailable, the files stay, and the pod is ready until a c
     return path === CREDS ? lease(nth, 3_600) : { data: { k: 'v' } };
   });
   isAway = true;
-  await rig.passes(3_599);
+  await rig.advanceSeconds(3_599);
   assert.equal(rig.fatal(), undefined);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.equal(rig.fatal(), 'expired');
   assert.deepEqual([rig.file('db/username'), rig.file('key')], ['u1', 'v']);
   isAway = false;
-  await rig.passes(30);
+  await rig.advanceSeconds(30);
   assert.equal(rig.fatal(), undefined);
   assert.notEqual(rig.file('db/username'), 'u1');
   assert.equal(rig.said('could not renew a secret'), 2);
@@ -146,11 +146,11 @@ test('secrets without a lease are read again every SECRETS_REFRESH, but writes a
     () => ({ data: { k: value } }),
     { SECRETS_REFRESH: '1m' },
   );
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   value = 'new';
-  await rig.passes(59);
+  await rig.advanceSeconds(59);
   assert.equal(rig.file('a'), 'old');
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.equal(rig.file('a'), 'new');
   assert.deepEqual(rig.asked('secret/data/a'), [0, 60, 120]);
   assert.deepEqual(rig.asked('transit/encrypt/x'), [0]);
@@ -160,9 +160,9 @@ test('after a refusal the file stays, and the token is checked', async () => {
   using rig = await aRig('a = secret/data/a#k', (_, nth) =>
     nth > 1 ? 'denied' : { data: { k: 1 } },
   );
-  await rig.passes(299);
+  await rig.advanceSeconds(299);
   assert.equal(rig.doubts(), 0);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.deepEqual([rig.doubts(), rig.file('a'), rig.fatal()], [1, '1', undefined]);
 });
 
@@ -171,9 +171,9 @@ test('the file of an optional secret appears and disappears with it', async () =
     path.endsWith('/a') && nth !== 2 ? 'missing' : { data: { k: 'v' } },
   );
   assert.throws(() => rig.file('a'), /ENOENT/);
-  await rig.passes(300);
+  await rig.advanceSeconds(300);
   assert.equal(rig.file('a'), 'v');
-  await rig.passes(300);
+  await rig.advanceSeconds(300);
   assert.throws(() => rig.file('a'), /ENOENT/);
 });
 
@@ -184,13 +184,13 @@ test('an app is told about new files until it answers with 2xx', async () => {
     NOTIFY_URL: `${app.origin}/reload`,
   });
   assert.equal(told, 0);
-  await rig.passes(300);
+  await rig.advanceSeconds(300);
   await until('it was told three times', async () => {
-    await rig.passes(1);
+    await rig.advanceSeconds(1);
     return told === 3;
   });
   assert.deepEqual([app.requests[0]?.method, app.requests[0]?.path], ['POST', '/reload']);
-  await rig.passes(100);
+  await rig.advanceSeconds(100);
   assert.equal(told, 3);
 });
 
@@ -198,17 +198,17 @@ test('a lease that cannot be renewed counts as expiring in the last third of its
   let isAway = false;
   using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => (isAway ? 'away' : lease(nth, 90)));
   isAway = true;
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.equal(rig.rotation.overdueExpiresInMs(), undefined);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.equal(rig.rotation.overdueExpiresInMs(), 29_000);
 });
 
 test('a lease ends with its token, and the log names it once', async () => {
   using rig = await aRig(`db/ = ${CREDS}`, (_, nth) => lease(nth, 3_600), {}, 6_000);
-  await rig.passes(5);
+  await rig.advanceSeconds(5);
   assert.equal(rig.fatal(), undefined);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.ok(rig.fatal() && rig.fatal());
   assert.equal(rig.said(`"path":"${CREDS}","msg":"a secret has expired`), 1);
 });
@@ -219,12 +219,12 @@ test('a static role is read when its ttl ends, and its file changes only with th
   using rig = await aRig(`db.json = ${path}`, (_, nth) => ({
     data: { password: nth < 5 ? 'old' : 'new', ttl: ttls[nth - 1] ?? 0, last_vault_rotation: '' },
   }));
-  await rig.passes(400);
+  await rig.advanceSeconds(400);
   assert.deepEqual([rig.asked(path), rig.said('replaced the files')], [[0, 300, 400], 0]);
-  await rig.passes(1);
+  await rig.advanceSeconds(1);
   assert.match(rig.file('db.json'), /"new"/);
   // From now on, Vault fails to rotate it.
-  await rig.passes(3_600);
+  await rig.advanceSeconds(3_600);
   assert.ok(rig.asked(path).length < 3_600 / 5);
   assert.deepEqual([rig.fatal(), rig.said('replaced the files')], [undefined, 1]);
 });
@@ -240,7 +240,7 @@ test('any secret with an expiry time is replaced at half of its life', async () 
   ];
   for (const answer of answers) {
     using rig = await aRig('a = x/y b=c', (_, _nth, now) => answer(now + 100_000));
-    await rig.passes(101);
+    await rig.advanceSeconds(101);
     assert.deepEqual(rig.asked('x/y'), [0, 50, 100], String(answer));
   }
 });
@@ -254,7 +254,7 @@ test('with a clock that is 90 minutes off, certificates are replaced by the time
       date: now + off,
       data: { expiration: (now + off) / 1_000 + 3_600 },
     }));
-    await rig.passes(3_000);
+    await rig.advanceSeconds(3_000);
     assert.deepEqual([rig.asked('pki/issue/web'), rig.fatal()], [[0, 1_800], undefined]);
     assert.equal(rig.said(`${word} Vault's`), 1);
   }
@@ -262,7 +262,7 @@ test('with a clock that is 90 minutes off, certificates are replaced by the time
 
 test('a secret that has expired when it arrives is requested twice a minute', async () => {
   using rig = await aRig('a = pki/issue/web b=c', (_, nth) => ({ data: { expiration: nth } }));
-  await rig.passes(60);
+  await rig.advanceSeconds(60);
   assert.deepEqual(rig.asked('pki/issue/web'), [0, 30, 60]);
   assert.ok(rig.fatal() && rig.said('check the clocks'));
 });
@@ -271,7 +271,7 @@ test('an engine that creates something gets 90 s, at the start and later', async
   using rig = await aRig('a = azure/creds/a\nb = secret/data/b', () => ({ data: {} }));
   const expected = { 'azure/creds/a': 90_000, 'secret/data/b': 10_000 };
   assert.deepEqual(Object.fromEntries(rig.deadlines), expected);
-  await rig.passes(300);
+  await rig.advanceSeconds(300);
   assert.deepEqual(Object.fromEntries(rig.deadlines), expected);
 });
 
@@ -280,7 +280,7 @@ test('a secret that a template no longer uses is not kept fresh', async () => {
   using rig = await aRig(line, ({ path }, nth) => ({
     data: { path: nth > 1 ? 'kv/b' : 'kv/a', v: path },
   }));
-  await rig.passes(900);
+  await rig.advanceSeconds(900);
   assert.deepEqual([rig.file('a'), rig.asked('kv/b')], ['kv/b', [300, 600, 900]]);
   assert.ok(rig.asked('kv/a').every((at) => at <= 300));
 });

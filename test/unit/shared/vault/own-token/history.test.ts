@@ -54,7 +54,7 @@ for (const source of ['file', 'approle'] as const) {
           if (one.move === 'recheck') rig.keeper.recheck();
           if (one.move === 'pass') {
             const before = rig.vault.requests.length;
-            await rig.passes(one.ms);
+            await rig.advanceMs(one.ms);
             const asked = rig.vault.requests.length - before;
             assert.ok(asked <= 12 + (one.ms / 1_000) * 4, `${asked} requests in ${one.ms} ms`);
           }
@@ -65,7 +65,7 @@ for (const source of ['file', 'approle'] as const) {
         rig.writeToken(rig.newToken());
         rig.writeSecretId(rig.newSecretId());
         rig.keeper.recheck();
-        await rig.passes(45_000);
+        await rig.advanceMs(45_000);
         assert.deepEqual([rig.keeper.status().kind, rig.isGood()], ['valid', true]);
         rig.keeper.stop();
         assert.equal(rig.clock.nextWake(), undefined, 'nothing is left over');

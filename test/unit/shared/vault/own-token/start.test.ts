@@ -13,14 +13,14 @@ import {
 test('S30 at the start, while Vault is unavailable, it waits with backoff, and is ready once Vault is back', async () => {
   const before = ({ faults }: InMemoryVault) => faults.order({ fault: { kind: 'drop' } });
   const rig = ownTokenRig({ source: 'fixed', before });
-  await rig.passes(15_000);
+  await rig.advanceMs(15_000);
   assert.deepEqual([statusOf(rig), rig.start.outcome], ['waiting', undefined]);
   assert.match(rig.keeper.status().reason, /^not checked yet: .*the connection was lost/);
   const asked = rig.askedAt('look-up').length;
   assert.ok(asked >= 4 && asked <= 10, `${asked}`);
   assert.deepEqual(kinds(rig), ['not-obtained'], 'it is reported once');
   rig.vault.faults.clear();
-  await rig.passes(5_000);
+  await rig.advanceMs(5_000);
   assert.deepEqual([statusOf(rig), rig.start.outcome], ['valid', 'ready']);
 });
 
@@ -43,7 +43,7 @@ for (const [what, create, rules] of [
     const firstToken = t.mock.fn(create);
     const rig = ownTokenRig({ source: 'fixed', firstToken });
     const token = firstToken.mock.calls[0]?.result ?? assert.fail();
-    await rig.passes(0);
+    await rig.advanceMs(0);
     const { outcome } = rig.start;
     assert.ok(outcome instanceof InvalidTokenError);
     assert.equal(outcome.message.includes(token), false);
@@ -56,7 +56,7 @@ for (const [what, create, rules] of [
 test('S30 a periodic token without a token role is accepted if the configuration allows it', async () => {
   const firstToken = withoutRole({ period: '20s' });
   const rig = ownTokenRig({ source: 'fixed', skipRoleCheck: true, firstToken });
-  await rig.passes(60_000);
+  await rig.advanceMs(60_000);
   assert.deepEqual([rig.start.outcome, statusOf(rig), rig.isGood()], ['ready', 'valid', true]);
   assert.equal(kinds(rig)[0], 'accepted');
   assert.doesNotMatch(rig.lines.join('\n'), /^warn/m);
@@ -65,19 +65,19 @@ test('S30 a periodic token without a token role is accepted if the configuration
 test('S30 at the start, a token that Vault does not know ends the start, unless it is in a file, which can change', async () => {
   const fixed = ownTokenRig({ source: 'fixed', firstToken: () => 'nonsense' });
   const file = ownTokenRig({ source: 'file', firstToken: () => 'nonsense' });
-  await fixed.passes(0);
-  await file.passes(10_000);
+  await fixed.advanceMs(0);
+  await file.advanceMs(10_000);
   assert.ok(fixed.start.outcome instanceof InvalidTokenError);
   assert.deepEqual([file.start.outcome, statusOf(file)], [undefined, 'invalid']);
   file.writeToken(file.newToken());
-  await file.passes(2_000);
+  await file.advanceMs(2_000);
   assert.deepEqual([file.start.outcome, statusOf(file)], ['ready', 'valid']);
 });
 
 test('S30 at the start, a lookup that Vault refuses for another reason does not mean that the token has expired', async () => {
   const body = { errors: ['no handler for route "auth/token/lookup-self"'] };
   const rig = ownTokenRig({ source: 'fixed', before: answering(/lookup-self$/, 404, body) });
-  await rig.passes(0);
+  await rig.advanceMs(0);
   assert.ok(rig.start.outcome instanceof InvalidTokenError);
   assert.match(rig.start.outcome.message, /check vault\.addr and vault\.namespace \(.*HTTP 404/);
   assert.doesNotMatch(rig.start.outcome.message, /expired/);
@@ -86,8 +86,8 @@ test('S30 at the start, a lookup that Vault refuses for another reason does not 
 test('S30 at the start, a performance standby that does not know the token yet does not end the start', async () => {
   const body = { errors: ['required index state not present'] };
   const rig = ownTokenRig({ source: 'fixed', before: answering(/lookup-self$/, 412, body, 3) });
-  await rig.passes(0);
+  await rig.advanceMs(0);
   assert.deepEqual([rig.start.outcome, statusOf(rig)], [undefined, 'waiting']);
-  await rig.passes(15_000);
+  await rig.advanceMs(15_000);
   assert.deepEqual([rig.start.outcome, statusOf(rig)], ['ready', 'valid']);
 });

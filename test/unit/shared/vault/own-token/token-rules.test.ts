@@ -88,11 +88,11 @@ const BROKEN: readonly [string, Partial<TokenFacts>, RegExp, RegExp][] = [
   ],
 ];
 
-for (const [what, change, wrong, remedy] of BROKEN) {
+for (const [what, change, message, remedy] of BROKEN) {
   test(`S30 ${what}: only that rule is broken, and a command says how to fix it`, () => {
     const broken = brokenRules({ ...RIGHT, ...change }, STRICT);
     assert.equal(broken.length, 1);
-    assert.match(broken[0]?.wrong ?? '', wrong);
+    assert.match(broken[0]?.message ?? '', message);
     assert.match(broken[0]?.remedy ?? '', remedy);
   });
 }
@@ -121,7 +121,7 @@ test('a name from Vault that is unsafe in a shell is not put into a command', ()
   const name = 'x"; rm -rf $HOME\n';
   const [broken] = brokenRules({ ...RIGHT, role: { kind: 'missing', name } }, STRICT);
   assert.match(broken?.remedy ?? '', /roles\/ROLE .*-role=ROLE$/);
-  assert.doesNotMatch(broken?.wrong ?? '', /\n/);
+  assert.doesNotMatch(broken?.message ?? '', /\n/);
 });
 
 /** Tokens that can be used, but will end. */

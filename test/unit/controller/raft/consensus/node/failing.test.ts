@@ -75,7 +75,7 @@ test('a node that has stopped sends nothing, and can be stopped again', async ()
   assert.equal(world.clock.nextWake(), undefined);
   await node.stop();
   const dialled = world.network.dialled.length;
-  node.missLeader('a');
+  node.onLeaderExit('a');
   assert.deepEqual(node.transfer(), { kind: 'refused', why: 'not-leader' });
   await world.clock.advanceAsync(10_000);
   assert.equal(world.network.dialled.length, dialled);

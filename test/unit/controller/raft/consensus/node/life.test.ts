@@ -33,7 +33,7 @@ test('S41 if the leader is known to have ended, the election starts at once', as
   const { world, nodes } = await aCluster(['a', 'b', 'c']);
   const [old, ...others] = nodes;
   await old?.node.stop();
-  for (const { node } of others) node.missLeader('a');
+  for (const { node } of others) node.onLeaderExit('a');
   await world.clock.advanceAsync(DEFAULT_SETTINGS.heartbeatMs);
   assert.ok(leaderOf(others) !== undefined);
 });

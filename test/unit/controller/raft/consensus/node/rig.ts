@@ -2,7 +2,7 @@ import { mock } from 'node:test';
 import { DEFAULT_SETTINGS } from '../../../../../../src/controller/raft/consensus/core/raft-io.ts';
 import { startRaftNode } from '../../../../../../src/controller/raft/consensus/node/raft-node.ts';
 import type {
-  RaftNodeParts,
+  RaftNodeDeps,
   RaftNodeReport,
 } from '../../../../../../src/controller/raft/consensus/node/running-node.ts';
 import type {
@@ -53,7 +53,7 @@ export class SlowDisk {
   }
 }
 
-type Parts = Partial<RaftNodeParts> & { readonly disk?: SlowDisk };
+type Deps = Partial<RaftNodeDeps> & { readonly disk?: SlowDisk };
 export type TestNode = Awaited<ReturnType<World['node']>>;
 
 /** The servers of a test. They are in memory and on virtual time, so nothing has to be closed. */
@@ -62,7 +62,7 @@ export class World {
   readonly network = memoryNetwork();
 
   /** The server `name`, whose id is its name, at `<name>:1`. */
-  async node(name: string, { disk = new SlowDisk(), ...parts }: Parts = {}) {
+  async node(name: string, { disk = new SlowDisk(), ...deps }: Deps = {}) {
     const address = `${name}:1`;
     const reports: RaftNodeReport[] = [];
     const failures: StorageError[] = [];
@@ -79,7 +79,7 @@ export class World {
       changed,
       failed: (error) => failures.push(error),
       report: (report) => reports.push(report),
-      ...parts,
+      ...deps,
     });
     return { world: this, node, address, disk, reports, failures, changes: changed.mock };
   }
@@ -116,13 +116,13 @@ export class World {
 }
 
 /** Server `a` in a world of its own. */
-export function aNode(parts: Parts = {}): Promise<TestNode> {
-  return new World().node('a', parts);
+export function aNode(deps: Deps = {}): Promise<TestNode> {
+  return new World().node('a', deps);
 }
 
 /** Server `a`, which has started a cluster and leads it. */
-export async function aLeader(parts: Parts = {}): Promise<TestNode> {
-  const leader = await aNode({ bootstrap: true, ...parts });
+export async function aLeader(deps: Deps = {}): Promise<TestNode> {
+  const leader = await aNode({ bootstrap: true, ...deps });
   await leader.world.clock.advanceAsync(0);
   return leader;
 }

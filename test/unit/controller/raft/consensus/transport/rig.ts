@@ -15,7 +15,7 @@ import {
   raftClient,
 } from '../../../../../../src/controller/raft/consensus/transport/raft-client.ts';
 import {
-  type RaftServerParts,
+  type RaftServerDeps,
   type RaftServerReport,
   startRaftServer,
 } from '../../../../../../src/controller/raft/consensus/transport/raft-server.ts';
@@ -36,7 +36,7 @@ const TIMEOUT_MS = 10_000;
 /** A server on a free port of this machine. It agrees to each request, after `delay` if there is one. */
 export async function aServer(
   t: TestContext,
-  { delay, ...parts }: Partial<RaftServerParts> & { delay?: (request: Request) => unknown } = {},
+  { delay, ...parts }: Partial<RaftServerDeps> & { delay?: (request: Request) => unknown } = {},
 ) {
   const reports: RaftServerReport[] = [];
   const received: ReceivedRequest[] = [];

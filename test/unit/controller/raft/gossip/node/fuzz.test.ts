@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { NodeReport } from '../../../../../../src/controller/raft/gossip/node/node-parts.ts';
+import type { NodeReport } from '../../../../../../src/controller/raft/gossip/node/node-deps.ts';
 import { fewerIfBrief } from '../../../../../support/brief.ts';
 import { LOOPBACK } from '../../../../../support/raft/gossip/live-node.ts';
 import { seededRandom } from '../../../../../support/seeded-random.ts';

@@ -7,7 +7,7 @@ import { VERSIONS } from '../../../../../../src/controller/raft/gossip/node/loca
 import { encodeMessage } from '../../../../../../src/controller/raft/gossip/wire/message-codec.ts';
 import type { Envelope } from '../../../../../../src/controller/raft/gossip/wire/packet.ts';
 import { encodeSerfMessage } from '../../../../../../src/controller/raft/gossip/wire/serf-codec.ts';
-import { MOST_STREAM_BYTES } from '../../../../../../src/controller/raft/gossip/wire/stream-messages.ts';
+import { MAX_STREAM_BYTES } from '../../../../../../src/controller/raft/gossip/wire/stream-messages.ts';
 import {
   aGossipKey,
   aLiveNode,
@@ -184,12 +184,12 @@ test('a peer that opens many streams or sends endless data only loses its own st
 
   const label = sealedBytes(new Uint8Array()).subarray(0, 13);
   const length = Buffer.alloc(4);
-  length.writeUInt32BE(MOST_STREAM_BYTES - 5);
+  length.writeUInt32BE(MAX_STREAM_BYTES - 5);
   const almostAll = Buffer.concat([
     label,
     Uint8Array.of(10),
     length,
-    Buffer.alloc(MOST_STREAM_BYTES - 50),
+    Buffer.alloc(MAX_STREAM_BYTES - 50),
   ]);
   const greedy = Array.from({ length: 3 }, () => aStream(t, victim));
   for (const stream of greedy) stream.resume().write(almostAll);

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { TestContext } from 'node:test';
 import type { Message, Ping } from '../../../../../../src/controller/raft/gossip/messages.ts';
-import type { GossipNodeParts } from '../../../../../../src/controller/raft/gossip/node/node-parts.ts';
+import type { GossipNodeDeps } from '../../../../../../src/controller/raft/gossip/node/node-deps.ts';
 import {
   type Keyring,
   NONCE_BYTES,
@@ -53,7 +53,7 @@ export function dialled(message: StreamMessage, envelope = ENVELOPE): Uint8Array
 export async function aVictim(
   t: TestContext,
   { label, keyring }: Envelope = ENVELOPE,
-  overrides: Partial<GossipNodeParts> = {},
+  overrides: Partial<GossipNodeDeps> = {},
 ): Promise<LiveNode> {
   return aLiveNode(t, { label, keyring: () => keyring, ...overrides });
 }

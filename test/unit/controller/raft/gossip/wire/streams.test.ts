@@ -13,7 +13,7 @@ import {
 import { streamDecoder } from '../../../../../../src/controller/raft/gossip/wire/stream-decoder.ts';
 import {
   encodeStream,
-  MOST_STREAM_BYTES,
+  MAX_STREAM_BYTES,
   type StreamEnd,
   type StreamMessage,
 } from '../../../../../../src/controller/raft/gossip/wire/stream-messages.ts';
@@ -144,14 +144,14 @@ const FAULTY: readonly (readonly [what: string, Uint8Array, Envelope, fault: str
   ['in plain where all is encrypted', taken.ping, KEYED, 'unreadable'],
   ['of a stranger', taken['ack, encrypted'], { ...KEYED, keyring: [KEY_TWO] }, 'unreadable'],
   ['encrypted where nothing is', taken['ack, encrypted'], PLAIN, 'unreadable'],
-  ['with too large a frame', header(10, MOST_STREAM_BYTES), KEYED, 'too-large'],
+  ['with too large a frame', header(10, MAX_STREAM_BYTES), KEYED, 'too-large'],
   ['with an empty frame', header(10, 0), KEYED, 'unreadable'],
   ['of packets alone', Uint8Array.of(3), PLAIN, 'unknown-type'],
   ['compressed, as by a serf agent that is set to', compressed, PLAIN, 'unknown-type'],
   ['compressed and encrypted', encryptedCompressed, BOTH, 'unknown-type'],
   ['of too many nodes', pushPullHeader(65_537, 0), PLAIN, 'too-large'],
   ['of fewer than no nodes', pushPullHeader(-1, 0), PLAIN, 'malformed'],
-  ['of too much user state', pushPullHeader(0, MOST_STREAM_BYTES + 1), PLAIN, 'too-large'],
+  ['of too much user state', pushPullHeader(0, MAX_STREAM_BYTES + 1), PLAIN, 'too-large'],
   ['of less than no user state', pushPullHeader(0, -1), PLAIN, 'malformed'],
 ];
 
@@ -185,9 +185,9 @@ for (const [what, before] of [
 
 test('a stream without a complete message is read up to the limit', () => {
   const decoder = streamDecoder(PLAIN, 'dialler');
-  const begun = pushPullHeader(0, MOST_STREAM_BYTES);
+  const begun = pushPullHeader(0, MAX_STREAM_BYTES);
   decoder.push(begun);
-  assert.equal(decoder.push(new Uint8Array(MOST_STREAM_BYTES - begun.length)), undefined);
+  assert.equal(decoder.push(new Uint8Array(MAX_STREAM_BYTES - begun.length)), undefined);
   // One byte before its end.
   assert.throws(() => decoder.push(new Uint8Array(begun.length - 1)), wireError('too-large'));
 });

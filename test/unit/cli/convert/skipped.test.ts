@@ -94,9 +94,9 @@ for (const [what, objects, says] of [
     /another Vault.*https:\/\/far\./,
   ],
 ] as const) {
-  test(`an object with ${what} is left`, async () => {
+  test(`an object with ${what} is skipped`, async () => {
     const { code, printed, names, valuesIn } = await converted([...GOOD, objects].flat());
-    assert.match(printed.slice(printed.indexOf('What is left')), says);
+    assert.match(printed.slice(printed.indexOf('What is skipped')), says);
     assert.match(printed, / \S+\/app\n {4}(?:It|Each) .+\n {4}→ ./);
     assert.doesNotMatch(printed, /hunter2/);
     assert.deepEqual([code, names], [1, ['_grants.yaml', 'shop.yaml']]);
@@ -112,7 +112,7 @@ test('--vault chooses the Vault, by each of its names', async () => {
   assert.deepEqual(await secretsWith('https://other', 'https://vault:8200'), ['a', 'app', 'b']);
 });
 
-test('a ClusterExternalSecret is left, unless the input has the objects that it has made', async () => {
+test('a ClusterExternalSecret is skipped, unless the input has the objects that it has made', async () => {
   const parent = { ...externalSecret({}), kind: 'ClusterExternalSecret' };
   const child = externalSecret(DB, { ownerReferences: [{ kind: parent.kind, name: 'app' }] });
   assert.equal((await converted([...GOOD, parent])).code, 1);

@@ -21,7 +21,7 @@ import { type EnvironmentReader, parser } from './variables.ts';
  * pushes a credential to the pod. The pinned ones take precedence, because anyone who can reach the pod's port can
  * push.
  */
-export interface PinnedSettings {
+export interface FixedVault {
   readonly address: string;
   /** The PEM bundle of the only CAs that verify Vault. Without it, the system's root CAs are used. */
   readonly ca: string | undefined;
@@ -46,13 +46,13 @@ const parseHostName = parser(
 const parseRole = parser(parseRoleName, 'is not the name of a role, such as web');
 
 /** Returns undefined if VAULT_ADDR is not set, because all other pinned settings require it. */
-export function readPinnedSettings(
+export function readFixedVault(
   reader: EnvironmentReader,
   readFile: ReadFile,
-): PinnedSettings | undefined {
+): FixedVault | undefined {
   const address = readAddress(reader);
   if (address === undefined) {
-    reportPinsWithoutAddress(reader);
+    reportMissingAddress(reader);
     return undefined;
   }
   return {
@@ -71,9 +71,9 @@ function readAddress(reader: EnvironmentReader): string | undefined {
   const text = reader.text('VAULT_ADDR');
   if (text === undefined) return undefined;
   const address = readVaultAddress(text);
-  if ('wrong' in address) {
+  if ('message' in address) {
     const meant = address.meant ?? 'https://vault.example:8200';
-    reader.addProblem('VAULT_ADDR', `${address.wrong}: write it as ${meant}`);
+    reader.addProblem('VAULT_ADDR', `${address.message}: write it as ${meant}`);
     return '';
   }
   if (endsInApiPath(address.url)) {
@@ -83,7 +83,7 @@ function readAddress(reader: EnvironmentReader): string | undefined {
   return address.text;
 }
 
-function reportPinsWithoutAddress(reader: EnvironmentReader): void {
+function reportMissingAddress(reader: EnvironmentReader): void {
   const problem = 'is set without VAULT_ADDR: pinning a Vault requires its address';
   for (const name of ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE_MOUNT', 'VAULT_APPROLE']) {
     if (reader.content(name) !== undefined) reader.addProblem(name, problem);

@@ -8,7 +8,7 @@ import type { WireFault } from '../wire/wire-error.ts';
 import type { Bind } from './listening.ts';
 import type { NodeRules } from './local-member.ts';
 
-export interface GossipNodeParts {
+export interface GossipNodeDeps {
   /** The unique name of this process, `ip:port`. */
   readonly node: string;
   /** Where others reach us, over UDP and TCP. */

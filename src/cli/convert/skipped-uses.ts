@@ -1,10 +1,10 @@
 /**
- * Which secrets an object uses although it is left, because another namespace's grant may open its fields. Its spec can
+ * Which secrets an object uses although it is skipped, because another namespace's grant may open its fields. Its spec can
  * have any flaw, so nothing is checked here, and in doubt it counts as using a secret.
  */
 import { type Fields, fields, listOf, text } from '../../shared/base/json.ts';
 import { type KvSecret, withoutEmptyParts } from './kv-secret.ts';
-import { type InputObject, LeftError, type Objects, VSO } from './objects.ts';
+import { type InputObject, type Objects, UnconvertibleError, VSO } from './objects.ts';
 
 export interface Use {
   readonly namespace: string;
@@ -60,7 +60,7 @@ function providerOf(ref: Fields, namespace: string, objects: Objects): Fields | 
     );
     return fields(fields(store.json['spec'])['provider']);
   } catch (error) {
-    if (error instanceof LeftError) return undefined;
+    if (error instanceof UnconvertibleError) return undefined;
     throw error;
   }
 }
