@@ -1,7 +1,9 @@
 /** The summary's table of what a pod costs, compared with the Injector. */
 import { cell, hasRow, type Rows } from './rows.ts';
+import { number } from './table.ts';
 
 export const ONE_POD = 'one pod: time until the app runs';
+const INJECTOR = 'Vault Agent Injector';
 const OURS = ['default pod', 'pod with rollouts'];
 
 /** How many pods were started at once, and the row with their time. */
@@ -31,21 +33,17 @@ export function podCosts(peers: Rows): Rows {
     .map(([text, row]) => [
       text,
       ...OURS.map((column) => compared(peers, row, column)),
-      cell(peers, row, 'Vault Agent Injector'),
+      cell(peers, row, INJECTOR),
     ]);
   return [['Cost', 'Default pod', 'Pod with rollouts', 'Injector'], ...rows];
 }
 
-/** Such as `2.09 s (1.06×, +0.14 s)`. */
+/** Such as `2.10 s (1.04×, +0.09 s)`, worked out from the figures as the table shows them. */
 function compared(peers: Rows, row: string, column: string): string {
-  const toInjector = (how: string) => {
-    const label = `${row}, ${how} the Injector`;
-    return hasRow(peers, label) ? [cell(peers, label, column)] : [];
-  };
-  const comparisons = [
-    ...toInjector('ratio to').map((ratio) => `**${ratio.replace(' times', '×')}**`),
-    ...toInjector('difference from').map((difference) => difference.replace(/^\d/, '+$&')),
-  ];
   const value = cell(peers, row, column);
-  return comparisons.length === 0 ? value : `${value} (${comparisons.join(', ')})`;
+  if (!hasRow(peers, `${row}, ratio to the Injector`)) return value;
+  const ours = Number.parseFloat(value);
+  const theirs = Number.parseFloat(cell(peers, row, INJECTOR));
+  const difference = `, ${ours < theirs ? '' : '+'}${number(ours - theirs)} s`;
+  return `${value} (**${number(ours / theirs)}×**${row === ONE_POD ? difference : ''})`;
 }

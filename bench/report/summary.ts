@@ -8,7 +8,6 @@ type Headline = readonly [text: string, scenario: string, row: string];
 const INIT_CONTAINER: readonly Headline[] = [
   ['Time from its start until it is ready for the push', 'init', 'process start → listening'],
   ['Peak memory by then, mostly shared with other pods', 'init', 'peak memory'],
-  ['Private memory of the sidecar', 'token-life', 'native sidecar: private'],
   ['CPU of the sidecar', 'token-life', 'native sidecar: CPU afterwards'],
 ];
 
@@ -181,8 +180,7 @@ function whatAPodCosts(peers: Rows): string {
 - **A pod with rollouts** also has \`vault-on-change: rollout\`. It has no sidecar, and is replaced when the secret changes.
 - **The Vault Agent Injector** adds Vault Agent as an init container and as a sidecar. The agent here is OpenBao’s fork.
 
-The parentheses compare with the Injector: below 1× is better. Ratios and differences are taken within each run, so they needn't
-match the medians beside them. CPU time is that of the whole node.
+The parentheses compare with the Injector: below 1× is better. CPU time is that of the whole node.
 
 ${markdown(podCosts(peers))}
 

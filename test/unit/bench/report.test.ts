@@ -73,13 +73,11 @@ function cellsOf(id: string): string[] | undefined {
   return linesChangedBy(id)[0]?.slice(0, -2).split(' | ').slice(1);
 }
 
-test('each cost comes from its own kind of pod', () => {
-  const usual = '2 s (**2×**, +2 s)';
+test('each cost comes from its own kind of pod, and its ratio from the figures beside it', () => {
   const expected = {
-    'sidecar-one': ['800 s (**2×**, +2 s)', usual, '2 s'],
-    'rollout-one/injector': [usual, '2 s (**800×**, +2 s)', '2 s'],
-    'sidecar-one-injector': ['2 s (**2×**, +800 s)', usual, '2 s'],
-    'injector-all': ['2 s (**2×**)', '2 s (**2×**)', '800 s'],
+    'sidecar-one': ['800 s (**400×**, +798 s)', '2 s (**1×**, +0 s)', '2 s'],
+    'injector-one': ['2 s (**0.00×**, -798 s)', '2 s (**0.00×**, -798 s)', '800 s'],
+    'rollout-all': ['2 s (**1×**)', '800 s (**400×**)', '2 s'],
     'injector-millicores': ['2 millicores', '2 millicores', '800 millicores'],
     'rollout-mebibytes': ['2 MiB', '800 MiB', '2 MiB'],
   };
@@ -88,22 +86,14 @@ test('each cost comes from its own kind of pod', () => {
 
 test('the README tells our figures from those of the Injector', () => {
   const expected = {
-    'sidecar-one': /starts in 800 s\. .* 2 s\.$/,
-    'injector-one': /starts in 2 s\. .* 800 s\.$/,
+    'sidecar-one': /starts in 800 s\. .* takes 2 s\./,
+    'injector-one': /starts in 2 s\. .* takes 800 s\./,
     'ours-median': /starts 800 s after .* 2 s\.$/,
     'injector-median': /starts 2 s after .* 800 s\.$/,
     burst1000: /1,000 simulated pods in 800 s\.$/,
   };
   for (const [id, line] of Object.entries(expected))
     assert.match(linesChangedBy(id, readme).join(), line);
-});
-
-test('a negative difference keeps its sign', () => {
-  const faster = reportOf().replace(
-    /(?<=difference from the Injector +\| )2 s \(1 to 3\)/,
-    '-0.20 s (-0.31 to 0.05)',
-  );
-  assert.ok(summary(faster).includes('| 2 s (**2×**, -0.20 s) |'));
 });
 
 test('the summary has every cost of a complete run, and does without those that an older run lacks', () => {
