@@ -166,7 +166,7 @@ function pushedChart(): string {
       .flatMap((block) => parseAllDocuments(block).map((one) => one.toJS()))
       .find((object) => object.kind === kind).spec;
   const { url, ref } = specOf(guide('how-to/gitops', 'Configure Flux'), 'OCIRepository');
-  const [argo] = specOf(guide('how-to/argo-cd', 'Configure Argo CD'), 'Application').sources;
+  const [argo] = specOf(guide('how-to/gitops', 'Configure Argo CD'), 'Application').sources;
   assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
   return `${url.replace('registry.example/team', '$REGISTRY')} --version ${ref.tag}`;
 }

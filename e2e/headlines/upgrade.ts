@@ -68,7 +68,7 @@ export function upgrade(team: Team): void {
     const secret = () =>
       team.kubectl('get', 'secret/settings', '-o=jsonpath={.metadata.uid} {.data}');
     const former = await secret();
-    await reader.types(guide('how-to/upgrade-writers', 'Upgrade a writer'));
+    await reader.types(guide('how-to/upgrading', 'Upgrade a writer'));
     await readyPods(namespace, WRITER, 1);
     assert.equal(await secret(), former);
     await rolling.serves('second');

@@ -22,8 +22,8 @@ export function afterSync<T>(what: string, probe: () => Promise<T>) {
   return eventually(what, probe, WITHIN_MS, PAUSE_MS);
 }
 
-export function sectionOfPage(tool: GitOpsTool, heading: string): string {
-  return passage(guide(tool.page, heading));
+export function sectionOfPage(heading: string): string {
+  return passage(guide('how-to/gitops', heading));
 }
 
 /** A YAML file after `change` has seen each of its objects. Those for which it returns false are left out. */
@@ -61,7 +61,7 @@ export class GitOpsCluster implements AsyncDisposable {
     const registry = stack.use(await startChartRegistry());
     await git.commit({ 'cluster/.keep': '' });
     stack.use(await tool.start(git.url, registry.caFile));
-    const commands = commandsIn(sectionOfPage(tool, `Configure ${tool.name}`))
+    const commands = commandsIn(sectionOfPage(`Configure ${tool.name}`))
       .replace('=USER', `=${registry.user}`)
       .replace('=PASSWORD', `=${registry.password}`);
     await reader.typed(`REGISTRY=${registry.host}/team\n${commands}`);
@@ -71,7 +71,7 @@ export class GitOpsCluster implements AsyncDisposable {
   /** The files of the page and of `setup`, with this registry and repository, and these versions of the two charts. */
   files(main = version(), writer = version()): Files {
     const blocks = ['Add the sample app', `Configure ${this.#tool.name}`].flatMap((one) =>
-      blocksIn(sectionOfPage(this.#tool, one), 'yaml'),
+      blocksIn(sectionOfPage(one), 'yaml'),
     );
     const ofPage = blocks.map((block) => {
       const [, path = ''] = /^# (\S+)\n/.exec(block) ?? assert.fail(`no name of a file: ${block}`);

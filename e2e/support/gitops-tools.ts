@@ -6,9 +6,8 @@ import { startFlux } from './flux-controllers.ts';
 import { applyObjects, kubectlJson } from './kubectl.ts';
 
 export interface GitOpsTool {
+  /** As in the guide's heading `Configure NAME`. */
   readonly name: string;
-  /** Its guide, which has the heading `Configure NAME`. */
-  readonly page: string;
   /** Starts it as the page expects to find it: syncing the folder `cluster` of this repository. */
   start(repository: string, registryCaFile: string): Promise<AsyncDisposable>;
   /** Shortens the waits in an object of the page. */
@@ -29,7 +28,6 @@ async function listed(kinds: string): Promise<KubeObject[]> {
 
 export const FLUX: GitOpsTool = {
   name: 'Flux',
-  page: 'how-to/gitops',
   async start(url, SSL_CERT_FILE) {
     const flux = await startFlux({ SSL_CERT_FILE });
     // `flux bootstrap` creates these two.
@@ -80,7 +78,6 @@ export const FLUX: GitOpsTool = {
 
 export const ARGO_CD: GitOpsTool = {
   name: 'Argo CD',
-  page: 'how-to/argo-cd',
   async start(repoURL, SSL_CERT_FILE) {
     const argoCd = await startArgoCd({
       SSL_CERT_FILE,

@@ -64,7 +64,7 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'deploy/helm/*/Chart.yaml', rewrite: (text) => withChartVersion(text, version()) },
   { files: README, rewrite: (text) => withFigures(text, read(FULL_REPORT)) },
   {
-    files: 'docs/how-to/{gitops,argo-cd,writers-from-git,from-release}.md',
+    files: 'docs/how-to/{gitops,writers-from-git,from-release}.md',
     rewrite: (text) => withPinnedChart(text, version()),
   },
   { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },

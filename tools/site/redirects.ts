@@ -19,7 +19,23 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'guide/token-life.md': 'explanation/tokens.md',
   'guide/vault-access.md': 'how-to/named-approles.md',
   'guide/vault-connection.md': 'how-to/vault-connection.md',
+  'how-to/add-approle.md': 'how-to/named-approles.md#add-another-app',
+  'how-to/add-namespace-roles.md': 'how-to/named-approles.md#add-namespace-roles',
+  'how-to/approle-rollouts.md': 'how-to/named-approles.md#turn-on-rollouts',
+  'how-to/argo-cd.md': 'how-to/gitops.md',
+  'how-to/from-vault-secrets-operator.md': 'how-to/from-external-secrets.md',
+  'how-to/gitops-upgrade.md': 'how-to/gitops.md#upgrade',
+  'how-to/inject-helm.md': 'how-to/inject.md#inject-into-a-helm-chart',
+  'how-to/istio-ambient.md': 'how-to/meshes.md#istios-ambient-mode',
+  'how-to/kustomize-rollouts.md': 'how-to/kustomize.md#turn-on-rollouts',
+  'how-to/kustomize-upgrade.md': 'how-to/kustomize.md#upgrade',
+  'how-to/raft-key.md': 'how-to/raft.md#rotate-the-raft-key',
+  'how-to/remove-operator.md': 'how-to/from-external-secrets.md#remove-the-operator',
+  'how-to/restore-vault.md': 'how-to/restore.md#recover-after-a-restore-of-vault',
   'how-to/shared-secrets.md': 'how-to/access.md',
+  'how-to/terraform-import.md': 'how-to/terraform.md#import-the-scripts-setup',
+  'how-to/upgrade-writers.md': 'how-to/upgrading.md#upgrade-a-writer',
+  'how-to/without-controllers.md': 'how-to/from-agent-injector.md#install-without-controllers',
 };
 
 const onSite = (page: string): string => page.replace('.md', '.html');

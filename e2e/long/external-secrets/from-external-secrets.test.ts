@@ -14,7 +14,7 @@ import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlJson } from '../../support/kubectl.ts';
 import { OperatorMove } from '../../support/operator-move.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   deleteDefinitions,
   imitateStaticSecret,
@@ -126,8 +126,8 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   });
 
   test('convert leaves only the generator, and setup accepts its grants', async () => {
-    const ofVso = passage({ page: 'docs/how-to/from-vault-secrets-operator.md' });
-    const [kinds] = /\bvaultstaticsecrets\S+/.exec(ofVso) ?? assert.fail(ofVso);
+    const ofVso = move.section('Convert');
+    const [kinds] = /\bvaultstaticsecrets[\w,]+/.exec(ofVso) ?? assert.fail(ofVso);
     const commands = move.commandsOf('Convert').replace(' -A ', `,${kinds},configmaps -A `);
     const report = await reader.typed(`exec 2>&1\n${commands.trim()} || echo "exit code $?"`);
     assert.match(report, /cookie.*exit code 1\n$/s);
@@ -224,11 +224,11 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
 
   test('the Secrets outlive the operator and its CRDs, and follow Vault', async () => {
     const needed = () =>
-      reader.types(guide('how-to/remove-operator', 'Check that nothing needs it'));
+      reader.types(guide('how-to/from-external-secrets', 'Check that nothing needs it'));
     assert.match(await needed(), /^NAMESPACE .*\nshop +\S*cookie .*\n$/);
     await kubectl('delete', 'externalsecret/cookie', SHOP, '--cascade=orphan');
     assert.equal(await needed(), '');
-    await reader.types(guide('how-to/remove-operator', 'Remove it'));
+    await reader.types(guide('how-to/from-external-secrets', 'Remove it'));
     await operator?.stop();
     await deleteDefinitions();
     await assertUnharmed();

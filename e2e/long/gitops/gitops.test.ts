@@ -42,13 +42,13 @@ const NEXT = '99.0.0';
 afterEach(reportIfFailed);
 
 /** Runs `setup` as install.md does, and stores the page's secrets. */
-async function prepare(tool: GitOpsTool, reader: Reader): Promise<void> {
+async function prepare(reader: Reader): Promise<void> {
   for (const tag of [undefined, NEXT]) await pushImages(reader, tag);
   const five = commandsIn(passage(guide('start/install', 'The five commands')));
   const [setup] = /^kubernetes-vault setup .*/m.exec(five) ?? assert.fail(five);
   await reader.typed(setup.replace(' && ', '\n'));
   reader.writes('values.own.yaml', stringify(QUICK));
-  await reader.typed(commandsIn(sectionOfPage(tool, 'Add the sample app')));
+  await reader.typed(commandsIn(sectionOfPage('Add the sample app')));
 }
 
 /** Two apps beside that of the page: one with `vault-env` and rollouts, and one with a Secret from Vault. */
@@ -140,7 +140,7 @@ function emptyCluster(tool: GitOpsTool) {
         await nothingLeft(objects);
       });
       running.use(await existingVault(reader));
-      await prepare(tool, reader);
+      await prepare(reader);
       await Promise.all([api.put('first'), reports.put('first')]);
       cluster = running.use(await GitOpsCluster.start(tool, reader));
       await cluster.registry.push('vault-secrets');
@@ -179,7 +179,7 @@ for (const tool of [FLUX, ARGO_CD]) {
       await cluster().isHealthy();
       await Promise.all([webHas('dark'), api.serves('first'), reports.serves('first')]);
       assert.deepEqual(await healed(), []);
-      const printed = await reader.typed(commandsIn(sectionOfPage(tool, 'Check the result')));
+      const printed = await reader.typed(commandsIn(sectionOfPage('Check the result')));
       assert.match(printed, /^DB_PASSWORD: {2}7 characters$.*\D0 failed/ms);
     });
 

@@ -121,7 +121,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('the page on rollouts for named AppRoles brings a changed secret to the app', async () => {
-    await reader.types(guide('how-to/approle-rollouts', 'Turn on rollouts'));
+    await reader.types(guide('how-to/named-approles', 'Turn on rollouts'));
     const annotations = { 'pod.boostport.com/vault-on-change': 'rollout' };
     const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
     await kubectl('patch', SHOP, 'deployment/web', '--patch', patch);

@@ -65,7 +65,7 @@ describe('apps that keep their role', {
         vault write auth/kubernetes/role/web token_policies=own-folder \
           bound_service_account_names='*' bound_service_account_namespaces=shop
         vault kv put secret/shop/web/db password=swordfish`);
-      await reader.types(guide('how-to/without-controllers', 'Install'));
+      await reader.types(section('Install without controllers'));
     }),
   );
   after(async () => {

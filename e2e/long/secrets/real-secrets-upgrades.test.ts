@@ -205,7 +205,7 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
 
     test('upgrades the writers, which changes no Secret', async () => {
       const unchanged = await versions();
-      await reader.types(guide('how-to/upgrade-writers', 'Upgrade a writer'));
+      await reader.types(guide('how-to/upgrading', 'Upgrade a writer'));
       assert.deepEqual(await versions(), unchanged);
     });
 

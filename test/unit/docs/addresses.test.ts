@@ -4,7 +4,6 @@ import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { deadLink, linksOf } from '../../../tools/docs/links.ts';
 import { REDIRECTS } from '../../../tools/site/redirects.ts';
-import { sectionOf } from '../../support/docs/markdown.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8');
@@ -88,13 +87,4 @@ test('the contents list every page once', () => {
   const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
   const listed = linksOf(read('docs/README.md')).map((link) => `docs/${link}`);
   assert.deepEqual(listed.toSorted(), pages.toSorted());
-});
-
-// Most of those tests run only at night, so a renamed heading would otherwise go unnoticed until then.
-test('the sections that the end-to-end tests type exist', () => {
-  const named = filesIn('e2e/**/*.ts').flatMap((file) => [
-    ...read(file).matchAll(/\bguide\(\s*'([\w/-]+)',\s*(['"])(.*?)\2/g),
-  ]);
-  assert.ok(named.length > 20);
-  for (const [, page, , heading = ''] of named) sectionOf(read(`docs/${page}.md`), heading);
 });

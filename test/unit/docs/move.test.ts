@@ -7,7 +7,8 @@ const read = (name: string) =>
   readFileSync(new URL(`../../../docs/how-to/${name}.md`, import.meta.url), 'utf8');
 const countIn = (text: string) =>
   commandsIn(text).match(/(?:^|&&) *(?:kube|helm|sh|mkdir|cp)/gm)?.length ?? 0;
-const withHelm = countIn(read('from-external-secrets'));
+const page = read('from-external-secrets');
+const withHelm = countIn(page) - countIn(sectionOf(page, 'Remove the operator'));
 
 for (const [tool, count] of Object.entries({
   // The reader also runs the command that the script of `setup` prints.
