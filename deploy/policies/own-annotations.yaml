@@ -35,7 +35,7 @@
 #   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
 #   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
 #   INIT.restartPolicy: Always, if the container stays as a sidecar.
-#   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
+#   INIT.startupProbe: For a sidecar. It blocks the apps' start until the secrets are written.
 #   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
 #   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty folder at /.kubernetes-vault. It can't be mounted while a secret is revoked or expired, so the app can't start with one.
@@ -133,7 +133,7 @@ spec:
       expression: |-
         variables.isSidecar && (variables.hasAnnotatedSecrets || size(variables.volumeReferences) > 0) &&
         variables.pod.spec.?runtimeClassName.orValue('') in ['', 'runc', 'crun', 'nvidia']
-    # Images write the copy since 1.0.0-rc.1. The tag may have a suffix and a digest. A date, such as 2026.10.1, is no version.
+    # Images write the copy since 1.0.0-rc.1. The tag may have a suffix and a digest. A date, such as 2026.10.1, is not a version.
     - name: mountsCopy
       expression: |-
         variables.wantsCopy &&

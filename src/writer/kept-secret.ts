@@ -162,7 +162,7 @@ export class KeptSecret {
   }
 
   /**
-   * Restoring what the writer has last written is no change, or a tool that keeps editing the Secret would keep its
+   * Restoring what the writer has last written is not a change, or a tool that keeps editing the Secret would keep its
    * workloads rolling.
    */
   #changeTo({ data }: Content, live: LiveSecret | undefined): SecretChange | undefined {

@@ -392,7 +392,7 @@ test('a later pod reads and reports the versions of its revision, unless a line 
   assert.partialDeepStrictEqual(next.files, { line: 'three', absent: 'created' });
 });
 
-test('a Secret from Vault keeps its version', async () => {
+test('a virtual Secret keeps its version', async () => {
   const { record } = await changedSecret('referenced');
   const [annotations, volume] = [
     folder.file('annotations'),

@@ -78,7 +78,7 @@
 - name: hasFailedInjection
   expression: variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)
 
-# The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
+# The virtual Secrets that the kubelet will not find, and the names in vault-as-secret that nothing uses.
 - name: pullSecretsFromVault
   expression: |-
     variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))

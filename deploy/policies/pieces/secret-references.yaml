@@ -109,7 +109,7 @@
         .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
           ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
       variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-        .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+        .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
       variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
         .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
       (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []

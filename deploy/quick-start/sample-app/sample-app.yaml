@@ -38,7 +38,7 @@ spec:
             # Not a secret: bao read auth/approle/role/sample-app/role-id
             - name: VAULT_ROLE_ID
               value: 313b0821-4ff6-1df8-54dd-c3eea5d3b8b1
-            # With these pins, the init container accepts only credentials for this role from this Vault.
+            # With these fixed settings, the init container accepts only credentials for this role from this Vault.
             - name: VAULT_ADDR
               value: http://vault.vault:8200
             - name: VAULT_APPROLE

@@ -353,7 +353,7 @@ describe('Argo CD', {
     ['bare', 'a bare Pod', false],
     ['bare-init', 'a bare Pod with an init container', true],
   ] as const) {
-    test(`${what} that names a Secret from Vault is in sync only with the reference's settings`, async () => {
+    test(`${what} that names a virtual Secret is in sync only with the reference's settings`, async () => {
       const secretName = 'from-vault.api';
       const podWith = (variable: string): Files => {
         const container = {

@@ -51,7 +51,7 @@ async function prepare(reader: Reader): Promise<void> {
   await reader.typed(commandsIn(sectionOfPage('Add the sample app')));
 }
 
-/** Two apps beside that of the page: one with `vault-env` and rollouts, and one with a Secret from Vault. */
+/** Two apps beside that of the page: one with `vault-env` and rollouts, and one with a virtual Secret. */
 function moreApps(reader: Reader): [api: TeamApp, reports: TeamApp] {
   const [api, reports] = [new TeamApp(reader, 'api'), new TeamApp(reader, 'reports')];
   // By default it rejects an empty key, and these tests need an app that is ready without its secret.

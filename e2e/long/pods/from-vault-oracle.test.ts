@@ -129,7 +129,7 @@ async function viewOf(pod: PodSeen, container: string): Promise<View> {
   return JSON.parse(await logOf(pod, { container }));
 }
 
-describe('a Secret from Vault, compared with a real one', {
+describe('a virtual Secret, compared with a real one', {
   skip: !isOwnCluster() && 'runs Vault on the node',
 }, () => {
   before(

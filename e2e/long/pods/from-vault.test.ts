@@ -29,7 +29,7 @@ function readyDatabase(restarts: number): Promise<PodSeen> {
   return eventually(`PostgreSQL is ready after ${restarts} restarts`, ready, 180_000);
 }
 
-describe('a Secret from Vault', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
+describe('a virtual Secret', { skip: !isOwnCluster() && 'runs programs on the node' }, () => {
   before(
     diagnosed(async () => {
       vault = await existingVault(reader);

@@ -31,11 +31,7 @@ export function exceededLimit(
     [names(ANNOTATION.asSecret).length, 100, 'lines in vault-as-secret'],
     [variables.length, 500, 'variables from Vault'],
     // The policy's own description is somewhat longer, because it also names the containers.
-    [
-      JSON.stringify([variables, files]).length / 1024,
-      100,
-      'KiB of references to Secrets from Vault',
-    ],
+    [JSON.stringify([variables, files]).length / 1024, 100, 'KiB of references to virtual Secrets'],
     [Math.max(containers.length, volumes.length), 1_000, 'containers or volumes'],
     [countEntries(pod.spec), 20_000, 'entries in env, envFrom and projected volumes'],
   ];

@@ -1,4 +1,4 @@
-/** Finds the texts in values and manifests, and the names of Secrets from Vault in a text. */
+/** Finds the texts in values and manifests, and the names of virtual Secrets in a text. */
 import { fields } from '../../shared/base/json.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
@@ -54,7 +54,7 @@ function spelled(steps: readonly Step[]): Pick<Place, 'path' | 'key'> {
   return { path, key };
 }
 
-/** Lists the texts that may define or name a Secret from Vault, even with a typo in its prefix. */
+/** Lists the texts that may define or name a virtual Secret, even with a typo in its prefix. */
 export function vaultPlacesIn(root: unknown, defined: readonly string[] = []): Place[] {
   return placesIn(
     root,

@@ -1,5 +1,5 @@
 /**
- * Finds the Secrets from Vault in manifests. Only a pod's variables and volumes are served. So a name in any other
+ * Finds the virtual Secrets in manifests. Only a pod's variables and volumes are served. So a name in any other
  * place counts as a need for a real Secret, which covers every operator without knowing any.
  */
 import { fields, text } from '../../shared/base/json.ts';
@@ -24,7 +24,7 @@ export interface Use {
   readonly user: string;
   /** Such as `spec.tls[].secretName`. */
   readonly path: string;
-  /** Why a Secret from Vault doesn't work here, if it doesn't. */
+  /** Why a virtual Secret doesn't work here, if it doesn't. */
   readonly obstacle: string | undefined;
   /** The limit that its pod exceeds, if any. */
   readonly excess?: string | undefined;
@@ -140,7 +140,7 @@ export function isLeftAlone({
   return namespace === 'kube-system' || namespace === controllerNamespace;
 }
 
-/** Returns a test for the names that mean a Secret from Vault in this pod. */
+/** Returns a test for the names that mean a virtual Secret in this pod. */
 function fromVaultIn(pod: PodTemplate): (name?: string) => boolean {
   const defined = placesIn(annotationsOf(pod)).flatMap(definedIn);
   return (name = '') => text(name)?.startsWith(FROM_VAULT_PREFIX) || defined.includes(name);

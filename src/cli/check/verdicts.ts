@@ -102,7 +102,7 @@ function judge(
   const problems = {
     'probably a typo': ifSo(
       !(isDefined || name.startsWith(FROM_VAULT_PREFIX)),
-      `this names a real Secret. For a Secret from Vault, write ${sanitize(name.replace(NEARLY_PREFIX, FROM_VAULT_PREFIX))}`,
+      `this names a real Secret. For a virtual Secret, write ${sanitize(name.replace(NEARLY_PREFIX, FROM_VAULT_PREFIX))}`,
     ),
     'not a valid name': ifSo(
       !/^[a-z0-9.-]*[a-z0-9]$/.test(name),

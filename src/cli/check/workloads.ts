@@ -77,7 +77,7 @@ function checkWorkload(
   const isHarmless =
     (policy.asksUs || ANNOTATION.initContainer in annotations) &&
     !warnings.misspelt.some((key) => text(annotations[key])?.includes('='));
-  // The verdict on a Secret from Vault explains what is wrong with a reference.
+  // The verdict on a virtual Secret explains what is wrong with a reference.
   const refusals = policy.asksUs
     ? policy.problems.filter((one) => !policy.referenceProblems.includes(one))
     : [];

@@ -75,7 +75,7 @@ export function secretIn(store: Store, ref: Ref): KvSecret {
   // The provider for OpenBao never looks for the mount in a key.
   const parts = store.isOpenBao ? [path ?? 'kv', ref.key] : splitKey(ref.key, path, kvVersion);
   const [mount = '', name = ''] = parts.map(withoutEmptyParts);
-  // Some stores reach into KV version 2 by hand. Their path is no mount, so the entry and its grant would be wrong.
+  // Some stores reach into KV version 2 by hand. Their path is not a mount, so the entry and its grant would be wrong.
   const unwraps = kvVersion === 1 && /^data(?:\.|$)/.test(ref.property ?? '');
   if (`${mount}/${unwraps ? name : ''}`.includes('/data/')) {
     throw new UnconvertibleError(

@@ -8,7 +8,7 @@ export interface KeySource {
   readonly text: string;
 }
 
-/** Which Vault an object reads. The address is undefined if it is the operator's default, which is no object. */
+/** Which Vault an object reads. The address is undefined if it is the operator's default, which is not an object. */
 export interface Vault {
   readonly address: string | undefined;
   readonly namespace: string;

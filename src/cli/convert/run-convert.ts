@@ -108,7 +108,7 @@ async function readInput(
   return texts;
 }
 
-/** A repository also has files that are no manifests, such as a chart's templates. Only those of an operator matter. */
+/** A repository also has files that are not manifests, such as a chart's templates. Only those of an operator matter. */
 function findObjects(
   texts: ReadonlyMap<string, string>,
   { namespace }: ConvertCommand,

@@ -24,7 +24,7 @@ import { annotationsOf } from './workloads.ts';
 
 const OUR_NAME = 'kubernetes-vault';
 const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
-/** The mount with which the sidecar holds an app back (deploy/policies/pieces/app-gate.yaml). */
+/** The mount with which the sidecar blocks an app's start (deploy/policies/pieces/app-gate.yaml). */
 const GATE_PATH = '/.kubernetes-vault';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
 const BACKUP_EXCLUDES = 'backup.velero.io/backup-volumes-excludes';

@@ -21,7 +21,7 @@ const NEEDS = {
   },
   secretKeyRef: {
     feature: 'variables',
-    what: 'a secretKeyRef to a Secret from Vault',
+    what: 'a secretKeyRef to a virtual Secret',
     instead: `mount that Secret as a volume, or use ${A_REAL_SECRET}`,
   },
   rollout: {

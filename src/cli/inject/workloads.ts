@@ -153,7 +153,7 @@ function isPodTemplate(value: unknown): boolean {
 }
 
 /**
- * Whether the template has any of our annotations or the injector's, or names a Secret from Vault. This keeps
+ * Whether the template has any of our annotations or the injector's, or names a virtual Secret. This keeps
  * things that only look like a pod template, such as a policy engine's pattern, away from our admission policies.
  */
 function concernsUs(pod: PodTemplate): boolean {

@@ -115,7 +115,7 @@ function versionOf(
 
 /** A template gets a row only for a use that none of its pods has. */
 function grouped(matches: readonly Match[]): User[] {
-  // A template shows neither a recorded version nor for certain a sidecar, but it does show a pin.
+  // A template shows neither a recorded version nor for certain a sidecar, but it does show a pinned version.
   const asWritten = ({ use: { change, version, ...rest } }: Match) =>
     JSON.stringify([rest, change === 'never' && version]);
   const inPods = new Set(matches.filter(({ app }) => !app.isTemplate).map(asWritten));

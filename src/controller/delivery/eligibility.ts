@@ -73,7 +73,7 @@ export interface Ineligible {
   readonly lacksContainer?: boolean;
   /** Why the init container is missing. This is set only if the admission policy should have added it. */
   readonly cause?: MissingCause;
-  /** A Secret from Vault that the pod without our init container names. It is already sanitised. */
+  /** A virtual Secret that the pod without our init container names. It is already sanitised. */
   readonly secret?: string;
   /** What healing does about the pod, if that replaces the usual advice for the cause `serves`. */
   readonly healing?: Remedy | undefined;

@@ -98,7 +98,7 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
 };
 
-/** What differs for a pod that names a Secret from Vault. */
+/** What differs for a pod that names a virtual Secret. */
 export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>> = {
   ...MISSING_CAUSES,
   serves: [

@@ -27,7 +27,7 @@ export class OldKubeletMonitor extends PodKeeper<StartedPod, Disposable> {
   }
 
   protected see({ uid, namespace, name, variables, initState, initContainer }: PodFacts): void {
-    // In a Job, a sidecar may follow the init container. It holds the app back, and reports the kubelet itself.
+    // In a Job, a sidecar may follow the init container. It blocks the app's start, and reports the kubelet itself.
     if (!variables || !hasSucceeded(initState) || initContainer?.endsWith('-sidecar')) return;
     const pod = this.pods.get(uid) ?? { uid, namespace, name, ...variables, isChecked: false };
     this.pods.set(uid, pod);

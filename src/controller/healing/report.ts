@@ -1,4 +1,4 @@
-/** Says what healing has done, and why it holds back. test/messages.md shows every result. */
+/** Says what healing has done, and why it leaves a pod alone. test/messages.md shows every result. */
 import { advise, type Remedy, runnable } from '../../shared/base/advice.ts';
 import { formatTime } from '../../shared/base/duration.ts';
 import { asHeadline, inSentences, quoted } from '../../shared/base/explanation.ts';

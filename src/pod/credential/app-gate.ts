@@ -33,7 +33,7 @@ export class AppGate {
   /** In a new pod, closes the gate until the token's link is opened. It leaves the links of an earlier run alone. */
   create(): void {
     const { files } = this.#deps;
-    this.#inFolder('could not prepare STATE_PATH for holding the app back', (folder) => {
+    this.#inFolder('could not prepare STATE_PATH for blocking the start of the app', (folder) => {
       const existing = files.list(folder);
       if (!existing.includes('token')) this.#point(folder, 'token', BROKEN);
       if (!existing.includes('secrets')) this.#point(folder, 'secrets', TARGETS.secrets);

@@ -29,7 +29,7 @@ type VaultEndpoint = IssuingVault &
 export type Connect = (endpoint: VaultEndpoint) => VaultClient;
 
 /**
- * Connects to the Vault that the pod's own VAULT_ADDR names ("pins"), instead of one that a controller's push names.
+ * Connects to the Vault that the pod's own VAULT_ADDR names, instead of one that a controller's push names.
  */
 export function connectToFixedVault(deps: ConnectionDeps, fixedVault: FixedVault): VaultConnection {
   const ca = caReloader(fixedVault, deps);

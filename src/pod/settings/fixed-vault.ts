@@ -17,8 +17,8 @@ import {
 import { type EnvironmentReader, parser } from './variables.ts';
 
 /**
- * The Vault settings that are fixed ("pinned") in the pod's manifest. The controller sends the same settings when it
- * pushes a credential to the pod. The pinned ones take precedence, because anyone who can reach the pod's port can
+ * The Vault settings that are fixed in the pod's manifest. The controller sends the same settings when it
+ * pushes a credential to the pod. The fixed ones take precedence, because anyone who can reach the pod's port can
  * push.
  */
 export interface FixedVault {
@@ -45,7 +45,7 @@ const parseHostName = parser(
 );
 const parseRole = parser(parseRoleName, 'is not the name of a role, such as web');
 
-/** Returns undefined if VAULT_ADDR is not set, because all other pinned settings require it. */
+/** Returns undefined if VAULT_ADDR is not set, because all other fixed settings require it. */
 export function readFixedVault(
   reader: EnvironmentReader,
   readFile: ReadFile,
@@ -84,7 +84,7 @@ function readAddress(reader: EnvironmentReader): string | undefined {
 }
 
 function reportMissingAddress(reader: EnvironmentReader): void {
-  const problem = 'is set without VAULT_ADDR: pinning a Vault requires its address';
+  const problem = 'is set without VAULT_ADDR: it applies only with a fixed address for Vault';
   for (const name of ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE_MOUNT', 'VAULT_APPROLE']) {
     if (reader.content(name) !== undefined) reader.addProblem(name, problem);
   }

@@ -57,15 +57,15 @@ Secrets as files:
   CONTROLLER_REVISION_HASH  VERSIONS_PATH: its label controller-revision-hash, used if the other is empty
 Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that asks for secrets
-  SECRET_REFERENCES    the variables and volumes that name a Secret which comes from Vault, as JSON
+  SECRET_REFERENCES    the variables and volumes that name a virtual Secret, as JSON
   RUNS_TO_COMPLETION   true in a pod that ends by itself, such as a Job's
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
   RESTART_PROBES       the period, timeout, grace period and headers of those probes
   APP_START_SECONDS    how long the app may take to start; restarts are spread over ten times that
   KEEPS_EMPTY_VALUES   true: the app's variables have an empty default, so an empty secret needs no warning
-  APP_FOLDER           where the app has its files, which may be inside the volume of a Secret from Vault
+  APP_FOLDER           where the app has its files, which may be inside the volume of a virtual Secret
   INJECTION_PROBLEMS   mistakes in the annotations, to report with exit code 2
-Pinned Vault settings, which override those that the controller pushes (recommended):
+Fixed Vault settings, which override those that the controller pushes (recommended):
   VAULT_ADDR           Vault's address; the variables below require it
   VAULT_CACERT         PEM file with the only CAs that verify Vault (the system's)
   VAULT_CACERT_BYTES   those certificates themselves, instead of a file

@@ -58,7 +58,7 @@ export class PolicyProbe {
   }
 
   /**
-   * @param reference the kind of Secret from Vault that the pod names, if any
+   * @param reference the kind of virtual Secret that the pod names, if any
    * @returns the error if the API server does not say
    */
   stateFor(

@@ -1,5 +1,5 @@
 /**
- * Finds a reference to a Secret from Vault that is still in a pod's spec. The admission policy rewrites each one that it
+ * Finds a reference to a virtual Secret that is still in a pod's spec. The admission policy rewrites each one that it
  * serves: docs/how-to/charts.md.
  */
 

@@ -29,7 +29,7 @@ export class RefusedLoginError extends FinalVaultError {
 /**
  * What is wrong with a login at a Kubernetes or JWT mount, by the words of Vault and OpenBao. The status says little:
  * it differs between the two methods, and older versions refuse with 500.
- * @returns undefined if it was no refusal, so that another attempt may succeed
+ * @returns undefined if it was not a refusal, so that another attempt may succeed
  */
 export function explainRefusedLogin(
   { kind, detail, retryable }: VaultError,
@@ -121,7 +121,7 @@ const CAUSES: readonly [words: RegExp, advice: (it: LoginFacts) => string][] = [
 
 type LoginFacts = ReturnType<typeof factsOf>;
 
-/** For messages only: the token's claims are unverified. Unlike its signature, they are no secret. */
+/** For messages only: the token's claims are unverified. Unlike its signature, they are not secret. */
 function factsOf(credentials: KubernetesCredentials) {
   const mount = `auth/${sanitize(credentials.mount)}`;
   const name = sanitize(credentials.role);

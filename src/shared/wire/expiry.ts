@@ -27,7 +27,7 @@ export function expiresSoon(leftMs: number, lifetimeMs: number): boolean {
   return leftMs < Math.min(lifetimeMs / 3, WEEK_MS);
 }
 
-/** The pod can answer anything. What is no plausible time counts as missing. */
+/** The pod can answer anything. What is not a plausible time counts as missing. */
 export function parseExpiry(body: string): Expiry {
   const { tokenMs, secretMs, problems, secrets } = fieldsIn(body);
   const plausible = (ms: unknown) =>

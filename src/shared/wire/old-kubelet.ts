@@ -1,6 +1,6 @@
 /** The message about a kubelet that is too old for variables. The init container writes it, and so does the leader. */
 
-/** How a pod asks for variables: with the annotation, or with a reference to a Secret from Vault. */
+/** How a pod asks for variables: with the annotation, or with a reference to a virtual Secret. */
 export type VariableOrigin = 'vault-env' | 'secretKeyRef';
 
 /** An older kubelet leaves a `fileKeyRef` empty. With its alpha gate EnvFiles, 1.34 keeps the quotes around the value. */

@@ -49,8 +49,7 @@ export const DELIBERATE: readonly DeliberateDifference[] = [
     input: /\.(containers|volumeMounts|volumes)(\[\](\.name)?)? = /,
     outcome: /^0, and now 1: from-vault\.db: reaches no pod/,
     reason: 'a wrong result was corrected',
-    because:
-      'For a Secret from Vault that no container mounts, rc.1 said that the chart names none.',
+    because: 'For a virtual Secret that no container mounts, rc.1 said that the chart names none.',
   },
   {
     subjects: ['check'],

@@ -1,4 +1,4 @@
-/** Pods that name Secrets from Vault. */
+/** Pods that name virtual Secrets. */
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { APP, agentPod, ENV, podAskingFor, withApp } from './pods.ts';
 
@@ -123,7 +123,7 @@ export const UNSERVED: readonly (readonly [KubeObject, string])[] = [
 
 const ROLLOUT = { 'on-change': 'rollout' };
 
-/** Pods that ask for rollouts, with each login and with a Secret from Vault. */
+/** Pods that ask for rollouts, with each login and with a virtual Secret. */
 export const ROLLED_OUT = {
   appRole: podAskingFor({ ...ROLLOUT, env: ENV, approle: 'web' }),
   namespace: podAskingFor(

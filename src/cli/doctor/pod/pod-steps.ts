@@ -269,7 +269,7 @@ export function nativeSidecar(json: Pod, container: string | undefined): Contain
   return found?.restartPolicy === 'Always' ? found : undefined;
 }
 
-/** The admission policy adds these mounts. The second is an empty folder, with which the sidecar holds an app back. */
+/** The admission policy adds these mounts. The second is an empty folder, with which the sidecar blocks an app's start. */
 const OWN_SUB_PATHS: readonly unknown[] = [COPY_FOLDER, 'gate/token'];
 
 /**

@@ -230,7 +230,10 @@ function checkPinned(fingerprints: readonly string[], listed: readonly string[])
   const it = about('vault.ca');
   if (listed.length === 0) {
     const remedy = `compare them with the CA, and set vault.tls.caSHA256: [${fingerprints.join(', ')}]`;
-    return it.warning('the CA certificates from the mounts are not pinned', remedy);
+    return it.warning(
+      'the CA certificates from the mounts are not checked against fingerprints',
+      remedy,
+    );
   }
   const unlisted = fingerprints.find((one) => !listed.includes(one));
   if (unlisted === undefined) return it.ok('vault.tls.caSHA256 lists what the mounts return');

@@ -214,7 +214,7 @@ export function optionWarnings({ kv, folder, namespaces = [] }: SetupOptions): s
     prefix !== undefined &&
       `the folder begins with ${prefix}/, ${result}. If you don't mean that, leave ${prefix}/ out`,
     folder.split('/').includes('NAMESPACE') &&
-      `NAMESPACE is no placeholder, ${result}. If you don't mean that, write {namespace}`,
+      `NAMESPACE is not a placeholder, ${result}. If you don't mean that, write {namespace}`,
     isOpen &&
       `every namespace gets a role, so anyone who creates a namespace "prod" can read ${kv}/${namespaceFolder(folder, 'prod')}. List the namespaces instead of *`,
   ].filter((warning) => warning !== false);

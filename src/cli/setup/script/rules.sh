@@ -99,7 +99,7 @@ policies_used_with() {
 # Prints those RULES that may take precedence over one of the OTHERS: overriding RULES OTHERS [only-narrower]
 overriding() {
   tagged "$2" "$1" | awk -F '"' -v only_narrower="${3:-}" '
-    # A template can be any name, like a +. But Vault fills it in first, so it is no wildcard for the precedence.
+    # A template can be any name, like a +. But Vault fills it in first, so it is not a wildcard for the precedence.
     { path = $2; sub(/^\//, "", path); gsub(/[{][{][^}]*[}][}]/, "?", path) }
     /^</ { paths[++others] = path; rules[others] = $0; next }
     {

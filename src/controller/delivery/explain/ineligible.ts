@@ -10,7 +10,7 @@ import {
   MISSING_CAUSES_OF_REFERENCE,
 } from '../missing-container.ts';
 
-/** If `secret` is empty, the message fits any Secret from Vault. */
+/** If `secret` is empty, the message fits any virtual Secret. */
 export function explainIneligible(
   { reason, detail, mismatch, cause, secret, healing }: Omit<Ineligible, 'kind'>,
   setup?: KnownSetup,

@@ -207,7 +207,7 @@ export class MintQueue<Pod extends MintTicket> {
     });
   }
 
-  /** Holds back the role's pods. Without a `problem`, they only wait for the result of a request that is in flight. */
+  /** Pauses the role's pods. Without a `problem`, they only wait for the result of a request that is in flight. */
   #pauseRole(role: string, problem?: RoleProblem): Pause<RoleProblem | undefined> {
     if (this.#isAcceptedByRole.has(role)) this.#isAcceptedByRole.set(role, false);
     this.#unaccepted.park(role);

@@ -15,7 +15,7 @@ export function claimText({ cluster, epoch, term }: Claim): string {
   return `${cluster}/${epoch}/${term}`;
 }
 
-/** Undefined if the text is no claim: people can edit the Lease. The next renewal repairs it. */
+/** Undefined if the text is not a claim: people can edit the Lease. The next renewal repairs it. */
 export function parseClaim(text: string | undefined): Claim | undefined {
   const { cluster, epoch, term } = CLAIM.exec(text ?? '')?.groups ?? {};
   if (cluster === undefined) return undefined;

@@ -132,7 +132,7 @@ function bringsNewSecrets({ pods, facts, comparison, changes }: Rollout): boolea
   );
 }
 
-/** An old pod that is replaced by another old pod is no progress, unless nothing else tells when the rollout began. */
+/** An old pod that is replaced by another old pod is not progress, unless nothing else tells when the rollout began. */
 function lastProgressAt({ pods, isCurrent, facts, templateChangedAt }: Rollout): number {
   const startedAt = Math.max(facts?.patchedAt ?? 0, templateChangedAt ?? 0);
   return pods

@@ -50,7 +50,7 @@ export async function checkToken(
   }
 }
 
-/** Refuses a push that does not match a setting that the pod has fixed (pinned), such as VAULT_APPROLE. */
+/** Refuses a push that does not match a setting that the pod has fixed, such as VAULT_APPROLE. */
 function pinMismatch(reason: string): LookUpOutcome {
   return { kind: 'refused', answer: refusal('pin-mismatch', sanitize(reason)) };
 }

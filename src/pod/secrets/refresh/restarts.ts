@@ -45,7 +45,7 @@ interface AppContainer extends RestartableContainer {
   readonly probeApp: AppProbe;
   /** When its last liveness probe arrived. */
   probedAt: number;
-  /** If a dead secret held the app back until the last change, when that began. Otherwise Infinity. */
+  /** If a dead secret blocked the app's start until the last change, when that began. Otherwise Infinity. */
   blockedSince: number;
   /** Set while the container runs with old secrets and its probes have not started to fail. */
   pendingRestart?: PendingRestart | undefined;

@@ -4,7 +4,7 @@ import type { Occurrence } from './events-api.ts';
 export interface QueuedEvent extends Occurrence {
   /** Identifies the Event: pod, reason and topic. */
   readonly key: string;
-  /** It is held back until then (ms, monotonic). */
+  /** It is delayed until then (ms, monotonic). */
   dueAt: number;
   /** Occurrences that the Event does not count yet. */
   count: number;

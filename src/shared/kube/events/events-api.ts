@@ -26,7 +26,7 @@ export interface PodNotice {
   readonly message: string;
   /**
    * `urgent`: sent first, and the first one ignores all rate limits.
-   * `patient`: held back for a few seconds, because the problem may solve itself. A Normal notice
+   * `patient`: delayed for a few seconds, because the problem may solve itself. A Normal notice
    * of the same pod cancels it, and so does a newer cause of the pod's failure.
    */
   readonly urgency: 'urgent' | 'usual' | 'patient';

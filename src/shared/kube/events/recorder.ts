@@ -102,7 +102,7 @@ export class EventRecorder {
 
   /**
    * Writes the queue without a rate limit, because the next leader does not know these Events. What
-   * is held back stays unwritten. Resolves when that is done, or after `withinMs`.
+   * is delayed stays unwritten. Resolves when that is done, or after `withinMs`.
    */
   async finish(withinMs: number): Promise<void> {
     const { clock } = this.#deps;

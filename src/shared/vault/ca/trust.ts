@@ -81,7 +81,7 @@ const EVERY_MS = 10 * 60_000;
 const RETRY_AT_START: Backoff = { baseMs: 500, capMs: 5_000 };
 
 /**
- * Verifies Vault by the CA certificates that its own PKI mounts return at start. They are pinned for the
+ * Verifies Vault by the CA certificates that its own PKI mounts return at start. They are fixed for the
  * life of the process: a later change is only reported.
  */
 export function mountTrust(deps: MountTrustDeps): VaultTrust {
@@ -138,7 +138,7 @@ function pinsOf(fingerprints: readonly string[]): string {
   return `caSHA256: [${fingerprints.map((one) => `"${one}"`).join(', ')}]`;
 }
 
-/** Reports each change of the mounts' certificates away from the pinned ones. */
+/** Reports each change of the mounts' certificates away from the trusted ones. */
 function watchMounts(deps: MountTrustDeps, pinned: readonly string[]): FollowedText {
   const { look, logger } = deps;
   const load = async () => (await look()).fingerprints.join();

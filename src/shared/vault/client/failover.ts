@@ -11,7 +11,7 @@ const TURNED_AWAY: readonly (number | undefined)[] = [502, 503];
 /** Whether the next request should take a new connection after an answer with this error. */
 export function leavesNode(error: VaultError | undefined): boolean {
   if (error === undefined) return false;
-  // OpenBao answers 500 for a secret_id that is gone, which is no fault.
+  // OpenBao answers 500 for a secret_id that is gone, which is not a fault.
   if (error.retryable) return !error.detail.includes('failed to find accessor entry');
   // A standby that lags does not know a new wrapping token, which looks like a theft. So the second look asks another node.
   return error.detail.includes('wrapping token is not valid');

@@ -19,7 +19,7 @@ const TRACES = /kubernetes-vault-versions|VERSIONS_PATH|_HASH/;
 
 const named = (list: KubeObject[], wanted: string) => list.find(({ name }) => name === wanted);
 
-test('with each login and with a Secret from Vault, our container alone gets the record and both labels', async () => {
+test('with each login and with a virtual Secret, our container alone gets the record and both labels', async () => {
   for (const [name, pod] of Object.entries(ROLLED_OUT)) {
     const once = await injected(on, workload('Deployment', pod));
     const { volumes, initContainers, containers } = once.spec.template.spec;

@@ -103,7 +103,7 @@ async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): 
   return `${message}: ${String(remedy)}`;
 }
 
-test('a Secret from Vault is found wherever the kubelet would read it, also in a pod that runs', () => {
+test('a virtual Secret is found wherever the kubelet would read it, also in a pod that runs', () => {
   for (const spec of [
     NAMES_DB,
     withEnv(keyRef('A', 'a', { optional: true })),

@@ -239,7 +239,7 @@ for (const [variable, value] of [
 ] as const) {
   test(`S24 ${variable} without VAULT_ADDR is refused`, () => {
     assert.deepEqual(problems({ [variable]: value }), [
-      `${variable} is set without VAULT_ADDR: pinning a Vault requires its address`,
+      `${variable} is set without VAULT_ADDR: it applies only with a fixed address for Vault`,
     ]);
   });
 }

@@ -37,7 +37,7 @@
 #   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
 #   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
 #   INIT.restartPolicy: Always, if the container stays as a sidecar.
-#   INIT.startupProbe: For a sidecar. It holds the apps back until the secrets are written.
+#   INIT.startupProbe: For a sidecar. It blocks the apps' start until the secrets are written.
 #   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
 #   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
 #   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty folder at /.kubernetes-vault. It can't be mounted while a secret is revoked or expired, so the app can't start with one.
@@ -313,7 +313,7 @@ spec:
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
               ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -400,7 +400,7 @@ spec:
         variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         ('init-port' in variables.ourAnnotations
@@ -658,7 +658,7 @@ spec:
       expression: |-
         variables.isSidecar && (variables.hasAnnotatedSecrets || size(variables.volumeReferences) > 0) &&
         variables.pod.spec.?runtimeClassName.orValue('') in ['', 'runc', 'crun', 'nvidia']
-    # Images write the copy since 1.0.0-rc.1. The tag may have a suffix and a digest. A date, such as 2026.10.1, is no version.
+    # Images write the copy since 1.0.0-rc.1. The tag may have a suffix and a digest. A date, such as 2026.10.1, is not a version.
     - name: mountsCopy
       expression: |-
         variables.wantsCopy &&

@@ -262,7 +262,7 @@ spec:
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
               ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
-            .map(v, 'the projected volume ' + v.name + ' mixes a Secret from Vault with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
             .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
@@ -324,7 +324,7 @@ spec:
         variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         ('init-port' in variables.ourAnnotations
@@ -588,7 +588,7 @@ spec:
         variables.containers.filter(c, variables.injector_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
     - name: injector_port
       expression: |-
         ('init-port' in variables.ourAnnotations
@@ -961,7 +961,7 @@ spec:
     - name: hasFailedInjection
       expression: variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)
 
-    # The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
+    # The virtual Secrets that the kubelet will not find, and the names in vault-as-secret that nothing uses.
     - name: pullSecretsFromVault
       expression: |-
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))

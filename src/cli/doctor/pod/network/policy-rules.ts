@@ -36,7 +36,7 @@ export interface Endpoint {
   };
 }
 
-/** A Service is no end of a connection: plugins see the pod and the port to which the Service leads. */
+/** A Service is not an end of a connection: plugins see the pod and the port to which the Service leads. */
 export interface Connection {
   readonly from: Endpoint;
   readonly to: Endpoint;

@@ -37,7 +37,7 @@ export const SOCKET_OPTIONS = {
 
 const HOST_PORT = /^(?:\[(?<bracketed>[^\]]+)\]|(?<bare>[^:]+)):(?<port>\d{1,5})$/;
 
-/** @throws RangeError for what is no host and port */
+/** @throws RangeError for what is not a host and port */
 export function requireHostPort(address: string): HostPort {
   const groups = HOST_PORT.exec(address)?.groups;
   const host = groups?.['bracketed'] ?? groups?.['bare'];

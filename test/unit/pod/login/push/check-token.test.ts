@@ -78,7 +78,7 @@ async function checked(pushed: string, pinned: string | undefined) {
   return { outcome, paths, lines };
 }
 
-test('S24 if the controller’s namespace is not pinned, the token is refused unused, and the answer names the variable', async () => {
+test('S24 if the controller’s namespace is not fixed, the token is refused unused, and the answer names the variable', async () => {
   const { outcome, paths } = await checked('team/a', undefined);
   assert.ok(outcome.kind === 'refused');
   const { result, reason, tokenUsed } = outcome.answer;

@@ -174,7 +174,7 @@ spec:
         variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
     - name: port
       expression: |-
         ('init-port' in variables.ourAnnotations

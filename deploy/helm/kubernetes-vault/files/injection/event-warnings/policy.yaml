@@ -399,7 +399,7 @@ spec:
         variables.containers.filter(c, variables.injector_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
     # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
     # it is the first free one above Linux's ephemeral ports.
-    # A vault-init-port that is no unprivileged port is ignored here, and reported by the controllers.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
     - name: injector_port
       expression: |-
         ('init-port' in variables.ourAnnotations
@@ -772,7 +772,7 @@ spec:
     - name: hasFailedInjection
       expression: variables.containers.exists(c, 'INJECTION_PROBLEMS' in c.env)
 
-    # The Secrets from Vault that the kubelet will not find, and the names in vault-as-secret that nothing uses.
+    # The virtual Secrets that the kubelet will not find, and the names in vault-as-secret that nothing uses.
     - name: pullSecretsFromVault
       expression: |-
         variables.pod.spec.?imagePullSecrets.orValue([]).map(s, s.?name.orValue(''))
