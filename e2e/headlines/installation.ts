@@ -31,7 +31,7 @@ const { architecture } = platformOf(undefined, process.arch);
 /** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
 const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
 
-export const [FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn(
+export const [ACCESS_FILE = '', FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn(
   passage({ page: 'README.md', heading: 'Install' }),
   'sh',
 );
@@ -61,6 +61,7 @@ export class Installation implements AsyncDisposable {
     this.enforcer = this.#undo.use(await enforceNetworkPolicies());
     await Promise.all([this.#startVault(), this.#startRegistry()]);
     this.#undo.defer(() => uninstall(admin));
+    await admin.typed(ACCESS_FILE);
     await admin.typed(PULL_SECRET);
     await applyObjects(DENY_ALL);
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));

@@ -120,14 +120,18 @@ export async function installWithPolicy(reader: Reader): Promise<void> {
   await reader.typed(`echo '${rule}' | vault policy write web -`);
 }
 
-/** Types the commands of install.md that follow those of make, and returns what the commands print. */
+/** The commands of install.md that follow those of make. A flag names the registry, so that a test can bring its own access file, or none. */
+export function installCommands(): string {
+  const five = commandsIn(passage(guide('start/install', 'The five commands')));
+  return five.replace(/^make .*\n/gm, '').replace('-f access.yaml', '--registry "$REGISTRY"');
+}
+
+/** Types `installCommands`, and returns what the commands print. */
 export async function installBySetup(reader: Reader, flags = ''): Promise<string> {
   reader.hasOneValuesFile = false;
   await pushImages(reader);
-  const commands = commandsIn(passage(guide('start/install', 'The five commands')))
-    .replace(/^make .*\n/gm, '')
-    // The shell would go on after a failure before &&.
-    .replace(' && ', '\n');
+  // The shell would go on after a failure before &&.
+  const commands = installCommands().replace(' && ', '\n');
   return await reader.typed(`exec 2>&1\n${commands.replace(' > setup.sh', ` ${flags}$&`)}`);
 }
 

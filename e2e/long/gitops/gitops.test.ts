@@ -26,6 +26,7 @@ import {
   environmentOf,
   existingVault,
   guide,
+  installCommands,
   pushImages,
   SHOP,
   uninstall,
@@ -44,8 +45,8 @@ afterEach(reportIfFailed);
 /** Runs `setup` as install.md does, and stores the page's secrets. */
 async function prepare(reader: Reader): Promise<void> {
   for (const tag of [undefined, NEXT]) await pushImages(reader, tag);
-  const five = commandsIn(passage(guide('start/install', 'The five commands')));
-  const [setup] = /^kubernetes-vault setup .*/m.exec(five) ?? assert.fail(five);
+  const commands = installCommands();
+  const [setup] = /^kubernetes-vault setup .*/m.exec(commands) ?? assert.fail(commands);
   await reader.typed(setup.replace(' && ', '\n'));
   reader.writes('values.own.yaml', stringify(QUICK));
   await reader.typed(commandsIn(sectionOfPage('Add the sample app')));
