@@ -74,6 +74,12 @@ for (const base of ['', '/a/folder']) {
   });
 }
 
+test('a merged page leads to its section of the current page', async () => {
+  const { page } = await windowOf(1400);
+  await page.goto('/docs/how-to/raft-key.html', { waitUntil: 'commit' });
+  await page.waitForURL(`${ORIGIN}/docs/how-to/raft.html#rotate-the-raft-key`);
+});
+
 for (const [query, wanted] of [
   ['VaultSecretFailed', 'troubleshooting'],
   ['vault-on-change', 'annotations'],

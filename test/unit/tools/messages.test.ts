@@ -67,7 +67,7 @@ test("make generate restores the message of each Event in the README's listing",
     outdated,
   );
   assert.doesNotMatch(generated, /old words/);
-  assert.match(generated, /^Warning +VaultSecretStale .* DB_PASSWORD: /m);
+  assert.match(generated, /^Warning +VaultSecretFailed .* KEY needs /m);
 });
 
 test('a listing of Events must name a cause for each of its lines', () => {

@@ -102,7 +102,7 @@ export const OPTIONS = {
     type: types.clusters,
     help: 'the clusters with which this one shares its folders on purpose',
     reference:
-      'The clusters with which this one [shares its folders](../how-to/access.md#two-clusters-one-vault) on purpose. It only turns off the warning',
+      'The clusters with which this one [shares its folders](../how-to/second-cluster.md) on purpose. It only turns off the warning',
     key: { example: '[prod-eu, prod-us]' },
   }),
   cluster: option({
