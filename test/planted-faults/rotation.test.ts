@@ -7,13 +7,13 @@ noticedBy('unit/controller/rollouts/leases', {}, [
   {
     title: 'waits for the end of a lease',
     file: UNVERSIONED,
-    from: '(leaseLifetimeMs * 2) / 3',
-    to: 'leaseLifetimeMs',
+    from: 'rotationTime(initFinishedAt, leaseLifetimeMs)',
+    to: 'initFinishedAt + leaseLifetimeMs',
   },
   {
     title: 'leaves a pod whose token is gone',
     file: UNVERSIONED,
-    from: ' || known.hasLostToken(pod)',
+    from: ' || known.isRevoked(pod)',
     to: '',
   },
   {

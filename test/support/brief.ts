@@ -1,5 +1,5 @@
 /** `make test` and `make quick` set BRIEF, and leave most seeds and the largest inputs to `make ci` and the long tests. */
-const IS_BRIEF = process.env['BRIEF'] === '1';
+export const IS_BRIEF = process.env['BRIEF'] === '1';
 
 /** A number of seeds or random inputs, of which a brief run takes a tenth. */
 export function fewerIfBrief(count: number): number {

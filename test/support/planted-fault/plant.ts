@@ -12,7 +12,6 @@ registerHooks({
     const loaded = nextLoad(url, context);
     if (!url.endsWith(`/${file}`)) return loaded;
     const source = readFileSync(new URL(url), 'utf8');
-    if (source.split(from).length !== 2) throw new Error(`${from} is not in ${file} once`);
     return { ...loaded, source: source.replace(from, () => to) };
   },
 });

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { IS_BRIEF } from '../brief.ts';
 
 /** A rule that is left out on purpose, by replacing a part of a source file. */
 export interface PlantedFault {
@@ -28,13 +30,16 @@ const UNTRACKED = new URL('../untracked-promises.ts', import.meta.url).href;
 
 /**
  * Runs the tests of a file with the fault planted, in a separate process. One of their assertions must fail:
- * otherwise the tests do not prove the rule.
+ * otherwise the tests do not prove the rule. A brief run checks only that the fault still fits the code.
  */
 export function assertShown(
   fault: PlantedFault,
   tests: URL,
   environment: Readonly<Record<string, string>> = {},
 ): void {
+  const source = readFileSync(new URL(`../../../${fault.file}`, import.meta.url), 'utf8');
+  assert.equal(source.split(fault.from).length, 2, `${fault.from} is not in ${fault.file} once`);
+  if (IS_BRIEF) return;
   const planted = { ...environment, PLANTED_FAULT: JSON.stringify(fault) };
   const { stdout, status } = run(['--import', PLANT, fileURLToPath(tests)], planted);
   assert.equal(status, 1, stdout);
@@ -49,7 +54,7 @@ export function noticedBy(
 ): void {
   const tests = new URL(`../../${name}.test.ts`, import.meta.url);
   // Otherwise it would seem to notice every fault.
-  test(`${name} passes without a fault`, () => {
+  test(`${name} passes without a fault`, { skip: IS_BRIEF }, () => {
     const { stdout, status } = run([fileURLToPath(tests)], environment);
     assert.equal(status, 0, stdout);
   });
