@@ -1,8 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import { CONTROLLER_NAMESPACE, DEFAULT_LAYOUT } from '../../cli/check/uses.ts';
-import { parseLayout } from '../../shared/wire/namespace-folder.ts';
-import { collect, parseNamespace } from './common-flags.ts';
+import { collect, parseFolder, parseNamespace } from './common-flags.ts';
 
 const VALUE_FLAGS = {
   '-f, --values <file>': "the chart's values, or - for standard input; can be repeated",
@@ -95,12 +94,6 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
       const target = { namespace, kubeVersion, controllerNamespace, folder, env };
       choose({ name, chart, ...target, accept, vault, show, valueFlags, chartFlags });
     });
-}
-
-function parseFolder(text: string): string {
-  const layout = parseLayout(text);
-  if (layout !== undefined) return layout;
-  throw new InvalidArgumentError('Write a path such as secret/apps or secret/teams/{namespace}.');
 }
 
 function addVariable(text: string, before: CheckCommand['env']): CheckCommand['env'] {

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { parseLayout } from '../../shared/wire/namespace-folder.ts';
 
 /** The program takes these flags wherever they stand. A subcommand repeats them for its help and its completion. */
 export function withKubeconfigFlags(command: Command): Command {
@@ -17,6 +18,12 @@ export const KUBERNETES_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 export function parseNamespace(text: string): string {
   if (KUBERNETES_NAME.test(text)) return text;
   throw new InvalidArgumentError('Not a valid namespace name.');
+}
+
+export function parseFolder(text: string): string {
+  const layout = parseLayout(text);
+  if (layout !== undefined) return layout;
+  throw new InvalidArgumentError('Write a path such as secret/apps or secret/teams/{namespace}.');
 }
 
 export function outputOption(): Option {

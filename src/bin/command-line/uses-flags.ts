@@ -1,8 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
 import { requestFor, requestProblem } from '../../pod/secrets/read/request.ts';
-import { parseLayout } from '../../shared/wire/namespace-folder.ts';
-import { outputOption, parseNamespace, withKubeconfigFlags } from './common-flags.ts';
+import { outputOption, parseFolder, parseNamespace, withKubeconfigFlags } from './common-flags.ts';
 
 export function addUses(program: Command, choose: (options: UsesCommand) => void): void {
   withKubeconfigFlags(program.command('uses'))
@@ -42,10 +41,4 @@ function parsePath(text: string): string {
   const problem = requestProblem(requestFor(path));
   if (problem === undefined) return path;
   throw new InvalidArgumentError(`It is refused, because ${problem}.`);
-}
-
-function parseFolder(text: string): string {
-  const layout = parseLayout(text);
-  if (layout?.includes('/')) return layout;
-  throw new InvalidArgumentError('Write it as secret/apps, or as secret/{namespace}/prod.');
 }
