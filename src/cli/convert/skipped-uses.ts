@@ -10,7 +10,25 @@ export interface Use {
   readonly namespace: string;
   /** Undefined for all fields. */
   readonly parts: readonly string[] | undefined;
-  isOf(secret: KvSecret): boolean;
+  /** The use covers each secret that has one of these among its `placesOf`. */
+  readonly places: readonly Place[];
+}
+
+/** A whole path, the end of a path whose mount is unknown, or a folder. */
+export type Place = `${'at' | 'ending' | 'below'} ${string}`;
+
+/** All ways in which a use can name this secret, so that its uses can be looked up without a search. */
+export function placesOf({ path, apiPath, mount }: KvSecret): Place[] {
+  const endings = path.split('/').map((_, at, parts) => parts.slice(at).join('/'));
+  const folders = [path, path.slice(mount.length + 1)].flatMap((one) =>
+    one.split('/').map((_, at, parts) => parts.slice(0, at + 1).join('/')),
+  );
+  return [
+    `at ${path}`,
+    `at ${apiPath}`,
+    ...endings.map((ending): Place => `ending ${ending}`),
+    ...['', ...folders].map((folder): Place => `below ${folder}`),
+  ];
 }
 
 export function usesOf(object: InputObject, objects: Objects): Use[] {
@@ -18,7 +36,7 @@ export function usesOf(object: InputObject, objects: Objects): Use[] {
   const outer = fields(json['spec']);
   if (apiVersion.startsWith(VSO)) {
     const path = pathOf(outer['mount'], outer['path']);
-    return [{ namespace, parts: undefined, isOf: (secret) => isAt(path, secret) }];
+    return [{ namespace, parts: undefined, places: [`at ${path}`] }];
   }
   const spec = fields(outer['externalSecretSpec'] ?? outer['pushSecretSpec'] ?? outer);
   return [...listOf(spec, 'data'), ...listOf(spec, 'dataFrom')].flatMap((item): Use[] => {
@@ -29,24 +47,18 @@ export function usesOf(object: InputObject, objects: Objects): Use[] {
     const mount = pathOf(fields(settings)['path']);
     if (item['find']) {
       const folder = pathOf(mount, fields(item['find'])['path']);
-      return [{ namespace, parts: undefined, isOf: ({ path }) => path.includes(folder) }];
+      return [{ namespace, parts: undefined, places: [`below ${folder}`] }];
     }
     const ref = fields(item['remoteRef'] ?? item['extract'] ?? fields(item['match'])['remoteRef']);
     const key = pathOf(ref['key'] ?? ref['remoteKey']);
-    const path = `${mount}/${key}`;
     const property = text(ref['property']);
-    const isOf = (secret: KvSecret) =>
-      isAt(key, secret) || (mount === '' ? secret.path.endsWith(path) : isAt(path, secret));
-    return [{ namespace, parts: property ? [property] : undefined, isOf }];
+    const places: Place[] = [`at ${key}`, mount === '' ? `ending ${key}` : `at ${mount}/${key}`];
+    return [{ namespace, parts: property ? [property] : undefined, places }];
   });
 }
 
 function pathOf(...parts: unknown[]): string {
   return withoutEmptyParts(parts.map((part) => text(part)).join('/'));
-}
-
-function isAt(path: string, secret: KvSecret): boolean {
-  return path === secret.path || path === secret.apiPath;
 }
 
 /** Undefined if the input lacks the store, or has several versions of it. */

@@ -135,6 +135,7 @@ test('a grant is also listed if the object that takes more of its secret is skip
     [true, externalSecret({ ...DB, unknown: 1 }, pay)],
     [true, externalSecret(DB, { namespace: 'kube-system' })],
     [true, externalSecret({ dataFrom: [{ find: {} }] }, pay)],
+    [true, externalSecret({ ...inStore('missing'), data: [], dataFrom: [{ find: {} }] }, pay)],
     [
       true,
       {
