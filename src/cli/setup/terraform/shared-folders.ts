@@ -1,6 +1,9 @@
 /**
  * The part of the Terraform file that warns of folders which another cluster can read too. Terraform writes a mount's
- * description and the policy together. The script keeps earlier folders open, so the policies of its clusters are read.
+ * description and the policy together. The script keeps earlier folders open, so only the policies of its clusters tell.
+ *
+ * Those are read only on request. A denied read stops a plan, and so does asking Vault for the token's rights. A `check`
+ * block would tolerate the denial, but a data source in one makes every plan report changes.
  */
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { SETUP_MARK, TERRAFORM_SUFFIX } from '../marks.ts';
@@ -9,53 +12,78 @@ import { dataOf, sameCluster } from './checks.ts';
 import { policyName, terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';
 
-const POLICIES = 'sys/policies/acl';
+const CLUSTER_OF_MOUNT = 'trimsuffix(mount, "-pods/")';
 const ANY = quoted(NAMESPACE_PLACEHOLDER);
 
 /** @param dataPrefix how a policy's paths to the secrets of the engine `kv` begin */
 export function sharedFolderWarnings(plan: SetupPlan, dataPrefix: string): string[] {
   const name = (suffix: string): string => terraformName(plan, suffix);
-  const [before, after] = [`local.${name('overlaps')}`, `local.${name('overlaps_after')}`];
-  const unread = `setsubtract(local.${name('other_policies')}, local.${name('readable')})`;
+  const before = findings(plan, '', dataOf(sameCluster(plan)));
+  const after = findings(plan, '_after', dataRead(name('mounts_after')));
   const ownPolicy = `vault_policy.${policyName(plan, namesInVault(plan.cluster.name).ownFolder)}`;
-  const lacksRights = `Your token cannot read these policies, so a shared folder may go unnoticed: %s. It needs "read" on them, and "list" on ${POLICIES}.`;
   return [
     '# The following blocks only warn of folders that another cluster can read too.',
-    ...readOtherPolicies(plan),
-    block('locals', {
-      [name('open_folders')]: openFolders(plan, dataPrefix),
-      [name('overlaps')]: overlaps(plan, dataOf(sameCluster(plan))),
-      [name('overlaps_after')]: overlaps(plan, dataRead(name('mounts_after'))),
+    block(`variable "${name('compare_with')}"`, {
+      description: `The clusters whose policies are searched for shared folders. The token must read ${policyOf('CLUSTER')}.`,
+      type: new Expression('set(string)'),
+      default: [],
     }),
+    read(name('other_policies'), {
+      for_each: new Expression(`var.${name('compare_with')}`),
+      path: new Expression(`format("${policyOf('%s')}", each.key)`),
+    }),
+    block('locals', { [name('open_folders')]: openFolders(plan, dataPrefix) }),
+    before.locals,
     block(
       `check "${name('overlaps')}"`,
-      assertEmpty(unread, naming(unread, lacksRights)),
-      assertEmpty(before, naming(before, warning(plan))),
+      block('assert', {
+        condition: new Expression(before.isEmpty),
+        error_message: new Expression(before.warning),
+      }),
     ),
     // This read also finds a cluster that the same apply has created.
     read(name('mounts_after'), { path: 'sys/auth', depends_on: [new Expression(ownPolicy)] }),
+    after.locals,
     // An apply ends with its outputs, in the order of their names, and leaves out one that is null.
     block(`output "${name('warning')}"`, {
-      value: new Expression(`length(${after}) == 0 ? null : ${naming(after, warning(plan))}`),
+      value: new Expression(`${after.isEmpty} ? null : ${after.warning}`),
     }),
   ];
 }
 
-function warning({ kv, folder, cluster }: SetupPlan): string {
+/** Code for one reading of the auth mounts. The warning is not a local, because a failed check would print it three times. */
+function findings(plan: SetupPlan, suffix: string, mounts: string) {
+  const shared = terraformName(plan, `overlaps${suffix}`);
+  const unread = terraformName(plan, `unchecked${suffix}`);
+  return {
+    locals: block('locals', {
+      [shared]: overlaps(plan, mounts),
+      [unread]: unchecked(plan, mounts),
+    }),
+    isEmpty: `length(local.${shared}) + length(local.${unread}) == 0`,
+    warning: `join(" ", compact([
+  ${naming(`local.${shared}`, overlapWarning(plan))},
+  ${naming(`local.${unread}`, uncheckedWarning(plan))},
+]))`,
+  };
+}
+
+function policyOf(cluster: string): string {
+  return `sys/policies/acl/${namesInVault(cluster).ownFolder}`;
+}
+
+function uncheckedWarning(plan: SetupPlan): string {
+  return `These clusters were set up by the script, and were not checked for an earlier folder that overlaps ours: %s. To check them, let your token read ${policyOf('CLUSTER')}, and list them in the Terraform variable ${terraformName(plan, 'compare_with')}.`;
+}
+
+function overlapWarning({ kv, folder, cluster }: SetupPlan): string {
   const text = (path: string): string => path.replaceAll('%', '%%');
   return `The folders in ${kv}/${text(folder)} overlap those of these clusters: %s. A namespace with a matching name can read another cluster's secrets. If you want that, add them to the list share-folders-with in the access file. Otherwise, give this cluster its own folder there, such as folder: '${cluster.name}/${text(folder)}', and print this file again. If the other cluster has moved already, its script says how to close its earlier folder.`;
 }
 
-/** Code for a message with the items of a list in the place of its `%s`. */
+/** Code for a message with the items of a list in the place of its `%s`. Without items, the message is empty. */
 function naming(list: string, message: string): string {
-  return `format(${quoted(message)}, join(", ", ${list}))`;
-}
-
-function assertEmpty(list: string, message: string): string {
-  return block('assert', {
-    condition: new Expression(`length(${list}) == 0`),
-    error_message: new Expression(message),
-  });
+  return `length(${list}) == 0 ? "" : format(${quoted(message)}, join(", ", ${list}))`;
 }
 
 function read(name: string, settings: Record<string, unknown>): string {
@@ -77,61 +105,20 @@ function isOtherCluster({ cluster, shareFoldersWith = [] }: SetupPlan): string {
   return `endswith(mount, "-pods/") && startswith(auth.description, ${quoted(SETUP_MARK)}) && !contains([${exempt.join(', ')}], mount)`;
 }
 
-const POLICY_OF_MOUNT = `format("${POLICIES}/%s-own-folder", trimsuffix(mount, "-pods/"))`;
-
-/**
- * A read that fails would stop the plan, so a policy is read only if the token may do so, and if the policy exists.
- * A child module reads none: with `depends_on`, it learns of the clusters too late for `for_each`.
- */
-function readOtherPolicies(plan: SetupPlan): string[] {
-  const name = (suffix: string): string => terraformName(plan, suffix);
-  const [wanted, readable] = [`local.${name('other_policies')}`, `local.${name('readable')}`];
-  const rights = `local.${name('rights')}`;
-  const onlyWith = (list: string): Expression => new Expression(`min(1, length(${list}))`);
-  const namespace = plan.vault.namespace?.replace(/^\/*(.*?)\/*$/, '$1/') ?? '';
-  const pattern = namespace ? `trimprefix(pattern, ${quoted(namespace)})` : 'pattern';
-  const existing = `flatten([for found in data.vault_kv_secrets_list.${name('policy_names')} : nonsensitive(found.names)])`;
-  return [
-    block('locals', {
-      [name('rights')]: new Expression(`try(${dataRead(`${name('rights')}[0]`)}, {})`),
-      [name('other_policies')]: new Expression(`[
-  for mount, auth in jsondecode(path.module == path.root ? jsonencode(${dataOf(sameCluster(plan))}) : "{}") :
-  ${POLICY_OF_MOUNT}
+/** The script's clusters whose policy was not read. */
+function unchecked(plan: SetupPlan, mounts: string): Expression {
+  return new Expression(`setsubtract([
+  for mount, auth in ${mounts} : ${CLUSTER_OF_MOUNT}
   if ${isOtherCluster(plan)} && !endswith(auth.description, ${quoted(TERRAFORM_SUFFIX)})
-]`),
-      // An exact rule wins, and then the longest prefix, which is the last in the order of the alphabet.
-      [name('capabilities')]: new Expression(`{
-  for target in concat(["${POLICIES}/"], ${wanted}) : target => reverse(concat(
-    [try(${rights}.root, false) ? ["read", "list"] : []],
-    [for pattern, rule in try(${rights}.glob_paths, {}) : rule.capabilities if startswith(target, ${pattern})],
-    [for pattern, rule in try(${rights}.exact_paths, {}) : rule.capabilities if contains([target, trimsuffix(target, "/")], ${pattern})],
-  ))[0]
-}`),
-      [name('readable')]: new Expression(`[
-  for policy in ${wanted} : policy
-  if contains(local.${name('capabilities')}[policy], "read") && contains(local.${name('capabilities')}["${POLICIES}/"], "list")
-]`),
-    }),
-    read(name('rights'), { count: onlyWith(wanted), path: 'sys/internal/ui/resultant-acl' }),
-    block(`data "vault_kv_secrets_list" "${name('policy_names')}"`, {
-      count: onlyWith(readable),
-      path: POLICIES,
-    }),
-    read(name('other_policies'), {
-      for_each: new Expression(
-        `toset([for policy in ${readable} : policy if contains(${existing}, basename(policy))])`,
-      ),
-      path: new Expression('each.key'),
-    }),
-  ];
+], var.${terraformName(plan, 'compare_with')})`);
 }
 
-/** For each policy that was read, the layouts in our KV engine that it lets a role read. */
+/** For each cluster whose policy was read, the layouts in our KV engine that it lets a role read. */
 function openFolders(plan: SetupPlan, dataPrefix: string): Expression {
   const role = String.raw`\{\{[^}]*role_name *\}\}`;
   const rule = String.raw`(?m)^\s*path\s+"\Q${dataPrefix}\E/([^"]*${role}[^"]*)/\*"\s*\{[^}]*"read"`;
   return new Expression(`{
-  for policy, found in data.vault_generic_secret.${terraformName(plan, 'other_policies')} : policy => distinct([
+  for cluster, found in data.vault_generic_secret.${terraformName(plan, 'other_policies')} : cluster => distinct([
     for folder in flatten(regexall(${quoted(rule)}, ${dataOf({ address: 'found' })}.policy)) :
     format("%s/%s", ${quoted(plan.kv)}, replace(folder, ${quoted(`/${role}/`)}, ${ANY}))
   ])
@@ -144,8 +131,8 @@ function overlaps(plan: SetupPlan, mounts: string): Expression {
   const described = 'flatten(regexall(", folder ([^,]+), ", auth.description))';
   return new Expression(`flatten([
   for mount, auth in ${mounts} : [
-    for theirs in lookup(local.${terraformName(plan, 'open_folders')}, ${POLICY_OF_MOUNT}, ${described}) :
-    format("%s (%s)", trimsuffix(mount, "-pods/"), theirs) if alltrue([
+    for theirs in lookup(local.${terraformName(plan, 'open_folders')}, ${CLUSTER_OF_MOUNT}, ${described}) :
+    format("%s (%s)", ${CLUSTER_OF_MOUNT}, theirs) if alltrue([
       for index, part in split("/", theirs) :
       part == ${ANY} || contains([part, ${ANY}], try(split("/", ${ours})[index], part))
     ])

@@ -112,7 +112,7 @@ test('an apply ends with a warning, until staging is denied production’s passw
   await assert.rejects(readPassword(), { status: 403 });
 });
 
-test('an apply sees the earlier folder of a script’s cluster, or names the right that it lacks', async () => {
+test('an apply sees the earlier folder of a script’s cluster, or says that it has not looked', async () => {
   await using vault = await startWithPassword();
   const [administrator, staging] = [new Administrator(vault), planFor(vault, issuer, 'staging')];
   const moved = { ...staging, folder: 'staging/apps' };
@@ -121,10 +121,30 @@ test('an apply sees the earlier folder of a script’s cluster, or names the rig
   const stillOpen = await lastWords(administrator, moved);
   using tofu = await Tofu.initialized(vault);
   const file = setupTerraform(planFor(vault, issuer));
-  assert.match(await tofu.apply(file, await limitedToProd(vault)), /cannot\s+read\s+these/);
+  const advice = warningOutput(await tofu.apply(file, await limitedToProd(vault)));
+  const [, variable] =
+    /not checked.*: staging\..* variable (\w+)/.exec(advice) ?? assert.fail(advice);
+  tofu.folder.write('terraform.tfvars', `${variable} = ["staging"]`);
   const right = 'path "sys/policies/acl/staging-own-folder" { capabilities = ["read"] }';
   const printed = await tofu.apply(file, await limitedToProd(vault, right));
   assert.match(warningOutput(printed), /these clusters: staging \(secret\/apps\//);
   await administrator.types(closingCommand(stillOpen));
   assert.doesNotMatch(await tofu.apply(file), /Warning: Check|\n\S+_warning = /);
+});
+
+test('an apply needs no right to anything of a script’s cluster, nor to see its own rights', async () => {
+  await using vault = await startWithPassword();
+  await new Administrator(vault).setsUp(planFor(vault, issuer, 'staging'));
+  using tofu = await Tofu.initialized(vault);
+  tofu.use(setupTerraform(planFor(vault, issuer)));
+  for (const rules of [
+    'path "sys/internal/ui/resultant-acl" { capabilities = ["deny"] }',
+    // Vault's summary of a token's rights leaves out the rules with a `+`.
+    'path "sys/*" { capabilities = ["read"] }\npath "sys/policies/+/staging-own-folder" { capabilities = ["deny"] }',
+  ]) {
+    const token = await limitedToProd(vault, rules);
+    const printed = await tofu.run('apply -auto-approve', token);
+    assert.match(warningOutput(printed), /these clusters: staging \(.*not checked/);
+    await tofu.run('plan -detailed-exitcode', token);
+  }
 });
