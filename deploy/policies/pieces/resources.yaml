@@ -26,7 +26,7 @@
 # The cost of the totals is quadratic. A request without userInfo comes from an `inject` before 1.0.0-rc.4, which can't add.
 - name: knowsTotals
   expression: |-
-    has(request.userInfo) && size(variables.derivedLimits) > 0 && size(variables.containers) <= 50 &&
+    variables.derivesPodLimits && has(request.userInfo) && size(variables.derivedLimits) > 0 && size(variables.containers) <= 50 &&
     ([dyn(variables.podLevel)] + variables.containers.map(c, c.spec.?resources.orValue({}))).all(own, variables.podBudgeted.all(name,
       string(own.?limits[?name].orValue('1')).matches(variables.positiveQuantity) &&
       string(own.?requests[?name].orValue('0')).matches('^0$|' + variables.positiveQuantity)))

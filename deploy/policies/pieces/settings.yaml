@@ -46,3 +46,6 @@
 # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
 - name: isOpenShift
   expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
+# Whether the API server derives a pod's own limits from those of its containers. The chart sets this to false before 1.37.
+- name: derivesPodLimits
+  expression: 'true'

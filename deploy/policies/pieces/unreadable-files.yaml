@@ -39,7 +39,8 @@
         !file.mode.matches('[4-7].$') ||
         !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
       .filter(c, size(c.files) > 0)
-# The owners that volumes from Vault name in vain. After the mutation, only our container's description has them.
+# The owners that volumes from Vault name, but that their files don't get.
+# After the mutation, only our container's description has them.
 - name: ignoredOwners
   expression: |-
     (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +

@@ -53,6 +53,7 @@
   "meshOptions" (include "kubernetes-vault.injection.texts" $injection.meshOptions)
   "imagePullSecrets" (include "kubernetes-vault.pullSecrets" (list . $injection.imagePullSecrets))
   "isOpenShift" (ternary "true" "" (.Capabilities.APIVersions.Has "security.openshift.io/v1"))
+  "derivesPodLimits" (and (include "kubernetes-vault.isBefore" (list . "1.37")) "false")
   "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}

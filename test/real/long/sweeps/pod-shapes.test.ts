@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { AGENT_LABEL } from '../../../../src/cli/inject/policy.ts';
 import { helmOn } from '../../../support/chart/chart-cluster.ts';
-import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { type KubeObject, renderedObjects } from '../../../support/chart/rendered-chart.ts';
 import { injected } from '../../../support/inject/inject.ts';
 import {
   APP,
@@ -113,6 +113,8 @@ test('a workload that cannot be rolled out is warned of', async () => {
   assert.match(await warningsOf(set, pod), /the strategy OnDelete.*from this Pod/s);
 });
 
+const SEEDS = Number(process.env['SEEDS'] ?? 400);
+
 const SIZES = {
   cpu: ['5m', '0.1', '100m', '1', '2000m'],
   memory: ['16Mi', '128Mi', '134217728', '1Gi'],
@@ -157,9 +159,9 @@ const ANNOTATED = [
   (spec: object) => agentPod({}, spec),
 ];
 
-async function classOf(pod: KubeObject, namespace: string): Promise<string> {
+async function classOf(pod: KubeObject, namespace: string, on = plane): Promise<string> {
   const path = `/api/v1/namespaces/${namespace}/pods?dryRun=All`;
-  const { status }: KubeObject = await plane.request('POST', path, inNamespace(namespace, pod));
+  const { status }: KubeObject = await on.request('POST', path, inNamespace(namespace, pod));
   return status.qosClass;
 }
 
@@ -172,7 +174,7 @@ test('a pod that is admitted without annotations is admitted with them, in the s
   );
   const asInstalled = parse(policies);
   const seen = new Map<string, number>();
-  for (let seed = 1; seed <= Number(process.env['SEEDS'] ?? 400); seed += 1) {
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
     const spec = randomSpec(seededRandom(seed));
     const namespace = Object.keys(DEMANDS)[seed % 5] ?? '';
     const plain = await classOf(podAskingFor({}, spec), namespace).catch(() => undefined);
@@ -194,6 +196,35 @@ test('a pod that is admitted without annotations is admitted with them, in the s
   for (const kind of ['Guaranteed', 'Burstable']) {
     assert.ok(seen.has(kind) && seen.has(`${kind} with pod-level resources`));
   }
+});
+
+test('a pod also keeps its class on Kubernetes 1.36, which derives no pod-level limits', async () => {
+  await using older = await startControlPlane({
+    apiServer: { program: 'kube-apiserver', flags: ['--emulated-version=1.36'] },
+  });
+  const metadata = { name: 'shop', labels: { [AGENT_LABEL]: 'enabled' } };
+  await older.request('POST', '/api/v1/namespaces', { metadata });
+  // An emulating server tells Helm the version of its program, so Helm is told what a real 1.36 would say.
+  const apis = 'apps/v1/Deployment,admissionregistration.k8s.io/v1/MutatingAdmissionPolicy';
+  const objects = await renderedObjects(
+    'logins',
+    '--kube-version=1.36.0',
+    `--api-versions=${apis}`,
+  );
+  for (const object of objects.filter(({ kind }) => kind.includes('AdmissionPolicy'))) {
+    const plural = `${object.kind.toLowerCase().replace(/y$/, 'ie')}s`;
+    await older.request('POST', `/apis/${object.apiVersion}/${plural}`, object);
+  }
+  await admissionOn(older).inEffect('shop');
+  const changed: string[] = [];
+  for (let seed = 1; seed <= SEEDS; seed += 1) {
+    const spec = randomSpec(seededRandom(seed));
+    const plain = await classOf(podAskingFor({}, spec), 'shop', older).catch(() => undefined);
+    if (plain === undefined || plain === 'BestEffort') continue;
+    const annotated = await classOf(ANNOTATED[seed % 3]?.(spec), 'shop', older).catch(String);
+    if (annotated !== plain) changed.push(`seed ${seed}: from ${plain} to ${annotated}`);
+  }
+  assert.deepEqual(changed, []);
 });
 
 test("a pod's own limits may be below those of our container", async () => {

@@ -98,6 +98,9 @@ spec:
     # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
     - name: isOpenShift
       expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
+    # Whether the API server derives a pod's own limits from those of its containers. The chart sets this to false before 1.37.
+    - name: derivesPodLimits
+      expression: 'true'
     # Whether the policy for the injector's annotations is installed.
     - name: agentAnnotations
       expression: 'true'
@@ -1106,7 +1109,8 @@ spec:
             !file.mode.matches('[4-7].$') ||
             !(variables.owner.runAsGroup in c.groups || (c.user < 0 && 'runAsGroup' in variables.assumedIds))))})
           .filter(c, size(c.files) > 0)
-    # The owners that volumes from Vault name in vain. After the mutation, only our container's description has them.
+    # The owners that volumes from Vault name, but that their files don't get.
+    # After the mutation, only our container's description has them.
     - name: ignoredOwners
       expression: |-
         (variables.namedOwners.filter(user, variables.asksUs).map(user, string(user)) +

@@ -86,6 +86,9 @@ spec:
     # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
     - name: isOpenShift
       expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
+    # Whether the API server derives a pod's own limits from those of its containers. The chart sets this to false before 1.37.
+    - name: derivesPodLimits
+      expression: 'true'
 
     # The user of our image, and the port on which our container listens unless the pod names another.
     - name: imageUser
@@ -578,7 +581,7 @@ spec:
     # The cost of the totals is quadratic. A request without userInfo comes from an `inject` before 1.0.0-rc.4, which can't add.
     - name: knowsTotals
       expression: |-
-        has(request.userInfo) && size(variables.derivedLimits) > 0 && size(variables.containers) <= 50 &&
+        variables.derivesPodLimits && has(request.userInfo) && size(variables.derivedLimits) > 0 && size(variables.containers) <= 50 &&
         ([dyn(variables.podLevel)] + variables.containers.map(c, c.spec.?resources.orValue({}))).all(own, variables.podBudgeted.all(name,
           string(own.?limits[?name].orValue('1')).matches(variables.positiveQuantity) &&
           string(own.?requests[?name].orValue('0')).matches('^0$|' + variables.positiveQuantity)))
