@@ -272,8 +272,8 @@ tests:
               summary: Most init containers of role office are failing to get their credential
               description: >-
                 100% of the pushes in the last 10 minutes failed. The
-                controller's log has the answers of the init containers. Often the role_id is wrong,
-                or the pods cannot connect to Vault.
+                controller's log has the answers of the init containers. Often
+                the pods cannot connect to Vault.
 
   - name: Vault serves nobody for a minute
     interval: 15s

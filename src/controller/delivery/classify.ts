@@ -1,12 +1,14 @@
 /** Decides why a pod has not started, whether it is stuck, and who can fix that. `status` and the metrics both show the result. */
 import { isTimeout } from '../../shared/base/timeouts.ts';
-import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { MistakeKind } from '../../shared/wire/mistakes.ts';
 import type { Failure, FailureReason } from '../../shared/wire/termination.ts';
 import { type Ineligible, type IneligibleReason, isNormalAtStart } from './eligibility.ts';
 import {
   type DelayReason,
+  lacksOnlyRole,
+  type PodRef,
+  type RoleProblem,
   type WaitingPod,
   type WaitReason,
   waitReasonOf,
@@ -63,7 +65,6 @@ const APP_REASONS: readonly Reason[] = [
   'not-authorized',
   'own-login',
   'pin-mismatch',
-  'role-missing',
   'role-of-another-namespace',
   'secret-denied',
   'secret-missing',
@@ -84,18 +85,34 @@ const OUTAGES: readonly MistakeKind[] = [
 ];
 
 /** Whether the app's team should hear of the problem, rather than those who run the cluster, Vault and the controllers. */
-export function isAppMistake(cause: WaitCause, pod: PodFacts): boolean {
-  const { reason, diagnosis } = rootOf(cause);
+export function isAppMistake(cause: WaitCause, pod: PodRef): boolean {
+  if (cause.kind === 'delayed') return isDelayedByApp(cause.problem, pod);
+  return isAppReason(
+    cause.reason,
+    pod,
+    cause.kind === 'failed' ? cause.failure.diagnosis : undefined,
+  );
+}
+
+/** The same for the problem of a single mint or push. */
+export function isDelayedByApp(problem: DelayReason, pod: PodRef): boolean {
+  if (problem.kind === 'mint-limit' && problem.after) return isDelayedByApp(problem.after, pod);
+  if ('role' in problem) return mayBeMistyped(problem);
+  const diagnosis = problem.kind === 'answered' ? problem.diagnosis : undefined;
+  return isAppReason(waitReasonOf(problem), pod, diagnosis);
+}
+
+/** If the controllers' policy lists the roles one by one, Vault denies a wrong name instead of missing it. */
+function mayBeMistyped({ kind, role, detail, wasAccepted }: RoleProblem): boolean {
+  if (wasAccepted) return false;
+  return kind === 'role-missing'
+    ? lacksOnlyRole(detail)
+    : kind === 'role-denied' && role.kind === 'named';
+}
+
+function isAppReason(reason: Reason, pod: PodRef, diagnosis: Diagnosis | undefined): boolean {
   if (diagnosis?.cause === 'old-kubelet' || isTimeout(diagnosis?.cause)) return false;
   if (diagnosis?.mistakes?.some(({ kind }) => OUTAGES.includes(kind))) return false;
   // An app has no say in the login of its namespace's role.
   return reason === 'login-refused' ? !pod.usesNamespaceRole : APP_REASONS.includes(reason);
-}
-
-function rootOf(cause: WaitCause): { reason: Reason; diagnosis?: Diagnosis | undefined } {
-  if (cause.kind === 'failed') return cause.failure;
-  if (cause.kind !== 'delayed') return cause;
-  const problem = (cause.problem.kind === 'mint-limit' && cause.problem.after) || cause.problem;
-  const diagnosis = problem.kind === 'answered' ? problem.diagnosis : undefined;
-  return { reason: waitReasonOf(problem), diagnosis };
 }

@@ -155,7 +155,8 @@ async function mint(
   }
   // A pod can name any role, so a role appears in the metrics only once Vault has accepted it.
   const acceptedRole = queue.mints.wasAccepted(role) ? role : undefined;
-  report({ kind: 'mint-failed', pod, role: acceptedRole, detail: minted.detail });
+  const problem = queue.mints.refusalIn(minted, role);
+  report({ kind: 'mint-failed', pod, role: acceptedRole, problem, detail: minted.detail });
   mintLimit.undoRecord(pod.uid, requestedAt);
   queue.mints.failed(turn.ticket, minted);
   return undefined;

@@ -104,7 +104,9 @@ test('S16 Prometheus shows a delivery with its time, its parts, and its role', a
   }
   await home.pod({ role: 'made-up', environment: { TIMEOUT: '5s' } });
   const failures = 'kubernetesvault_vault_secret_id_requests_failures_total';
-  await until('its mint has failed', () => numberOf(`${failures}{approle=""} > 0`));
+  const stuck = 'kubernetesvault_pods_stuck{reason=~"role-.*",fixed_by="app",app_namespace!=""}';
+  await until('it counts for its team', () => numberOf(stuck));
+  assert.equal(await numberOf(`${failures}{approle=""}`), 0);
   await until('it waits', () => numberOf('kubernetesvault_pods_waiting{reason=~"role-.*"} > 0'));
   assert.deepEqual(await prometheus.query('{approle="made-up"}'), []);
 });

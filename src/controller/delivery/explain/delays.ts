@@ -5,7 +5,12 @@ import { timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import type { DelayReason, RoleProblem, VaultProblem } from '../reporters/delivery-report.ts';
+import {
+  type DelayReason,
+  lacksOnlyRole,
+  type RoleProblem,
+  type VaultProblem,
+} from '../reporters/delivery-report.ts';
 import { NATIVE_SIDECAR_REMEDY } from './ineligible.ts';
 import { explainInitFailure, type PodLogin, SEALED } from './pod-failures.ts';
 
@@ -140,8 +145,7 @@ function explainRole(
       };
     case 'role-missing':
       return {
-        // Other words of Vault mean that the whole mount is missing.
-        message: `Vault has no AppRole "${name}"${detail.includes('does not exist') ? '' : ` (${detail})`}`,
+        message: `Vault has no AppRole "${name}"${lacksOnlyRole(detail) ? '' : ` (${detail})`}`,
         remedy: `${createRole}, or correct the annotation ${ANNOTATION.approle}`,
       };
     case 'role-denied':

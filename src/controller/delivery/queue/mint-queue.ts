@@ -31,6 +31,11 @@ interface Pause<Problem> {
   trial?: MintTicket;
 }
 
+const REFUSALS: Partial<Record<VaultFailure['kind'], RoleProblem['kind']>> = {
+  denied: 'role-denied',
+  missing: 'role-missing',
+};
+
 /** The key of the pause that applies to all namespaces. */
 const ALL_NAMESPACES = undefined;
 const VAULT_BACKOFF: Backoff = { baseMs: 500, capMs: 5_000 };
@@ -129,16 +134,27 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   failed(mint: MintTicket, failure: VaultFailure): void {
-    const { kind, detail, retryable, timeout, roleProblem } = failure;
-    const { namespace, appRole: role } = mint;
-    if (retryable) {
+    const { kind, detail, timeout } = failure;
+    const refusal = this.refusalIn(failure, mint.appRole);
+    if (refusal === undefined) {
       return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail, timeout });
     }
-    this.#resumeVault(namespace);
-    if (kind === 'denied') return void this.#diagnoseDenial({ kind: 'role-denied', role, detail });
+    this.#resumeVault(mint.namespace);
+    if (kind === 'denied') return void this.#diagnoseDenial(refusal);
     this.#resumeVault(ALL_NAMESPACES);
-    const defaultKind = kind === 'missing' ? 'role-missing' : 'role-rejected';
-    this.#roleRefused({ kind: roleProblem ?? defaultKind, role, detail });
+    this.#roleRefused(refusal);
+  }
+
+  /** Returns what a failed mint says about its role, or undefined if Vault itself has failed. */
+  refusalIn(failure: VaultFailure, role: Role): RoleProblem | undefined {
+    if (failure.retryable) return undefined;
+    const kind = failure.roleProblem ?? REFUSALS[failure.kind] ?? 'role-rejected';
+    return {
+      kind,
+      role,
+      detail: failure.detail,
+      ...(this.wasAccepted(role) && { wasAccepted: true }),
+    };
   }
 
   /** Whether the namespace has a pause of its own. Without a namespace, whether all requests to Vault are paused. */

@@ -38,6 +38,8 @@ export type DeliveryReport =
       readonly kind: 'mint-failed';
       readonly pod: PodRef;
       readonly role: Role | undefined;
+      /** Undefined if Vault has failed, rather than refused the role. */
+      readonly problem?: RoleProblem | undefined;
       readonly detail: string;
     }
   | (PodAndRole & { readonly kind: 'pushed' })
@@ -190,6 +192,13 @@ export interface RoleProblem {
   readonly role: Role;
   /** Vault's error message, already sanitised. */
   readonly detail: string;
+  /** Vault has issued a secret_id for the role before, so its name is not mistyped. */
+  readonly wasAccepted?: true;
+}
+
+/** Vault also answers 404 if the whole mount is missing, but in other words. */
+export function lacksOnlyRole(detail: string): boolean {
+  return detail.includes('does not exist');
 }
 
 /** Why requests for secret_ids are paused, for one namespace or for all. */

@@ -2,7 +2,7 @@ import type { Clock } from '../../../shared/base/clock.ts';
 import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { DeliveryStep, Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { FAILURE_REASONS } from '../../../shared/wire/termination.ts';
-import { classify, isAppMistake, type WaitCause } from '../classify.ts';
+import { classify, isAppMistake, isDelayedByApp, type WaitCause } from '../classify.ts';
 import type { Role } from '../role.ts';
 import {
   CERTAINTIES,
@@ -21,7 +21,8 @@ const LOGGED_IN: readonly WaitReason[] = ['done', 'write-failed'];
 
 /**
  * Returns a function that counts reports in the metrics. An AppRole becomes a label value only after Vault has issued a
- * secret_id for it, so that pods cannot create series by making up names.
+ * secret_id for it, so that pods cannot create series by making up names. An app's mistake is not counted as a
+ * failure, because `pods_stuck` reports it to the app's team.
  */
 export function metricsReporter(
   metrics: DeliveryMetrics,
@@ -53,13 +54,18 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
       return metrics.mints.inc({ approle });
     case 'mint-failed':
       metrics.mints.inc({ approle });
+      if (report.problem && isDelayedByApp(report.problem, report.pod)) return;
       return metrics.mintFailures.inc({ approle });
     case 'pushed':
       return metrics.pushes.inc({ approle });
     case 'push-failed':
       // Nothing was pushed yet, and the same token will be pushed again.
       if (report.reason.kind === 'not-listening') return;
-      if (LOGGED_IN.includes(waitReasonOf(report.reason))) return metrics.pushes.inc({ approle });
+      if (
+        LOGGED_IN.includes(waitReasonOf(report.reason)) ||
+        isDelayedByApp(report.reason, report.pod)
+      )
+        return metrics.pushes.inc({ approle });
       return countFailedPush(metrics, approle);
     case 'undelivered':
       return countFailedPush(metrics, approle);

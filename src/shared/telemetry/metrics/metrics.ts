@@ -62,7 +62,7 @@ function deliveryCounts() {
     ]),
     mintFailures: counter(
       'vault_secret_id_requests_failures_total',
-      'Failed requests for a wrapped secret_id',
+      "Failed requests for a wrapped secret_id. An app's mistake, such as a mistyped AppRole, does not count",
       ['approle'],
     ),
     pushes: counter(
@@ -72,7 +72,7 @@ function deliveryCounts() {
     ),
     pushFailures: counter(
       'server_secret_push_failures_total',
-      'Pushes that the init container refused or did not answer, or that expired. A problem with a secret does not count',
+      "Pushes that the init container refused or did not answer, or that expired. An app's mistake or a problem with a secret does not count",
       ['approle'],
     ),
     initFailures: counter(

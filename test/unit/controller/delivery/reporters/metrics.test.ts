@@ -5,6 +5,7 @@ import {
   metricsReporter,
 } from '../../../../../src/controller/delivery/reporters/metrics-reporter.ts';
 import { createMetrics } from '../../../../../src/shared/telemetry/metrics/metrics.ts';
+import { FinalVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
 import { aPod, manyPods } from '../../../../support/delivery/pods.ts';
 import { leading, type Rig } from '../../../../support/delivery/rig.ts';
 import { readSamples, sampleOf } from '../../../../support/telemetry/read-metrics.ts';
@@ -45,7 +46,7 @@ test('mints, pushes and their failures are counted for each role', async () => {
   assert.equal(await value(PUSH_FAILURES, { approle }), 0);
   await rig.sees(web.restarted());
   await rig.mints(web);
-  await rig.answers(web, 'login-refused', { tokenUsed: true });
+  await rig.answers(web, 'vault-unreachable');
   assert.equal(await value(PUSHES, { approle }), 2);
   assert.equal(await value(PUSH_FAILURES, { approle }), 1);
 });
@@ -263,3 +264,48 @@ test('50 namespaces of stuck pods are named, and the others share a series', asy
   assert.equal(stuck.length, 51);
   assert.equal(stuck.at(-1), 'bad-role-name,app, 30');
 });
+
+for (const [what, kind, detail, hasWorked, stuck] of [
+  ['a mistyped AppRole', 'missing', 'role "web" does not exist', false, 'role-missing,app,shop'],
+  [
+    'a mistyped AppRole outside of the policy',
+    'denied',
+    'permission denied',
+    false,
+    'role-denied,app,shop',
+  ],
+  ['a deleted AppRole', 'missing', 'role "web" does not exist', true, 'role-missing,platform,'],
+  [
+    'an AppRole that the policy has lost',
+    'denied',
+    'permission denied',
+    true,
+    'role-denied,platform,',
+  ],
+  ['a missing AppRole mount', 'missing', 'no handler for route', false, 'role-missing,platform,'],
+] as const) {
+  test(`${what} is either a failed mint or an app's mistake: ${stuck}`, async () => {
+    const { rig, series } = await measured();
+    if (hasWorked) {
+      const earlier = web.named('earlier').at('10.0.0.2');
+      await rig.sees(earlier);
+      await rig.exchanges(earlier);
+    }
+    await rig.sees(web);
+    await rig.ends('mint', new FinalVaultError(kind, 'POST secret-id', detail), web);
+    if (kind === 'denied') await rig.ends('lookUpSelf', undefined);
+    assert.deepEqual(await series('pods_stuck'), [`${stuck} 1`]);
+    assert.equal((await series(MINT_FAILURES)).length, stuck.includes('platform') ? 1 : 0);
+  });
+}
+
+for (const answer of ['login-refused', 'pin-mismatch'] as const) {
+  test(`the answer ${answer} is an app's mistake, and no failed push`, async () => {
+    const { rig, series } = await measured();
+    await rig.sees(web);
+    await rig.mints(web);
+    await rig.answers(web, answer);
+    assert.deepEqual(await series('pods_stuck'), [`${answer},app,shop 1`]);
+    assert.deepEqual([await series(PUSHES), await series(PUSH_FAILURES)], [['web 1'], []]);
+  });
+}
