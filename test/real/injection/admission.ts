@@ -34,9 +34,11 @@ export function admissionOn(plane: Plane) {
       'pods are changed',
       async () => (await admitted(SERVED.token, namespace)).spec.initContainers,
     );
-    await until(
-      'mistakes are reported',
-      async () => (await warningsOf(inNamespace(namespace, ourPod({ env: 'A' })))) !== '',
+    // The API server has warnings of its own, which say nothing about the policy.
+    await until('mistakes are reported', async () =>
+      (await warningsOf(inNamespace(namespace, ourPod({ env: 'A' })))).includes(
+        'ValidatingAdmissionPolicy',
+      ),
     );
   }
 

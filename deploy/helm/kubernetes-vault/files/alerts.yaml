@@ -167,8 +167,8 @@ groups:
           summary: 'Most init containers of role {{ $labels.approle }} are failing to get their credential'
           description: >-
             {{ $value | humanizePercentage }} of the pushes in the last 10 minutes failed. The
-            controller's log has the answers of the init containers. Often
-            the pods cannot connect to Vault.
+            controller's log has the answers of the init containers. Often the pods cannot
+            connect to Vault.
 
       - alert: KubernetesVaultVaultUnavailable
         expr: max by (cluster) (max_over_time(kubernetesvault_vault_up[1m])) == 0
