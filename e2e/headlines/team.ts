@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { podAskingFor } from '../../test/support/inject/pods.ts';
 import { list } from '../cluster/api.ts';
+import { admitDeveloper } from '../support/developer.ts';
 import { eventsIn } from '../support/events.ts';
 import { eventually } from '../support/eventually.ts';
-import { applyObjects, kubectl, kubectlJson } from '../support/kubectl.ts';
+import { applyObjects, kubectl } from '../support/kubectl.ts';
 import { type PodSeen, readyPods } from '../support/pods.ts';
 import { Reader } from '../support/reader.ts';
 import { guide, IDLE_APP, readyPod } from '../support/shop.ts';
@@ -29,34 +29,13 @@ export class Team {
     this.reader.substitutes(/^kubectl create namespace shop\n/gm, '');
     this.reader.substitutes(/\bshop\b/g, namespace);
     this.developer = new Reader(this.reader);
-    this.developer.kubeconfig = this.developer.path('kubeconfig');
   }
 
   async create(): Promise<void> {
     await kubectl('create', 'namespace', this.namespace);
     await this.kubectl('wait', '--for=create', 'serviceaccount/default');
-    await this.#admitDeveloper();
+    await admitDeveloper(this.developer, this.namespace);
     await this.developer.types(guide('how-to/private-registry', 'Add a pull secret'));
-  }
-
-  async #admitDeveloper(): Promise<void> {
-    const { namespace } = this;
-    const metadata = { name: 'developer' };
-    await this.apply(
-      { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-      {
-        apiVersion: 'rbac.authorization.k8s.io/v1',
-        kind: 'RoleBinding',
-        metadata,
-        roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'edit' },
-        subjects: [{ kind: 'ServiceAccount', ...metadata, namespace }],
-      },
-    );
-    const token = await this.kubectl('create', 'token', metadata.name, '--duration=6h');
-    const config = await kubectlJson<KubeObject>('config', 'view', '--minify', '--flatten');
-    config.users[0].user = { token: token.trim() };
-    config.contexts[0].context.namespace = namespace;
-    writeFileSync(this.developer.path('kubeconfig'), JSON.stringify(config), { mode: 0o600 });
   }
 
   /** A writer's release also has objects outside its namespace. */
