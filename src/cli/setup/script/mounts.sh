@@ -7,7 +7,7 @@ check_mounts() {
     matches "$found" '^kubernetes-vault setup: ' || refuse_taken_name "auth/$mount"
     take_over="for m in $ACCOUNTS $PODS; do $YOUR_VAULT write sys/auth/\$m/tune description='$MARK'; done"
     [ "$found" = "$MARK" ] || refuse "auth/$mount was set up for something else." "  then: $found" "  now:  $MARK" \
-      'Repeat the flags of the first setup, or give another cluster its own name with --cluster.' \
+      'Use the settings of the first setup, or give another cluster its own name with --cluster.' \
       'If you change the folder, the old one stays readable until you take its rule out of the policy.' \
       "To take the mounts over, as for a new folder or a rebuilt cluster: $take_over"
   done

@@ -41,7 +41,7 @@ function sameMarks(plan: SetupPlan): Check {
   const mark = mountMark(plan);
   const conditions = [accounts, pods].map((mount) => ({
     holds: `trimsuffix(${descriptionIn(DATA, mount)}, ${quoted(TERRAFORM_SUFFIX)}) == ${quoted(mark)}`,
-    otherwise: `auth/${mount} is missing, or was set up for something else: its description is not "${mark}". Repeat the flags of the script's last run.`,
+    otherwise: `auth/${mount} is missing, or was set up for something else: its description is not "${mark}". Use the settings of the script's last run.`,
   }));
   return checkPath(terraformName(plan, 'import_mounts'), 'sys/auth', conditions);
 }
