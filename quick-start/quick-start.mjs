@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // The entry that every Node can read, so that one that is too old says so instead of stumbling over
-// TypeScript. The minimum is that of package.json.
+// TypeScript. That works since 22.18, though the message names the minimum of package.json.
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-if (major > 22 || (major === 22 && minor >= 21)) {
+if (major > 22 || (major === 22 && minor >= 18)) {
   await import('./quick-start.ts');
 } else {
   console.error(

@@ -74,7 +74,7 @@ function runEntry(args: readonly string[], version?: string) {
   return spawnSync(process.execPath, [...before, entry, ...args], { encoding: 'utf8', env });
 }
 
-for (const version of ['18.20.8', '20.20.2', '22.20.0']) {
+for (const version of ['18.20.8', '20.20.2', '22.17.1']) {
   test(`Node ${version} is refused in one line, because it is too old`, () => {
     const { status, stderr } = runEntry(['up'], version);
     assert.equal(status, 1);
