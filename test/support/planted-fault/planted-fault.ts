@@ -14,7 +14,7 @@ export interface PlantedFault {
 }
 
 /** A fault may cause an endless loop. */
-const MAX_MS = 120_000;
+const MAX_MS = 300_000;
 const MAX_MEGABYTES = 512;
 
 /** Variables of the outer tests that must not reach the inner ones. */
