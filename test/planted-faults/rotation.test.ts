@@ -22,15 +22,15 @@ noticedBy('unit/controller/rollouts/leases', {}, [
     from: "keepsTokensAlive && typeof facts.claim === 'object'",
     to: 'true',
   },
+]);
+
+noticedBy('unit/controller/rollouts/real-secrets', {}, [
   {
-    title: 'holds a lease back with a version',
+    title: 'holds a real Secret back with a version',
     file: 'src/controller/rollouts/decide/evaluate.ts',
     from: '!isDown && canWait &&',
     to: '!isDown &&',
   },
-]);
-
-noticedBy('unit/controller/rollouts/real-secrets', {}, [
   {
     title: 'believes any writer',
     file: 'src/controller/rollouts/real-secrets.ts',

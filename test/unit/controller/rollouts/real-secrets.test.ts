@@ -45,6 +45,18 @@ test('a StatefulSet whose replicas all fail with the old value gets one command 
   assert.match(world.events().join(), /kubectl delete pod web-1 web-2 web-3 -n shop/);
 });
 
+test("a real Secret's change doesn't wait for a version that is held back", async () => {
+  const { world, web, secrets, advanceSeconds } = await aWorkload({ secrets: [API] });
+  world.kv.put(API, 'bad');
+  await advanceSeconds(200);
+  web.undo();
+  await advanceSeconds(200);
+  assert.equal(world.patches.length, 1);
+  secrets.write('shop/db', 'second');
+  await advanceSeconds(60);
+  assert.equal(world.patches.length, 2);
+});
+
 test('a pod follows a real Secret and a path in Vault, and each rolls it only when it has changed', async () => {
   const { world, web, secrets, advanceSeconds } = await aWorkload({ secrets: [API] });
   world.kv.put(API, 'new');
