@@ -162,14 +162,17 @@ export class Restarts {
 
   /**
    * Whether the container has stopped, and can only start with the new secrets. That shows in a working kubelet which
-   * leaves out two of its probes. In doubt the answer is no, because a needless restart is better than a dead secret.
+   * leaves out at least two of its probes. In doubt the answer is no: a needless restart is better than a dead secret.
    */
   #hasStopped(container: AppContainer): boolean {
     const { blockedSince, hasProbeTimes, probedAt, startMs, periodMs, timeoutMs } = container;
     // A container gets no liveness probes while it starts, and slow startup probes can stretch that time.
     const startedBy = blockedSince + 2 * startMs;
     const silentMs = this.#kubelet.until - Math.max(this.#kubelet.from, startedBy, probedAt);
-    return hasProbeTimes && silentMs > 2 * periodMs + timeoutMs;
+    // A short stall of the kubelet goes unnoticed, and delays a probe by that long.
+    return (
+      hasProbeTimes && silentMs > periodMs + Math.max(periodMs, MAX_KUBELET_GAP_MS) + timeoutMs
+    );
   }
 
   /** Returns warnings about restarts that take longer than usual. */

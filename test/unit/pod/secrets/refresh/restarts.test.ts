@@ -237,7 +237,7 @@ test('a restarted sidecar restarts the app only if that was due, or if the secre
 });
 
 for (const [why, options, readinessProbes, count] of [
-  ['is held back', { blockedSince: 0 }, [0, 10, 20, 30, 40, 50], 0],
+  ['is blocked', { blockedSince: 0 }, [0, 10, 20, 30, 40, 50], 0],
   ['could start at any time', {}, [0, 10, 20, 30, 40, 50], 1],
   ['may still be starting', { blockedSince: 0, startSeconds: 45 }, [0, 10, 20, 30, 40, 50], 1],
   ['has lost its kubelet', { blockedSince: 0 }, [0, 10], 1],
@@ -254,7 +254,7 @@ for (const [why, options, readinessProbes, count] of [
   });
 }
 
-test('after a short hold, an app is not restarted if its probes stay away until it has started', async () => {
+test('after a short block, an app is not restarted if its probes stay away until it has started', async () => {
   const { sidecar, restartsUntil, clock } = rig({ blockedSince: 0 });
   const restarts = sidecar();
   for (const second of [0, 10, 20]) clock.callAt(second * 1_000, () => restarts.recordKubelet());
@@ -263,3 +263,16 @@ test('after a short hold, an app is not restarted if its probes stay away until 
   clock.advance(25_000);
   assert.deepEqual(await restartsUntil(restarts, 200), []);
 });
+
+for (const period of [1, 5]) {
+  test(`a kubelet that stalls for 11 s cancels no restart, with a probe every ${period} s`, async () => {
+    const { sidecar, restartsUntil, clock, probe } = rig({ blockedSince: 0, period });
+    const restarts = sidecar();
+    await restartsUntil(restarts, 30);
+    restarts.recordKubelet();
+    restarts.schedule(0, ['A']);
+    clock.advance(11_000);
+    await probe(restarts);
+    assert.equal((await restartsUntil(restarts, 200)).length, 1);
+  });
+}
