@@ -217,9 +217,9 @@ test('a version is gone when it is deleted or destroyed, but not while its delet
   }
   await rig.vault.request('DELETE', 'secret/metadata/shared/key');
   assert.ok((await latestOf('key')).isDeleted);
-  await rig.put('shared/key', { a: 'anew' });
-  const anew = await latestOf('key');
-  assert.deepEqual([anew.version, isSameVersion(anew, first)], [1, false]);
+  await rig.put('shared/key', { a: 'recreated' });
+  const recreated = await latestOf('key');
+  assert.deepEqual([recreated.version, isSameVersion(recreated, first)], [1, false]);
 });
 
 for (const [name, settings, harm, command] of [

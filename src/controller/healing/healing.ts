@@ -204,7 +204,7 @@ export class Healing implements History {
       return undefined;
     }
 
-    // A budget would keep a pod with a dead secret indefinitely, although that pod serves nobody for long.
+    // A budget would keep a pod with a dead secret indefinitely, although that pod will soon stop working anyway.
     const isWorking =
       isUp(pod, clock.wallClock()) && !(deadline && isDead(deadline, clock.wallClock()));
     const budgets = isWorking ? await budgetsOf(kube, pod, signal) : [];
