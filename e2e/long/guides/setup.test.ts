@@ -137,6 +137,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await type('Keep the controllers running');
     await type('Turn on alerts');
+    await reader.types(guide('start/install', 'The access file'));
     await type('Decide who may read what');
     await type('Upgrade');
     assert.match(await type('The checklist'), /\b0 failed/);

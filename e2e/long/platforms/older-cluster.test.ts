@@ -46,6 +46,7 @@ describe('on Kubernetes 1.34, with Helm 3', () => {
   });
 
   test("the guide's commands lead to the first secret, and show the doctor's report", async () => {
+    await reader.types(guide('start/install', 'The access file'));
     const printed = await reader.types(guide('how-to/older-clusters', 'Install'));
     assert.match(printed, /\D0 failed/);
     assert.equal(await inApp(await readyPod(), fileIn('db-password')), 'example');

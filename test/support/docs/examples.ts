@@ -90,8 +90,7 @@ export function examplesIn(page: string): Example[] {
 export function accessFilesIn(page: string): string[] {
   return codeIn(page)
     .map((code) => /<<EOF\n(.*?\n)EOF/s.exec(code)?.[1] ?? code)
-    .filter((code) => /^(?:grants|folder):.*\n/m.test(code))
-    .map((code) => code.replace('$REGISTRY', 'registry.example/team'));
+    .filter((code) => /^(?:grants|folder):.*\n/m.test(code));
 }
 
 /**
