@@ -5,7 +5,7 @@
 folder_warnings() {
   our_folders=$(open_folders "$CLUSTER" "$FOLDER_POLICY")
   our_earlier=$(earlier_folders "$CLUSTER" "$FOLDER_POLICY")
-  for other in $(lines "$AUTH_MOUNTS" | sed -n 's|^"\([^"]*\)-pods/".*|\1|p'); do
+  for other in $(cluster_names); do
     contains " $CLUSTER $SHARE_FOLDERS_WITH " " $other " || compare_folders "$other"
   done
   [ -n "$our_earlier" ] || return 0

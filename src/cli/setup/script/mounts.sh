@@ -15,6 +15,20 @@ check_mounts() {
 
 refuse_taken_name() { refuse "$1 exists, and setup has not created it. Choose another name with --cluster."; }
 
+cluster_names() { lines "$AUTH_MOUNTS" | sed -n 's|^"\([^"]*\)-pods/".*|\1|p'; }
+
+# A new name for the same cluster and controllers usually means that the kubeconfig has the wrong context.
+second_name_warning() {
+  if has_mount "$PODS"; then return; fi
+  for other in $(cluster_names); do
+    case "$(description "$other-pods")," in "${MARK%%,*},"*"${MARK##*,},"*)
+      lines '' "Warning: the cluster in your kubeconfig is already set up as $other. Helm would switch its pods to $CLUSTER." \
+        "If you meant another cluster, don't run Helm. Change the context, run setup again, and take over the mounts of $CLUSTER if asked."
+      ;;
+    esac
+  done
+}
+
 plan_mounts() {
   while read -r mount type; do
     has_mount "$mount" || plan enable "$mount" "$type" "enable auth/$mount, of the type $type"

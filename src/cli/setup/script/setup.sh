@@ -20,7 +20,7 @@ main() {
   plan_former_grants
   plan_keys
   plan_values
-  folder_warnings >"$WORK/warnings"
+  { folder_warnings; second_name_warning; } >"$WORK/warnings"
 
   run_changes
   $DRY_RUN || print_next_steps

@@ -61,7 +61,7 @@ test('another cluster of the same name, or a forgotten flag, changes nothing', a
   assert.ok(!existsSync(administrator.folder.file('values.yaml')));
 });
 
-test('a cluster that was built anew takes the mounts over, as the refusal says', async () => {
+test('a rebuilt cluster takes the mounts over, as the refusal says', async () => {
   const administrator = new Administrator(vault);
   await administrator.setsUp(planOf('rebuilt'));
   const rebuilt = tokenIssuer();

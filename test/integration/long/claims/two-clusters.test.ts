@@ -148,3 +148,25 @@ test('an apply needs no right to anything of a script’s cluster, nor to see it
     await tofu.run('plan -detailed-exitcode', token);
   }
 });
+
+test('in the wrong context, the script warns, and its advice gives the name to the right cluster', async () => {
+  await using vault = await startWithPassword();
+  const prod = planFor(vault, issuer);
+  await new Administrator(vault).setsUp(prod);
+  const inProd = (name: string) => ({ ...prod, folder: name, cluster: { ...prod.cluster, name } });
+  const administrator = new Administrator(vault);
+  assert.match(await lastWords(administrator, inProd('staging')), /already set up as prod\./);
+  const otherControllers = { ...inProd('second'), namespace: 'kubernetes' };
+  assert.equal(await lastWords(new Administrator(vault), otherControllers), '');
+
+  const stagingIssuer = tokenIssuer();
+  const staging = { ...planFor(vault, stagingIssuer, 'staging'), folder: 'staging' };
+  await takeMountsOver(administrator, staging);
+  assert.equal(await lastWords(administrator, staging), '');
+  const logIn = (name: string, jwt: string) =>
+    vault.request('POST', `auth/${name}-accounts/login`, { role: 'role-id', jwt });
+  const shop = { namespace: 'shop' };
+  await logIn('staging', stagingIssuer.token(shop));
+  await logIn('prod', issuer.token(shop));
+  await assert.rejects(logIn('staging', issuer.token(shop)), /signature/);
+});
