@@ -11,6 +11,7 @@ import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { rebootNode } from '../../cluster/harm.ts';
 import { CONTROLLERS, leader } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { eventually } from '../../support/eventually.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady } from '../../support/pods.ts';
@@ -235,11 +236,13 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
       await app.event(/^VaultRolloutComplete/);
       await app.kubectl('rollout', 'undo', app.target);
       await app.event(/^VaultVersionKept .*version 2 /);
-      const status = await reader.typed('kubernetes-vault status -o json || true');
-      const workloads: readonly WorkloadRevisions[] = JSON.parse(status).revisions.workloads;
-      const { lastGood, previousRelease } =
-        workloads.find(({ namespace }) => namespace === app.namespace) ?? assert.fail(status);
-      await reader.typed((previousRelease ?? lastGood ?? assert.fail(status)).command);
+      // A slow API server can end the leader's term, and the next term lists a workload only after fetching it.
+      const { lastGood, previousRelease } = await eventually('the status lists it', async () => {
+        const status = await reader.typed('kubernetes-vault status -o json || true');
+        const workloads: readonly WorkloadRevisions[] = JSON.parse(status).revisions.workloads;
+        return workloads.find(({ namespace }) => namespace === app.namespace);
+      });
+      await reader.typed((previousRelease ?? lastGood ?? assert.fail('no command')).command);
       assert.doesNotMatch(await app.kubectl('set', 'env', app.target, '--list'), /RELEASE/);
       await rolledOut(app.namespace, app.target);
       await app.serves('second');
