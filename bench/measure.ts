@@ -1,9 +1,9 @@
 import { messageOf } from '../src/shared/base/errors.ts';
 import { step } from '../tools/servers/step.ts';
-import { type Figure, type Line, summarise } from './report/figure.ts';
+import { type Figure, type Line, summarise, type Values, valueIn } from './report/figure.ts';
 import { number } from './report/table.ts';
 import type { Lab } from './rig/lab.ts';
-import type { Scenario, Values } from './scenarios/scenario.ts';
+import type { Scenario } from './scenarios/scenario.ts';
 import type { Subject } from './subjects/subject.ts';
 
 /** The programs that are compared, in the order of their turns; one of them may be missing. */
@@ -65,22 +65,10 @@ export async function measureScenario(
     if (floor !== undefined && !scenario.withoutFloor) values.floor.push(await measure(floor));
     if (ours !== undefined) values.ours.push(await measure(ours));
   }
-  return figures.map((figure) =>
-    summarise({
-      figure,
-      floor: values.floor.map((result) => read(figure, result)),
-      ours: values.ours.map((result) => read(figure, result)),
-    }),
-  );
-}
-
-function read({ id }: Figure, values: Values): number {
-  const value = values[id];
-  if (value === undefined) throw new Error(`the scenario has measured no ${id}`);
-  return value;
+  return figures.map((figure) => summarise(figure, values));
 }
 
 function figureText(figure: Figure, values: Values): string {
   const program = figure.program === undefined ? '' : `${figure.program}: `;
-  return `${program}${figure.label} ${number(read(figure, values))} ${figure.unit}`;
+  return `${program}${figure.label} ${number(valueIn([values], figure))} ${figure.unit}`;
 }

@@ -1,13 +1,14 @@
 /** The process that measures failovers, in a network of its own: one run for each message from its parent. */
+
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DEFAULT_TIMES } from '../../src/controller/election/lease/messages.ts';
 import { PODS, SERVERS } from '../../test/support/network/network.ts';
 import { until } from '../../test/support/until.ts';
+import type { Values } from '../report/figure.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import type { Rig } from '../rig/rig.ts';
 import { serveParent } from '../rig/serve-parent.ts';
-import type { Values } from '../scenarios/scenario.ts';
 import { type Arrivals, startArrivals } from './arrivals.ts';
 import type { Member } from './member.ts';
 import { firstPush, type RunRecord, type Stretch, silenceIn, unserved } from './record.ts';

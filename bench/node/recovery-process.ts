@@ -1,4 +1,5 @@
 /** Starts pods on the node before their secrets exist, and writes those later: `on-node.ts` starts it there. */
+
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,11 +8,11 @@ import { type PodSeen, podsOf } from '../../e2e/support/pods.ts';
 import type { VaultLine } from '../../test/faults/rig/read-audit.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { until } from '../../test/support/until.ts';
+import type { Values } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
 import { createApi } from '../rig/api.ts';
 import { serveParent } from '../rig/serve-parent.ts';
 import { type RecoveryOrder, WAITING_KINDS, type WaitingKind } from '../scenarios/recovery.ts';
-import type { Values } from '../scenarios/scenario.ts';
 import { requestsForPods } from './costs.ts';
 import { FOLDER, injectedPod, NAMESPACE, ourPod, PODS, podWithRealSecret } from './pod-kinds.ts';
 import { type SideBySide, startSideBySide } from './side-by-side.ts';

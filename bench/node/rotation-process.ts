@@ -1,4 +1,5 @@
 /** Changes the logins of apps under load, for the scenario `rotation`: `on-node.ts` starts it on the node. */
+
 import { eventually } from '../../e2e/support/eventually.ts';
 import { Reader } from '../../e2e/support/reader.ts';
 import type { Load } from '../../e2e/support/rotation/load.ts';
@@ -12,8 +13,8 @@ import {
 } from '../../e2e/support/rotation/rig.ts';
 import { REFRESH_SECONDS, REPLICAS } from '../../e2e/support/rotation/settings.ts';
 import { existingVault } from '../../e2e/support/shop.ts';
+import type { Values } from '../report/figure.ts';
 import { serveParent } from '../rig/serve-parent.ts';
-import type { Values } from '../scenarios/scenario.ts';
 import { addInjector } from './install.ts';
 import { injectedPod } from './pod-kinds.ts';
 import { versionsOn } from './side-by-side.ts';

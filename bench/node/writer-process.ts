@@ -1,13 +1,14 @@
 /** Installs the chart vault-secrets on the node, and changes its secrets for each run: `on-node.ts` starts it there. */
+
 import { randomBytes } from 'node:crypto';
 import { eventually } from '../../e2e/support/eventually.ts';
 import { kubectl } from '../../e2e/support/kubectl.ts';
 import { podsOf } from '../../e2e/support/pods.ts';
 import { Reader } from '../../e2e/support/reader.ts';
 import { existingVault, installBySetup, SHOP } from '../../e2e/support/shop.ts';
+import type { Values } from '../report/figure.ts';
 import { serveParent } from '../rig/serve-parent.ts';
 import { REFRESH_SECONDS, SECRETS } from '../scenarios/real-secrets.ts';
-import type { Values } from '../scenarios/scenario.ts';
 import { memoryBesideApps } from './costs.ts';
 
 const NAMES = Array.from({ length: SECRETS }, (_, index) => `secret-${index}`);

@@ -34,13 +34,17 @@ export interface Figure {
   readonly target?: Target;
   /** Whose figure it is, where programs stand beside each other in columns; those of a row have one label. */
   readonly program?: string;
+  /** For a ratio or a difference: works it out from other figures, which `read` finds by ID. */
+  readonly derive?: (read: (id: string) => number) => number;
 }
 
-/** The values of one figure, one a run, of each program that was measured. */
-export interface Measured {
-  readonly figure: Figure;
-  readonly floor: readonly number[];
-  readonly ours: readonly number[];
+/** What one run has measured, by the figures' IDs. */
+export type Values = Readonly<Record<string, number>>;
+
+/** The runs of each program that was measured. */
+export interface Runs {
+  readonly floor: readonly Values[];
+  readonly ours: readonly Values[];
 }
 
 /** Some runs' values: the one that represents them, and how far they lie apart. */
@@ -59,17 +63,29 @@ export interface Line {
   readonly verdict: 'met' | 'missed' | 'wrong' | 'none';
 }
 
-/** Medians over the runs; what must never happen is represented by its worst run. */
-export function summarise({ figure, floor, ours }: Measured): Line {
-  const represent = figure.target?.kind === 'zero' ? worst : median;
-  const ratios = ratiosByPair(ours, floor).filter(Number.isFinite);
-  const line = {
-    figure,
-    floor: spread(floor, represent),
-    ours: spread(ours, represent),
-    ratio: spread(ratios, median),
-  };
+/** A ratio is that of the two medians beside it, and its range is that of the single runs. */
+export function summarise(figure: Figure, runs: Runs): Line {
+  const each = (of: readonly Values[]) => of.map((run) => valueIn([run], figure));
+  const [floor, ours] = [runs.floor, runs.ours].map((of) =>
+    of.length === 0 ? undefined : spread(valueIn(of, figure), each(of)),
+  );
+  const ratios = ratiosByPair(each(runs.ours), each(runs.floor)).filter(Number.isFinite);
+  const ratio = ours && floor?.value ? spread(ours.value / floor.value, ratios) : undefined;
+  const line = { figure, floor, ours, ratio };
   return { ...line, verdict: verdict(line) };
+}
+
+/** The median of the runs; what must never happen is represented by its worst run. */
+export function valueIn(runs: readonly Values[], figure: Figure): number {
+  const represent = figure.target?.kind === 'zero' ? worst : median;
+  const read = (id: string) => represent(runs.map((run) => measured(run, id)));
+  return figure.derive?.(read) ?? read(figure.id);
+}
+
+function measured(run: Values, id: string): number {
+  const value = run[id];
+  if (value === undefined) throw new Error(`the scenario has measured no ${id}`);
+  return value;
 }
 
 function verdict({ figure, ours }: Omit<Line, 'verdict'>): Line['verdict'] {
@@ -80,12 +96,8 @@ function verdict({ figure, ours }: Omit<Line, 'verdict'>): Line['verdict'] {
   return ours.value <= target.atMost ? 'met' : 'missed';
 }
 
-function spread(
-  values: readonly number[],
-  represent: (values: readonly number[]) => number,
-): Spread | undefined {
-  if (values.length === 0) return undefined;
-  return { value: represent(values), least: Math.min(...values), most: Math.max(...values) };
+function spread(value: number, values: readonly number[]): Spread {
+  return { value, least: Math.min(...values), most: Math.max(...values) };
 }
 
 function worst(values: readonly number[]): number {

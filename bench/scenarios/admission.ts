@@ -2,10 +2,11 @@ import { type KubeObject, renderedObjects } from '../../test/support/chart/rende
 import { type ControlPlane, startControlPlane } from '../../test/support/real/control-plane.ts';
 import type { Plane } from '../../test/support/real/plane.ts';
 import { until } from '../../test/support/until.ts';
+import type { Values } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import { usageOf } from '../rig/process-usage.ts';
-import { type Scenario, trialOn, type Values } from './scenario.ts';
+import { type Scenario, trialOn } from './scenario.ts';
 
 const TURNS = 300;
 const WITHOUT = 'without-policies';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Election, Run } from '../failover/stage.ts';
-import type { Figure } from '../report/figure.ts';
+import type { Figure, Values } from '../report/figure.ts';
 import { startRemote } from '../rig/remote.ts';
-import type { Scenario, Values } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 
 const IN_OWN_NETWORK = join(import.meta.dirname, '../../tools/in-own-network');
 const PROCESS = join(import.meta.dirname, '../failover/process.ts');

@@ -15,6 +15,7 @@ import { faultyProxy } from '../../test/support/servers/faulty-proxy.ts';
 import { sampleOf } from '../../test/support/telemetry/read-metrics.ts';
 import { scrape } from '../../test/support/telemetry/scrape.ts';
 import { until } from '../../test/support/until.ts';
+import type { Values } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import { POD_NAMESPACE } from '../rig/names.ts';
 import { forEachAtOnce } from '../rig/pool.ts';
@@ -22,7 +23,7 @@ import type { Rig } from '../rig/rig.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { WRITES_AT_ONCE } from './delivery-run.ts';
 import { fill, fillSeconds, rest } from './idle.ts';
-import { type Scenario, trialOn, type Values } from './scenario.ts';
+import { type Scenario, trialOn } from './scenario.ts';
 
 interface Size {
   readonly pods: number;

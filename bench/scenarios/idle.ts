@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Values } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import type { BenchPod } from '../rig/pods.ts';
@@ -10,7 +11,7 @@ import { type Pace, runWave } from '../rig/wave.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { WRITES_AT_ONCE } from './delivery-run.ts';
 import { faultFigures, faults } from './faults.ts';
-import { type Scenario, trialOn, type Values } from './scenario.ts';
+import { type Scenario, trialOn } from './scenario.ts';
 
 const FIRST_PUSH_WITHIN_MS = 60_000;
 const SETTLED_AFTER_MS = 10_000;

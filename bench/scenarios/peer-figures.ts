@@ -1,8 +1,7 @@
 /** The table of the scenario `peers`, and how its values follow from the waves of one run. */
 import type { PodKind } from '../node/pod-kinds.ts';
 import type { WaveResult } from '../node/wave.ts';
-import type { Figure, Target, Unit } from '../report/figure.ts';
-import type { Values } from './scenario.ts';
+import type { Figure, Target, Unit, Values } from '../report/figure.ts';
 
 const COLUMNS: Readonly<Record<PodKind, string>> = {
   sidecar: 'default pod',
@@ -15,7 +14,6 @@ export const ALL_KINDS = Object.keys(COLUMNS) as readonly PodKind[];
 /** The kinds of which many pods are also started at once, to count what they cost. */
 export const COSTED_KINDS = ['sidecar', 'injector', 'rollout', 'floor'] as const;
 const OURS = ['sidecar', 'rollout'] as const;
-const COMPARED = ['one', 'all', 'cpu', 'memory', 'requests', 'image'] as const;
 const NO_MORE: Target = { kind: 'absolute', atMost: 1 };
 
 /** In MB. */
@@ -33,11 +31,14 @@ export function peerFigures(many: number): Figure[] {
   return [
     ...row(ALL_KINDS, one),
     ...ratioRow(one, NO_MORE),
-    ...row(OURS, {
-      id: 'one-injector',
-      label: `${one.label}, difference from the Injector`,
-      unit: 's',
-    }),
+    ...OURS.flatMap((kind) =>
+      row([kind], {
+        id: 'one-injector',
+        label: `${one.label}, difference from the Injector`,
+        unit: 's',
+        derive: (read) => read(`${kind}-one`) - read('injector-one'),
+      }),
+    ),
     ...row(ALL_KINDS, { id: 'fastest', label: 'one pod: the fastest of a run', unit: 's' }),
     ...row(ALL_KINDS, { id: 'slowest', label: 'one pod: the slowest of a run', unit: 's' }),
     ...row(['closed'], {
@@ -45,6 +46,7 @@ export function peerFigures(many: number): Figure[] {
       label: 'one pod: later than the default pod',
       unit: 's',
       target: { kind: 'absolute', atMost: 0.5 },
+      derive: (read) => read('closed-one') - read('sidecar-one'),
     }),
     ...cost('all', `${many} pods: time until all apps run`, 's', NO_MORE),
     ...cost('cpu', 'CPU per pod', 'ms'),
@@ -72,32 +74,25 @@ function row(kinds: readonly PodKind[], figure: Figure): Figure[] {
 
 /** @param target applies to the default pod */
 function ratioRow({ id, label }: Figure, target: Target | undefined): Figure[] {
-  const ratio: Figure = {
-    id: `${id}/injector`,
-    label: `${label}, ratio to the Injector`,
-    unit: 'times',
-  };
-  return [...row(['sidecar'], { ...ratio, ...(target && { target }) }), ...row(['rollout'], ratio)];
+  return OURS.flatMap((kind) =>
+    row([kind], {
+      id: `${id}/injector`,
+      label: `${label}, ratio to the Injector`,
+      unit: 'times',
+      derive: (read) => read(`${kind}-${id}`) / read(`injector-${id}`),
+      ...(target && kind === 'sidecar' && { target }),
+    }),
+  );
 }
 
 export function peerValues(results: readonly WaveResult[], images: ImageSizes): Values {
   const values: Record<string, number> = {};
-  const read = (id: string) => values[id] ?? Number.NaN;
   for (const kind of ALL_KINDS) {
     const image = kind === 'injector' ? images.agent : images.ours;
     const own = { ...startsOf(kind, results), ...costsOf(kind, results), image };
     for (const [id, value] of Object.entries(own)) values[`${kind}-${id}`] = value;
   }
-  for (const kind of OURS) {
-    values[`${kind}-one-injector`] = read(`${kind}-one`) - read('injector-one');
-    for (const id of COMPARED) {
-      values[`${kind}-${id}/injector`] = read(`${kind}-${id}`) / read(`injector-${id}`);
-    }
-  }
-  return {
-    ...values,
-    'closed-later': read('closed-one') - read('sidecar-one'),
-  };
+  return values;
 }
 
 function startsOf(kind: PodKind, results: readonly WaveResult[]): Values {

@@ -104,8 +104,8 @@ function methodOf({ singles, many }: Size): string {
     `The kinds take turns, in an order that rotates. For each kind, a run takes the mean of ${singles} pods started one by one, ` +
     'at moments spread evenly over the kubelet’s one-second cycle. That cycle makes single pods ' +
     '[differ by up to a second](../docs/adr/0018-native-sidecar.md#when-the-app-starts). ' +
-    `The run then starts ${many} pods at once. Ratios and differences are taken ` +
-    'within a run. The clock runs from the request that creates the first pod until a watch shows the last app ' +
+    `The run then starts ${many} pods at once. ` +
+    'The clock runs from the request that creates the first pod until a watch shows the last app ' +
     'running. CPU time covers the whole machine, including Kubernetes, Vault and the controllers, until ' +
     '6 s after that. Requests are those in the audit log until then, except the controllers’ routine checks of their own token. ' +
     'The memory is the private memory of whatever still runs beside the app. A pod reserves the requests that it gets in a dry run, ' +

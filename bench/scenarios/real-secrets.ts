@@ -1,5 +1,6 @@
 import { requireNode, startOnNode } from '../node/on-node.ts';
-import type { Scenario, Values } from './scenario.ts';
+import type { Values } from '../report/figure.ts';
+import type { Scenario } from './scenario.ts';
 
 export const SECRETS = 100;
 export const REFRESH_SECONDS = 30;

@@ -1,7 +1,7 @@
 import { buildPeerImages } from '../../e2e/support/injector-images.ts';
 import { requireNodeAndInjector, startOnNode } from '../node/on-node.ts';
-import type { Figure } from '../report/figure.ts';
-import type { Scenario, Values } from './scenario.ts';
+import type { Figure, Values } from '../report/figure.ts';
+import type { Scenario } from './scenario.ts';
 
 export interface RecoveryOrder {
   /** Of each kind. */

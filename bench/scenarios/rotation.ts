@@ -8,8 +8,8 @@ import {
   TIMEOUT_SECONDS,
 } from '../../e2e/support/rotation/settings.ts';
 import { requireNodeAndInjector, startOnNode } from '../node/on-node.ts';
-import type { Figure } from '../report/figure.ts';
-import type { Scenario, Values } from './scenario.ts';
+import type { Figure, Values } from '../report/figure.ts';
+import type { Scenario } from './scenario.ts';
 
 const COLUMNS = { rollout: '`rollout`', restart: '`restart`', injector: 'Injector' };
 const SOURCES = { lease: 'A database user', kv: 'A KV secret' };

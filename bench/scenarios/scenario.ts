@@ -1,9 +1,6 @@
-import type { Figure } from '../report/figure.ts';
+import type { Figure, Values } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { Subject } from '../subjects/subject.ts';
-
-/** What one run of one program gave, by the figure's id. */
-export type Values = Readonly<Record<string, number>>;
 
 /** Something that is measured, and how. */
 export interface Scenario {

@@ -1,9 +1,10 @@
 import { until } from '../../test/support/until.ts';
+import type { Values } from '../report/figure.ts';
 import type { Lab } from '../rig/lab.ts';
 import type { Rig } from '../rig/rig.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { fill, fillSeconds, rest } from './idle.ts';
-import { type Scenario, trialOn, type Values } from './scenario.ts';
+import { type Scenario, trialOn } from './scenario.ts';
 
 /** By then the list of all pods is over, and so is the collection of its garbage. */
 const QUESTIONS_BEFORE = 100;

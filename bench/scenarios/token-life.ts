@@ -12,13 +12,13 @@ import {
 } from '../../test/support/init/typical-sidecar.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { until } from '../../test/support/until.ts';
-import type { Figure } from '../report/figure.ts';
+import type { Figure, Values } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
 import type { Lab } from '../rig/lab.ts';
 import { memoryOf } from '../rig/memory-maps.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import { type Program, startProgram } from '../rig/program.ts';
-import type { Scenario, Values } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 
 const PODS = 3;
 /** The kubelet's default, which our manifests keep. */
@@ -58,7 +58,7 @@ export function tokenLife(life: Life): Scenario {
       ...figuresOf('sidecar', 'native sidecar'),
       {
         id: 'sidecarProbed',
-        label: `native sidecar: private, during ${probes} more probes`,
+        label: `native sidecar: the same during ${probes} more probes`,
         unit: 'MB',
       },
       ...figuresOf('agent', 'OpenBao agent'),
@@ -88,8 +88,8 @@ function figuresOf(id: string, name: string): Figure[] {
   return [
     { id: `${id}Start`, label: `${name}: CPU until the files are written`, unit: 'ms' },
     { id: `${id}Cpu`, label: `${name}: CPU afterwards`, unit: 'ms/s' },
-    { id: `${id}Resident`, label: `${name}: resident`, unit: 'MB' },
-    { id: `${id}Own`, label: `${name}: private`, unit: 'MB' },
+    { id: `${id}Resident`, label: `${name}: peak resident memory`, unit: 'MB' },
+    { id: `${id}Own`, label: `${name}: peak private memory`, unit: 'MB' },
   ];
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { requestsForPods } from '../../../bench/node/costs.ts';
 import { reservationOf } from '../../../bench/node/reservation.ts';
+import { summarise, valueIn } from '../../../bench/report/figure.ts';
 import { ALL_KINDS, peerFigures, peerValues } from '../../../bench/scenarios/peer-figures.ts';
 import { roundsOf } from '../../../bench/scenarios/peers.ts';
 
@@ -25,8 +26,25 @@ const values = peerValues(
   { ours: 40, agent: 80 },
 );
 
+const figures = peerFigures(SIZE.many);
+const figure = (id: string) => figures.find((one) => one.id === id) ?? assert.fail(id);
+
 test('a run has a value for every figure', () => {
-  for (const { id } of peerFigures(SIZE.many)) assert.ok(Number.isFinite(values[id]), id);
+  for (const one of figures) assert.ok(Number.isFinite(valueIn([values], one)), one.id);
+});
+
+test('a ratio and its verdict follow from the two medians, even if most runs say otherwise', () => {
+  const pairs = [
+    [1, 2],
+    [6, 4],
+    [8, 10],
+  ] as const;
+  const ratio = { value: 1.5, least: 0.5, most: 1.5 };
+  const ours = pairs.map(([own, other]) => ({ 'sidecar-all': own, 'injector-all': other }));
+  const toInjector = summarise(figure('sidecar-all/injector'), { floor: [], ours });
+  assert.deepEqual([toInjector.ours, toInjector.verdict], [ratio, 'missed']);
+  const floor = pairs.map(([, other]) => ({ 'sidecar-all': other }));
+  assert.deepEqual(summarise(figure('sidecar-all'), { floor, ours }).ratio, ratio);
 });
 
 test("the controllers' routine doesn't count as a pod's requests, but their work for the pod does", () => {
@@ -41,11 +59,11 @@ test("the controllers' routine doesn't count as a pod's requests, but their work
 });
 
 test('the closed pod is compared with the default pod', () => {
-  assert.equal(values['closed-later'], 0.5);
+  assert.equal(valueIn([values], figure('closed-later')), 0.5);
 });
 
 test('one pod’s difference from the Injector is negative if ours is faster', () => {
-  assert.equal(values['sidecar-one-injector'], -2);
+  assert.equal(valueIn([values], figure('sidecar-one-injector')), -2);
 });
 
 test('a pod reserves the most that its containers request at one time', () => {

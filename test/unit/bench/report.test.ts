@@ -34,10 +34,15 @@ const optionsOf = (...args: string[]) => parseOptions(args) ?? assert.fail();
 /** The report of a run with these options, in which the figures of one scenario, or the one with that ID, are 800, and all others 2. */
 function reportOf(slow?: string, ...args: string[]): string {
   const sections = chooseScenarios(optionsOf(...args)).map((scenario) => {
-    const lines = scenario.figures.map((figure) => {
-      const ours = scenario.name === slow || figure.id === slow ? [700, 900, 800] : [1, 2, 3];
-      return summarise({ figure, floor: [], ours });
-    });
+    const ours = [-1, 1, 0].map((noise) =>
+      Object.fromEntries(
+        scenario.figures.map(({ id }) => [
+          id,
+          (scenario.name === slow || id === slow ? 800 : 2) + noise,
+        ]),
+      ),
+    );
+    const lines = scenario.figures.map((figure) => summarise(figure, { floor: [], ours }));
     return { scenario, runs: 3, load: 0, lines, beside: undefined };
   });
   const setting = ['cores', 'processor', 'kube-apiserver', 'OpenBao'].map(
@@ -104,8 +109,8 @@ test('the summary has every cost of a complete run, and does without those that 
 });
 
 test('a target among the columns of programs has its verdict', () => {
-  const verdicts = /later than the default pod .* 2 s \(1 to 3\); target ≤ 0\.5 s: \*\*missed\*\*/;
-  assert.match(reportOf(), verdicts);
+  const verdicts = /later than the default pod .* 798 s; target ≤ 0\.5 s: \*\*missed\*\*/;
+  assert.match(reportOf('closed-one'), verdicts);
 });
 
 test('a complete run writes every section that other pages can link to', () => {
