@@ -103,7 +103,8 @@ commit, and with the cores and servers in the table below, it replaces that sect
 - **Pods are simulated**, except on the real node. One process answers every push immediately, over TLS, and the benchmark
   reports pod status in the kubelet's place. Everything shares the same cores, so even the ratios depend on the machine.
 - **Each figure** is the median of the runs, with the range in parentheses. A ratio or a difference compares two
-  medians, and its range is that of the single runs. Missing and unneeded pushes are taken from the worst run. 1 MB is 10⁶ bytes.`;
+  medians before rounding, and its range is that of the single runs.
+  Missing and unneeded pushes are taken from the worst run. 1 MB is 10⁶ bytes.`;
 
 function settingTable(setting: Document['setting']): string {
   const rows = setting.map(([name, value]) => `| ${name} | ${value} |`);

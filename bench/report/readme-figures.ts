@@ -14,7 +14,7 @@ export function withFigures(readme: string, report: string): string {
   const ofInjector = (row: string) => figure('peers', row, 'Vault Agent Injector');
   const text = `On a node with ${settingOf(report).get('cores')} cores, and compared with the Vault Agent Injector:
 
-- A pod starts in ${figure('peers', ONE_POD)}. With the Injector, it takes ${ofInjector(ONE_POD)}. The difference depends on the machine: on a faster one, it was 0.41 s.
+- A pod starts in ${figure('peers', ONE_POD)}. With the Injector, it takes ${ofInjector(ONE_POD)}. The difference depends on the machine and varies between runs: we have measured 0.09 to 0.45 s.
 - The sidecar uses ${figure('peers', MEMORY)} of memory, and the Injector's uses ${ofInjector(MEMORY)}. A pod with rollouts needs no sidecar.
 - A pod that waits for a missing secret starts ${figure('recovery', RECOVERY)} after you write it. With the Injector, it takes ${figure('recovery', RECOVERY, 'Injector')}.
 - One controller serves 1,000 simulated pods in ${figure('burst1000', 'first status sent → last push')}.
