@@ -125,6 +125,7 @@ async function certificates(): Promise<void> {
   assert.match(printed, /CN ?= ?api\.shop\.svc/);
   assert.equal(hoursUntil(printed.split('notAfter=')[1]), 72);
 
+  await issueFromIntermediateCa();
   await developer.types(howTo('certificates', 'Add a Java keystore'));
   await readyPods('shop', 'app=api', 1);
   const keystore = await developer.typed(`${inApp('api')} cat /keystore/api.p12 |
@@ -133,6 +134,9 @@ async function certificates(): Promise<void> {
   const chain = await developer.typed(`${inApp('api')} cat /etc/tls/tls.crt`);
   assert.deepEqual(certificatesIn(keystore), certificatesIn(chain));
   assert.ok(keystore.includes('BEGIN PRIVATE KEY'));
+  const verified = await developer.typed(`${inApp('api')} cat /etc/tls/ca.crt > api-ca.crt
+    ${inApp('api')} cat /etc/tls/tls.crt | openssl verify -show_chain -CAfile api-ca.crt`);
+  assert.match(verified, /OK.*intermediate-ca.*internal-ca/s);
 
   await developer.typed("sed 's/=api.shop.svc/=api.billing.svc/' api.yaml | kubectl apply -f -");
   await describes(developer, 'certificates', /VaultSecretFailed.*pki\/issue\/shop\.api/);
@@ -141,6 +145,11 @@ async function certificates(): Promise<void> {
       await developer.typed('kubectl -n shop logs -l app=api -c kubernetes-vault'),
     ),
   );
+}
+
+async function issueFromIntermediateCa(): Promise<void> {
+  await admin.typed(`vault pki issue -issuer_name=intermediate pki/issuer/default pki common_name=intermediate-ca ttl=720h
+    vault patch pki/roles/shop.api issuer_ref=intermediate`);
 }
 
 async function aws(): Promise<void> {
