@@ -14,13 +14,19 @@ const SEALED = messageFor('VaultSecretFailed', 'vault-unavailable, sealed');
 const UNREACHABLE = messageFor('VaultSecretFailed', 'vault-unavailable, unreachable');
 const NO_TOKEN = messageFor('VaultSecretFailed', 'vault-unavailable, token-invalid');
 
-async function warningOf({ servers }: Installation, pod: Pod, words: RegExp): Promise<void> {
+async function warningOf(
+  { servers, printed }: Installation,
+  pod: Pod,
+  words: RegExp,
+): Promise<void> {
   const path = `/api/v1/namespaces/shop/events?fieldSelector=involvedObject.uid%3D${pod.uid}`;
   const isWarned = async () => {
     const { items } = await servers.plane.request<{ items: { message: string }[] }>('GET', path);
     return assert.match(items.map(({ message }) => message).join('\n'), words) ?? true;
   };
-  await until(`${pod.name} has the Event ${words}`, isWarned, 40_000);
+  await until(`${pod.name} has the Event ${words}`, isWarned, 40_000).catch((cause) => {
+    throw new Error(`the programs printed:\n${[...printed.all().values()].join('')}`, { cause });
+  });
 }
 
 async function readiness({ endpoints }: Installation): Promise<number> {
@@ -81,5 +87,18 @@ describe('a controller that starts without Vault', { concurrency: true }, () => 
     await home.servers.vault.request('DELETE', 'auth/approle/role/controller');
     await home.startController({ vault: { token: undefined, auth } });
     await warningOf(home, await home.pod(), NO_TOKEN);
+  });
+
+  test('S14 corrects the warning if Vault refuses its login only after a silence', async () => {
+    await using home = await startInstallation();
+    const { vault } = home.servers;
+    const auth = await home.ownAppRole('controller', {});
+    await vault.request('DELETE', 'auth/approle/role/controller');
+    vault.pause();
+    const controller = await home.startController({ vault: { token: undefined, auth } });
+    const pod = await home.pod();
+    await controller.says({ pod: pod.name, reason: 'vault-unavailable' }, 40_000);
+    vault.resume();
+    await warningOf(home, pod, NO_TOKEN);
   });
 });

@@ -2,10 +2,10 @@ import type { Remedy } from '../../../shared/base/advice.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
-import { saysSealed, saysThrottled } from '../../../shared/vault/client/vault-error.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
+import { explainDelay } from '../explain/delays.ts';
 import { explain, type ProblemReport } from '../explain/explain.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
 import {
@@ -129,7 +129,7 @@ export class PodReports {
 
   /**
    * Reports why a pod is waiting. For each start of the init container, each leader reports the first reason and every
-   * change of it, so that the newest warning is the true one.
+   * change of it or of its remedy, so that the newest warning is the true one.
    */
   waiting(delivery: Delivery, reason: DelayReason): void {
     if (!this.#confirmLead()) return;
@@ -139,12 +139,7 @@ export class PodReports {
     if (reason.kind === 'not-listening' && delivery.unconfirmedToken !== undefined) return;
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
     if (delivery.step.kind !== 'queued') delivery.problem = reason;
-    const key = [
-      waitReasonOf(reason),
-      timeoutOf(reason),
-      'detail' in reason && saysSealed(reason.detail),
-      'detail' in reason && saysThrottled(reason.detail),
-    ].join();
+    const key = [waitReasonOf(reason), timeoutOf(reason), explainDelay(reason).remedy].join();
     if (delivery.reportedReason === key) return;
     delivery.reportedReason = key;
     this.#warn(delivery.pod, { kind: 'waiting', ...delivery.podAndRole, reason });

@@ -7,7 +7,7 @@ import type { PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
 import { RetryableVaultError } from '../../../../src/shared/vault/client/vault-error.ts';
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
 import { aPod } from '../../../support/delivery/pods.ts';
-import { leading, minted, type Rig, WEB } from '../../../support/delivery/rig.ts';
+import { leading, minted, type Rig, vaultProblem, WEB } from '../../../support/delivery/rig.ts';
 import { messageFor } from '../../../support/messages.ts';
 
 const lacking = (path: string) =>
@@ -114,6 +114,19 @@ test("neither the container's timeout nor the kubelet's SIGTERM hides that Vault
     messageFor('VaultSecretFailed', 'vault-unavailable, sealed'),
   );
   assert.equal(rig.reports('init-failed').length, 1);
+});
+
+test("the warning changes from an outage to the controller's token and back, once each time", async () => {
+  const rig = await leading([WEB]);
+  const causes = ['unreachable', 'token-invalid', 'unreachable'] as const;
+  for (const cause of causes.flatMap((one) => [one, one])) {
+    await rig.mintFails(WEB, cause === 'token-invalid' ? 'denied' : cause);
+    if (cause === 'token-invalid') await rig.ends('lookUpSelf', vaultProblem(cause));
+    const words = messageFor('VaultSecretFailed', `vault-unavailable, ${cause}`);
+    assert.match(rig.events().at(-1) ?? '', words);
+    await rig.until('mint');
+  }
+  assert.equal(rig.events().length, causes.length);
 });
 
 test('a cause that returns is reported again, and the limit on credentials does not hide it', async () => {
