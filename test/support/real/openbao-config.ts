@@ -13,6 +13,8 @@ export interface OpenBaoSetup {
   readonly clusterPort: number;
   /** With `tls`: requires client certificates of the test's CA. */
   readonly strictPort: number;
+  /** Each listener has a cluster port. By default it is the next port, which another test may have reserved. */
+  readonly strictClusterPort: number;
   readonly addr: string;
   readonly storage: 'inmem' | 'raft';
   readonly tls: boolean;
@@ -28,6 +30,7 @@ export function openBaoConfig(setup: OpenBaoSetup, folder: ScratchFolder): strin
   const strict = {
     ...tls,
     address: hostPort(setup.address, setup.strictPort),
+    cluster_address: hostPort(setup.address, setup.strictClusterPort),
     tls_client_ca_file: folder.file('ca.crt'),
     tls_require_and_verify_client_cert: true,
   };

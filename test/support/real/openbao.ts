@@ -97,7 +97,9 @@ export class OpenBao implements AsyncDisposable {
     const addr = `${tls ? 'https' : 'http'}://${hostPort(address, port)}`;
     const clusterPort = await freePort(address);
     const strictPort = await freePort(address);
-    const setup = { address, port, clusterPort, strictPort, addr, storage, tls, audit };
+    const strictClusterPort = await freePort(address);
+    const ports = { port, clusterPort, strictPort, strictClusterPort };
+    const setup = { address, ...ports, addr, storage, tls, audit };
     mkdirSync(folder.file('data'));
     folder.write('config.json', openBaoConfig(setup, folder));
     const inherited = first === undefined ? undefined : first.#ca;
