@@ -6,8 +6,10 @@ import { spec, type TestEvent } from 'node:test/reporters';
 // biome-ignore lint/style/noDefaultExport: Node loads a reporter from the default export
 export default async function* withFileTimes(events: AsyncIterable<TestEvent>) {
   const seconds = new Map<string, number>();
+  let hasFailed = false;
   async function* timed() {
     for await (const event of events) {
+      hasFailed ||= event.type === 'test:fail';
       if (event.type === 'test:complete') {
         // The runner reports the process of each file as a test that is named after the file.
         const { name, file, details } = event.data;
@@ -17,6 +19,8 @@ export default async function* withFileTimes(events: AsyncIterable<TestEvent>) {
     }
   }
   yield* Readable.from(timed()).pipe(new spec());
+  // People look for the failure at the end of the log.
+  if (hasFailed) return;
   yield '\nseconds  file\n';
   for (const [file, time] of [...seconds].sort(([, one], [, other]) => other - one)) {
     yield `${time.toFixed(0).padStart(7)}  ${file}\n`;

@@ -82,16 +82,21 @@ test('the tests begin by naming all that the machine lacks', async () => {
   assert.match(await plan('ci'), /^tools\/preflight ci\n/);
 });
 
-test('the report with the times of the files names each file, and still fails with a test', async () => {
+test('the report ends with the time of each file, or with the failures if there are any', async () => {
   const folder = new ScratchFolder('file-times');
   const file = (body: string) =>
     `import { test } from 'node:test'; test('one', () => { ${body} });`;
-  folder.write('good.test.mjs', file(''));
+  folder.write('good1.test.mjs', file(''));
+  folder.write('good2.test.mjs', file(''));
   folder.write('bad.test.mjs', file("throw new Error('as planned')"));
   const args = ['--test', `--test-reporter=${join(ROOT, 'tools/file-times.ts')}`];
-  await assert.rejects(execute(process.execPath, args, { cwd: folder.path, env }), {
-    stdout: /as planned.*\nseconds {2}file\n( +\d+ {2}(good|bad)\.test\.mjs\n){2}$/s,
-  });
+  const run = (files: string) =>
+    execute(process.execPath, [...args, files], { cwd: folder.path, env });
+  assert.match(
+    (await run('good*')).stdout,
+    /\nseconds {2}file\n( +\d+ {2}good\d\.test\.mjs\n){2}$/,
+  );
+  await assert.rejects(run('*.mjs'), { stdout: /as planned(?!.*seconds {2}file)/s });
 });
 
 test('the targets of one step run at the same time, and each can fail the step', async (t) => {
