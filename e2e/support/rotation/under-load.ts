@@ -24,6 +24,8 @@ export async function rotatesUsers(
   rig: RotationRig,
   { rounds, leaderKilledIn }: Plan,
 ): Promise<void> {
+  // With a shorter lease, a busy machine's rollout is too slow, and healing rightly replaces pods as well.
+  await rig.setLifetime(LEASED, LEASE_SECONDS);
   await using load = await rig.serve(LEASED);
   for (let rotation = 1; rotation <= rounds; rotation++) {
     await rollsOut(LEASED, rotation, rotation === leaderKilledIn ? killLeader : undefined);
@@ -42,7 +44,7 @@ export async function rotatesUsers(
   assert.equal(created.length, rounds + 1);
   // A rollout that was repeated would follow the former one at once. A busy machine only widens the gaps.
   for (const [former, at] of created.slice(1).entries()) {
-    assert.ok(at - Number(created[former]) > rig.pace.leaseSeconds * 500, created.join());
+    assert.ok(at - Number(created[former]) > LEASE_SECONDS * 500, created.join());
   }
   const restartPolicies = '-o=jsonpath={.items[*].spec.initContainers[*].restartPolicy}';
   assert.equal(await kubectl('get', 'pods', SHOP, '-l=app=leased', restartPolicies), '');
