@@ -17,9 +17,9 @@ import { platformOf } from '../../tools/images/platform.ts';
 import { pathOfInstalled } from '../../tools/servers/cache.ts';
 import { importImages } from '../cluster/import-images.ts';
 import { type Enforcer, enforceNetworkPolicies } from '../cluster/network-policies.ts';
+import { untilPolicyIsInEffect } from '../support/admission.ts';
 import { CONTROLLERS } from '../support/controllers.ts';
-import { eventually } from '../support/eventually.ts';
-import { applyObjects, kubectl } from '../support/kubectl.ts';
+import { applyObjects } from '../support/kubectl.ts';
 import { type Passage, passage, Reader } from '../support/reader.ts';
 import { CRASHING, REVOKED } from '../support/rotation/ending-leases.ts';
 import { leasePath } from '../support/rotation/rig.ts';
@@ -170,17 +170,4 @@ function pushedChart(): string {
   const [argo] = specOf(guide('how-to/gitops', 'Configure Argo CD'), 'Application').sources;
   assert.deepEqual([`oci://${argo.repoURL}/${argo.chart}`, argo.targetRevision], [url, ref.tag]);
   return `${url.replace('registry.example/team', '$REGISTRY')} --version ${ref.tag}`;
-}
-
-async function untilPolicyIsInEffect(expected: boolean): Promise<void> {
-  const pod = [
-    'probe',
-    '--image=probe',
-    '--annotations=pod.boostport.com/vault-env=A = secret/a#a',
-  ];
-  const admitted = () => kubectl('run', ...pod, '--dry-run=server', '--output=json');
-  await eventually(
-    `the policy is ${expected ? 'in' : 'out of'} effect`,
-    async () => (await admitted()).includes('initContainers') === expected,
-  );
 }

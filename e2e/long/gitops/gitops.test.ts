@@ -5,6 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
+import { untilPolicyIsInEffect } from '../../support/admission.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import type { Files } from '../../support/git-server.ts';
@@ -113,6 +114,7 @@ async function chartIsGone(): Promise<void> {
     const pods = await kubectl('get', 'pods', `--namespace=${CONTROLLERS}`, '--output=name');
     return policies.length === 0 && pods === '';
   });
+  await untilPolicyIsInEffect(false);
 }
 
 /** Waits until all pods of these labels have a container with this image, and one at least is ready. */
