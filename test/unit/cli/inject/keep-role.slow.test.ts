@@ -92,6 +92,18 @@ test('the token for a JWT mount stays short, because it would outlive its pod', 
   assert.equal(login.projected.sources[0].serviceAccountToken.expirationSeconds, 600);
 });
 
+test("so does the token for the chart's JWT mount, whichever auth-type the pod names", async () => {
+  const policy = policyWith({ env, login: { mount: 'jwt', type: 'jwt' } });
+  const secondsWith = async (annotations: Record<string, string>) => {
+    const { volumes } = (await injected(policy, rolePod(annotations))).spec;
+    const login = volumes.find((one: KubeObject) => one.name === 'kubernetes-vault-login');
+    return login.projected.sources[0].serviceAccountToken.expirationSeconds;
+  };
+  assert.equal(await secondsWith({}), 600);
+  assert.equal(await secondsWith({ 'auth-path': 'auth/jwt/', 'auth-type': 'kubernetes' }), 600);
+  assert.equal(await secondsWith({ 'auth-path': 'auth/kubernetes' }), 3607);
+});
+
 test("the app's own TLS files replace the chart's, and verification is never skipped", async () => {
   const client = {
     VAULT_CLIENT_CERT: `${AGENT}/vault/tls/tls.crt`,

@@ -485,13 +485,18 @@ spec:
       expression: variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always']
     - name: timeoutSeconds
       expression: 5 * 60
-    # Where it logs in with the pod's service account, and the audience of that token.
+    - name: authMount
+      expression: |-
+        variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue('')).findAll('[^/]+', 100)
+    # Where it logs in with the pod's service account, and the audience of that token. A JWT mount also accepts the
+    # Injector's default auth-type, so the chart's word on its own mount counts too.
     - name: account
       expression: |-
         !variables.keepsRole ? {} : {
-          'mount': variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue(''))
-            .findAll('[^/]+', 100).join('/').substring(size('auth/')),
-          'type': string(variables.options[?'auth-type'].orValue('kubernetes')),
+          'mount': variables.authMount.join('/').substring(size('auth/')),
+          'type': variables.login[?'type'].orValue('') == 'jwt' &&
+              variables.authMount == ('auth/' + variables.login.mount).findAll('[^/]+', 100)
+            ? 'jwt' : string(variables.options[?'auth-type'].orValue('kubernetes')),
           'audience': string(variables.audiences[?0].orValue(''))
         }
     # Its variables. Those that are empty are left out.
