@@ -46,6 +46,8 @@ export interface VaultRequest {
   readonly wrappingTtlSeconds?: number;
   /** Whether a standby that lags behind this client's last answer must not answer: it would not know a new secret_id. */
   readonly upToDate?: boolean;
+  /** From `onIndex`: a standby that has not reached it must not answer. Unlike `upToDate`, this never lapses. */
+  readonly index?: string | undefined;
 }
 
 export interface CallOptions {
@@ -54,6 +56,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
   /** Gets the Date header of the answer: the time by Vault's clock. */
   readonly onDate?: (date: string) => void;
+  /** Gets the X-Vault-Index header of the answer, if there is one: how far Vault's storage has got. */
+  readonly onIndex?: (index: string) => void;
 }
 
 /** Sends requests to one Vault; the functions beside it make and read them. */
@@ -74,11 +78,14 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
   const withFailover = failover(clock, options.onFailover);
   let last = { index: '', until: 0 };
   const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
-    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate } = callOptions;
+    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate, onIndex } = callOptions;
     const { name, method, path } = request;
     const token = request.token === 'none' ? undefined : (request.token ?? options.token?.());
-    const required = request.upToDate && clock.now() < last.until ? requiring(last.index) : {};
-    const headers = { ...headersOf(request, token, namespace), ...required };
+    const recent = request.upToDate && clock.now() < last.until ? last.index : undefined;
+    const headers = {
+      ...headersOf(request, token, namespace),
+      ...requiring(request.index ?? recent),
+    };
     const body = request.body === undefined ? undefined : encodeBody(request.body);
     const secrets = secretsOf(request, token);
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
@@ -89,7 +96,10 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
       const answer = await exchange(name, secrets, urlOf(address, request), sendTo);
       const { index, date } = answer;
       if (date !== undefined) onDate?.(date);
-      if (index !== undefined) last = { index, until: clock.now() + INDEX_MS };
+      if (index !== undefined) {
+        last = { index, until: clock.now() + INDEX_MS };
+        onIndex?.(index);
+      }
       return checkAnswer(name, answer, secrets, path);
     };
     if (patiently)
@@ -152,7 +162,8 @@ function headersOf(request: VaultRequest, token: Secret | undefined, namespace?:
 }
 
 /** A standby of OpenBao 2.7 that lags waits for a moment, and then answers 429. One of Vault Enterprise answers 412 at once. */
-function requiring(index: string) {
+function requiring(index: string | undefined) {
+  if (index === undefined) return {};
   return { 'x-vault-index': index, 'x-vault-inconsistent': 'await-state' };
 }
 

@@ -1,0 +1,130 @@
+/**
+ * A standby of Vault whose replication has stalled passes its health check, and answers reads from old data. To that
+ * standby, every new token and lease looks revoked. This file gets answers that are safe to act on.
+ */
+import { type Clock, pause } from '../base/clock.ts';
+import { Secret } from '../base/secret.ts';
+import {
+  ask,
+  type CallOptions,
+  type VaultClient,
+  type VaultRequest,
+} from './client/vault-client.ts';
+import {
+  isVaultError,
+  RetryableVaultError,
+  saysOverRateQuota,
+  type VaultError,
+  vaultFailure,
+} from './client/vault-error.ts';
+
+/** The wait before each check for the marker. A healthy standby needs only the first, which keeps refusals out of the audit log. */
+const WAITS_MS = [250, 750, 2_000];
+const NAME = 'check that Vault answers from current data';
+
+/**
+ * Vault stores a wrapped answer, so this is a write, and every token may make it. The path matters: a standby of
+ * OpenBao 2.7 answers 500 instead of forwarding a wrapped request below `auth/token`, `sys/leases` or `sys/wrapping`.
+ */
+const WRITE_MARKER: VaultRequest = {
+  name: NAME,
+  method: 'GET',
+  path: 'sys/internal/ui/mounts',
+  wrappingTtlSeconds: 60,
+};
+
+/** A node that has this write also has everything that Vault stored earlier. */
+interface Marker {
+  readonly wrappingToken: Secret;
+  /** Only OpenBao 2.7 and later, and Vault Enterprise, send an index. */
+  readonly index: string | undefined;
+}
+
+/**
+ * Returns a client whose answers, including refusals such as "invalid accessor", reflect at least what Vault had
+ * stored at this call. If a node lags, the client throws a RetryableVaultError instead. Each call costs Vault a write,
+ * so share the client, and use it within a minute.
+ * @throws RetryableVaultError if the node that answers lags, or Vault is failing; the signal's reason
+ */
+export async function upToDateClient(
+  vault: VaultClient,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<VaultClient> {
+  const marker = await writeMarker(vault, signal && { signal });
+  let lag: VaultError | undefined;
+  for (const waitMs of WAITS_MS) {
+    await pause(clock, waitMs, signal);
+    lag = await checkForMarker(vault, marker, signal && { signal });
+    if (lag === undefined) break;
+  }
+  if (lag !== undefined) throw lag;
+  return {
+    send: (request, options) =>
+      sendAfter(vault, marker, request, { ...(signal && { signal }), ...options }),
+    // The connections belong to `vault`.
+    close() {},
+  };
+}
+
+async function writeMarker(vault: VaultClient, options?: CallOptions): Promise<Marker> {
+  let index: string | undefined;
+  const onIndex = (found: string) => {
+    index = found;
+  };
+  const answer = await ask(vault, WRITE_MARKER, { ...options, onIndex }).catch(vaultFailure);
+  if (isVaultError(answer)) throw asRetryable(answer);
+  return { wrappingToken: new Secret(answer.object('wrap_info').text('token')), index };
+}
+
+/**
+ * Returns an error if the node that answers lacks the marker.
+ * @throws RetryableVaultError for any other failure
+ */
+async function checkForMarker(
+  vault: VaultClient,
+  { wrappingToken, index }: Marker,
+  options?: CallOptions,
+): Promise<VaultError | undefined> {
+  const request = { name: NAME, method: 'POST', path: 'sys/wrapping/lookup', index } as const;
+  const lookup = { ...request, token: 'none', body: { token: wrappingToken } } as const;
+  const answer = await vault.send(lookup, options).catch(vaultFailure);
+  if (!isVaultError(answer)) return undefined;
+  if (saysLagging(answer)) return lagError(answer);
+  throw asRetryable(answer);
+}
+
+/** A load balancer can send each request to another node, so each answer needs its own proof. */
+async function sendAfter(
+  vault: VaultClient,
+  marker: Marker,
+  request: VaultRequest,
+  options: CallOptions,
+): Promise<string> {
+  const { index } = marker;
+  const answer = await vault.send({ ...request, index }, options).catch(vaultFailure);
+  if (isVaultError(answer) && answer.retryable)
+    throw saysLagging(answer) ? lagError(answer) : answer;
+  // Without an index, only the standbys of OpenBao 2.5 and 2.6 answer by themselves. The check usually takes the
+  // connection that has just become free, and so reaches the same node. That is the best that those versions allow.
+  const lag = index === undefined ? await checkForMarker(vault, marker, options) : undefined;
+  if (lag !== undefined) throw lag;
+  if (isVaultError(answer)) throw answer;
+  return answer;
+}
+
+/** A standby that has not reached an index answers 429 (OpenBao) or 412 (Vault Enterprise). */
+function saysLagging({ detail }: VaultError): boolean {
+  return /^HTTP (?:412|429)|wrapping token is not valid/.test(detail) && !saysOverRateQuota(detail);
+}
+
+function lagError({ request, detail }: VaultError): VaultError {
+  const cause = 'a node of Vault seems to lag behind the active node, so check its replication';
+  return new RetryableVaultError('unavailable', request, `${detail}; ${cause}`);
+}
+
+/** A refusal that is about the marker must not pass for Vault's answer to the caller's request. */
+function asRetryable(error: VaultError): VaultError {
+  if (error.retryable) return error;
+  return new RetryableVaultError('unavailable', error.request, error.detail, { cause: error });
+}
