@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Accessors } from '../../src/controller/tokens/accessors.ts';
 import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
 import { KeepAlive } from '../../src/controller/tokens/keep-alive.ts';
-import type { Clock } from '../../src/shared/base/clock.ts';
+import { type Clock, pause } from '../../src/shared/base/clock.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { RetryableVaultError } from '../../src/shared/vault/client/vault-error.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
@@ -43,13 +43,16 @@ export class TokenWorld implements Accessors {
     return Math.max(0, (this.#expiry.get(accessor) ?? 0) - this.#clock.now());
   }
 
-  /** A standby that knows these pods. */
-  controller(pods: readonly PodBuilder[]) {
+  /** A standby that knows these pods. `access` can lead to a real Vault instead. */
+  controller(
+    pods: readonly PodBuilder[],
+    access = { vault: this as Accessors, upToDateVault: () => this.upToDate() },
+  ) {
     const [clock, random] = [this.#clock, seededRandom(1)];
     const { logger, lines } = recordedLog(clock);
     const metrics = createMetrics({ version: '', runtime: '' }, USAGE);
     const isAlive = () => this.isAlive();
-    const tokens = new KeepAlive({ clock, random, logger, metrics, isAlive, vault: this });
+    const tokens = new KeepAlive({ clock, random, logger, metrics, isAlive, ...access });
     const see = (pod: PodBuilder) => {
       const facts = decodePodWithTokenClaim(JSON.parse(JSON.stringify(pod.build())));
       tokens.take({ kind: 'pod', facts: facts ?? assert.fail() });
@@ -62,6 +65,21 @@ export class TokenWorld implements Accessors {
     };
     pods.forEach(see);
     return { tokens, metrics, lines, see, miss, lead };
+  }
+
+  /** Like `upToDateClient`, it fails after 3 s if the node lags, and its lookups fail instead of missing a token. */
+  async upToDate(): Promise<Accessors> {
+    this.#request('write', '');
+    const refuseIfLagging = () => {
+      if (this.lags) throw new RetryableVaultError('unavailable', 'lookup', 'the node lags');
+    };
+    await pause(this.#clock, this.lags ? 3_000 : 250);
+    refuseIfLagging();
+    const lookUp: Accessors['lookUp'] = async (claim) => {
+      refuseIfLagging();
+      return await this.lookUp(claim);
+    };
+    return { lookUp, timeLeft: this.timeLeft, renew: this.renew, revoke: this.revoke };
   }
 
   lookUp: Accessors['lookUp'] = async ({ name, accessor }) => {

@@ -5,19 +5,22 @@ import type { LogFields, Logger } from '../../shared/base/logger.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
-import { type Accessors, RISKS, type TokenRisk } from './accessors.ts';
+import { type AccessorLookup, type Accessors, RISKS, type TokenRisk } from './accessors.ts';
 import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
   firstLookDelay,
   renewalDelay,
   retryBackoff,
-  secondLookDelay,
+  sharedAttempts,
   WorkerPool,
 } from './schedule.ts';
 
 interface KeepAliveDeps extends Timing {
+  /** A standby of Vault that lags answers these from old data, and does not know a new token. */
   readonly vault: Accessors;
+  /** For answers that reflect at least what Vault had stored at this call. It costs a write. @throws VaultError */
+  readonly upToDateVault: () => Promise<Accessors>;
   /** Asks the API server. @throws KubeError */
   readonly isAlive: (claim: TokenClaim) => Promise<boolean>;
   readonly logger: Logger;
@@ -35,8 +38,6 @@ interface Token {
   readonly pod: PodState;
   readonly since: number;
   failures: number;
-  /** How many answers in a row have said that Vault does not know the token. */
-  misses: number;
   risk: TokenRisk | undefined;
   /** By Vault's last answer, in milliseconds since the Unix epoch. */
   endsAt?: number | undefined;
@@ -49,8 +50,6 @@ const REMEMBER_MS = 10 * 60_000;
 const REVOKE_FOR_MS = 24 * 3_600_000;
 /** Limits the rate of requests while Vault is failing. */
 const AFTER_FAILURE_MS = 200;
-/** So many answers in a row prove that a token is dead. */
-const MISSES = 3;
 /** Smaller differences in a token's end come from slow answers and from clocks. */
 const SET_BACK_MS = 60_000;
 /** Timers and the wall clock do not agree to the millisecond. */
@@ -67,6 +66,10 @@ export class KeepAlive implements Disposable {
   /** Separate, so that a wave of one kind, or a slow API server, does not delay the other. */
   readonly #renewals = new WorkerPool<Token>((token) => this.#visit(token));
   readonly #revocations = new WorkerPool<Token>((token) => this.#visit(token));
+  /** A second visit to each token that Vault did not know. It can wait for seconds, which must delay no renewal. */
+  readonly #confirmations = new WorkerPool<Token>((token) => this.#visit(token, 'up-to-date'));
+  /** A token was in Vault before its pod reported it, so any write after `Token.since` will do. */
+  readonly #upToDateSince: (since: number) => Promise<Accessors>;
   readonly #checks = new WorkerPool<Token>((token) => this.#check(token));
   readonly #round = new CheckRound<Token>();
   #cancelRound: Cancel | undefined;
@@ -76,6 +79,7 @@ export class KeepAlive implements Disposable {
 
   constructor(deps: KeepAliveDeps) {
     this.#deps = deps;
+    this.#upToDateSince = sharedAttempts(deps.clock, deps.upToDateVault);
     deps.metrics.onScrape(() => this.#measure());
   }
 
@@ -127,16 +131,7 @@ export class KeepAlive implements Disposable {
   #track(claim: TokenClaim, pod: PodState, key = claim.uid): void {
     this.#forget(key);
     const since = this.#deps.clock.now();
-    const token = {
-      key,
-      claim,
-      pod,
-      since,
-      failures: 0,
-      misses: 0,
-      risk: undefined,
-      cancel: undefined,
-    };
+    const token = { key, claim, pod, since, failures: 0, risk: undefined, cancel: undefined };
     this.#tokens.set(key, token);
     if (pod === 'alive' && isWorthChecking(claim)) this.#round.add(token, since);
     this.#start(token);
@@ -183,26 +178,32 @@ export class KeepAlive implements Disposable {
     const { vault, clock } = this.#deps;
     const leftMs = await vault.timeLeft(claim.accessor).catch(() => 'failed' as const);
     if (leftMs === 'failed') return;
-    if (leftMs === undefined) return token.misses === 0 ? this.#noteMiss(token) : undefined;
+    const wasGone = token.risk === 'gone';
+    if (leftMs === undefined) return wasGone ? undefined : this.#confirmations.add(token);
     // A restore of Vault undoes renewals, so the token may not last until the next one.
     const isSetBack = clock.wallClock() + leftMs < (token.endsAt ?? 0) - SET_BACK_MS;
-    if (token.misses === 0 && !isSetBack) return;
-    token.misses = 0;
-    this.#plan(token, 0);
+    if (wasGone || isSetBack) this.#plan(token, 0);
   }
 
-  #noteMiss(token: Token): void {
-    token.misses += 1;
-    if (token.misses < MISSES) return this.#plan(token, secondLookDelay(token.claim));
+  #noteGone(token: Token): void {
+    token.cancel?.();
     if (token.claim.isUnused) return this.#note(token, undefined);
     token.endsAt = Math.min(token.endsAt ?? Infinity, this.#deps.clock.wallClock());
     this.#note(token, 'gone');
   }
 
-  async #visit(token: Token): Promise<void> {
+  async #visit(token: Token, answers: 'any' | 'up-to-date' = 'any'): Promise<void> {
     if (!this.#mayAct(token)) return this.#retry(token);
+    const isTooLate = token.pod !== 'alive' && this.#deps.clock.now() - token.since > REVOKE_FOR_MS;
+    if (isTooLate) return this.#forget(token.key);
     try {
-      await (token.pod === 'alive' ? this.#renew(token) : this.#revoke(token));
+      const vault = answers === 'any' ? this.#deps.vault : await this.#upToDateSince(token.since);
+      const found = await vault.lookUp(token.claim);
+      const isDoubtful = found.risk === 'gone' && token.risk !== 'gone' && answers === 'any';
+      if (isDoubtful) return this.#confirmations.add(token);
+      await (token.pod === 'alive'
+        ? this.#renew(token, found, vault)
+        : this.#revoke(token, found, vault));
     } catch (error) {
       this.#note(token, 'failing', messageOf(error));
       this.#retry(token);
@@ -210,13 +211,11 @@ export class KeepAlive implements Disposable {
     }
   }
 
-  async #renew(token: Token): Promise<void> {
-    const { vault, clock, metrics } = this.#deps;
+  async #renew(token: Token, found: AccessorLookup, vault: Accessors): Promise<void> {
+    const { clock, metrics } = this.#deps;
     const { claim } = token;
-    const found = await vault.lookUp(claim);
     if (!this.#mayAct(token)) return this.#retry(token);
-    if (found.risk === 'gone') return this.#noteMiss(token);
-    token.misses = 0;
+    if (found.risk === 'gone') return this.#noteGone(token);
     token.endsAt = found.isOwn ? clock.wallClock() + found.leftMs : undefined;
     if (!found.isOwn) return this.#note(token, found.risk);
     const ageMs = Math.max(0, found.ttlMs - found.leftMs);
@@ -232,11 +231,9 @@ export class KeepAlive implements Disposable {
     this.#plan(token, dueInMs);
   }
 
-  async #revoke(token: Token): Promise<void> {
-    const { vault, isAlive, clock, logger, metrics } = this.#deps;
+  async #revoke(token: Token, { isOwn }: AccessorLookup, vault: Accessors): Promise<void> {
+    const { isAlive, logger, metrics } = this.#deps;
     const { claim } = token;
-    if (clock.now() - token.since > REVOKE_FOR_MS) return this.#forget(token.key);
-    const { isOwn } = await vault.lookUp(claim);
     const isUnwatched = isOwn && token.pod === 'missing' && (await isAlive(claim));
     if (!this.#mayAct(token)) return this.#retry(token);
     if (isUnwatched) {

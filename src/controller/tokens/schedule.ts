@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import type { Backoff } from '../../shared/base/backoff.ts';
+import { type Clock, pause } from '../../shared/base/clock.ts';
 import type { TokenClaim } from './claim.ts';
 
 const HOUR_MS = 3_600_000;
@@ -29,9 +30,23 @@ export function retryBackoff({ ttlMs }: TokenClaim): Backoff {
   return { baseMs: 500, capMs: Math.min(Math.max(500, ttlMs / 20), 300_000) };
 }
 
-/** Between the answers that together prove a token dead. A node of Vault that lags does not know a new token yet. */
-export function secondLookDelay({ ttlMs }: TokenClaim): number {
-  return Math.min(Math.max(500, ttlMs / 40), 15_000);
+/** How long the result of an attempt is shared, also if it is a failure. */
+const SHARE_MS = 5_000;
+
+/**
+ * Lets many callers share few attempts. A caller gets the result of an attempt that began at `since` or later, and
+ * waits for the next one if the last one began too early.
+ */
+export function sharedAttempts<T>(
+  clock: Clock,
+  attempt: () => Promise<T>,
+): (since: number) => Promise<T> {
+  let last: { readonly at: number; readonly result: Promise<T> } | undefined;
+  return async (since) => {
+    if (last && last.at < since) await pause(clock, last.at + SHARE_MS - clock.now());
+    if (!last || clock.now() >= last.at + SHARE_MS) last = { at: clock.now(), result: attempt() };
+    return await last.result;
+  };
 }
 
 /** No token is checked more often than this. */

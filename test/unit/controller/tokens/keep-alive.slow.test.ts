@@ -159,13 +159,13 @@ for (const [pods, seconds, aSecond] of [
   [5_000, 300, 17],
   [7_200, 360, 20],
 ] as const) {
-  test(`among ${pods} pods, ${aSecond} checks a second find a revoked token in ${seconds} s, and 30 s confirm it`, async () => {
+  test(`among ${pods} pods, ${aSecond} checks a second find a revoked token in ${seconds} s`, async () => {
     const { world, leader, pass } = setUp(pods);
     await pass(2 * MINUTE);
     const checks = () => world.requests.filter(({ verb }) => verb === 'check');
     const { name } = checks().at(-1) ?? assert.fail();
     world.lose(name);
-    await pass((seconds + 31) * 1_000);
+    await pass((seconds + 1) * 1_000);
     assert.equal(await atRisk(leader), 1);
     assert.equal(leader.lines.length, 1);
     const bySecond = Map.groupBy(checks(), ({ at }) => Math.floor(at / 1_000));
@@ -180,7 +180,8 @@ test('after a restore, all of 5,000 dead tokens are found within minutes, by a n
   const before = world.requests.length;
   await pass(5.5 * MINUTE);
   assert.equal(await atRisk(leader), 5_000);
-  assert.ok(world.requests.length - before < 3.3 * 5_000);
+  assert.ok(world.requests.length - before < 2.3 * 5_000);
+  assert.ok(world.requests.filter(({ verb }) => verb === 'write').length <= (5.5 * MINUTE) / 5_000);
   term.abort();
   standby.lead();
   await pass(5.5 * MINUTE);
@@ -204,12 +205,52 @@ test('a sealed Vault, and then a node that lags for 25 s, raise no alarm about a
   assert.equal(valid(), 100);
 });
 
-test('a token that was taken for dead is renewed again as soon as Vault knows it', async () => {
-  const { world, leader, valid, pass } = setUp();
+test('a node that lags for hours gets no token called dead, and the renewals go on afterwards', async () => {
+  const { world, leader, valid, pass } = setUp(20);
   world.lags = true;
+  await pass(10 * HOUR);
+  assert.deepEqual([await atRisk(leader), await atRisk(leader, 'failing')], [undefined, 20]);
+  assert.doesNotMatch(JSON.stringify(leader.lines), /recreate/);
+  world.lags = false;
+  await pass(6 * MINUTE);
+  assert.equal(await atRisk(leader, 'failing'), undefined);
+  await pass(DAY);
+  assert.equal(valid(), 20);
+});
+
+test('the token of a pod that ends while a node lags is revoked afterwards', async () => {
+  const { world, pod, leader, valid, pass } = setUp();
+  world.lags = true;
+  leader.see(pod.succeeded());
+  await pass(HOUR);
+  world.lags = false;
+  await pass(6 * MINUTE);
+  assert.equal(valid(), 0);
+});
+
+test('a token is confirmed dead only by a write that is newer than its report, and writes are 5 s apart', async () => {
+  const { world, leader, pass } = setUp();
+  for (const name of ['first', 'second', 'third']) {
+    const pod = world.pod(name).succeeded();
+    world.lose(name);
+    leader.see(pod);
+    await pass(1_000);
+  }
+  await pass(10_000);
+  const [first = 0, ...later] = world.requests
+    .filter(({ verb }) => verb === 'write')
+    .map(({ at }) => at);
+  assert.deepEqual(later, [first + 5_000]);
+  const lastLookup = world.requests.findLast(({ name }) => name === 'second');
+  assert.ok(lastLookup && lastLookup.at > first + 5_000);
+});
+
+test('a dead token that a restore brings back is renewed again', async () => {
+  const { world, leader, valid, pass } = setUp();
+  world.lose('web-0');
   await pass(2 * HOUR);
   assert.equal(await atRisk(leader), 1);
-  world.lags = false;
+  world.lose('web-0', HOUR);
   await pass(MINUTE + 1_000);
   assert.equal(await atRisk(leader), undefined);
   await pass(2 * DAY);
@@ -240,5 +281,5 @@ test('a token that nothing depends on is not checked, and its end is no risk', a
   world.lose('web-0');
   await pass(DAY);
   assert.deepEqual([await atRisk(leader), leader.lines], [undefined, []]);
-  assert.ok(world.requests.every(({ verb }) => verb === 'lookup'));
+  assert.ok(world.requests.every(({ verb }) => verb === 'lookup' || verb === 'write'));
 });
