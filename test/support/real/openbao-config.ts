@@ -11,6 +11,8 @@ export interface OpenBaoSetup {
   readonly address: string;
   readonly port: number;
   readonly clusterPort: number;
+  /** Where the other nodes connect to, if that is not `clusterPort`. */
+  readonly clusterProxyPort: number | undefined;
   /** With `tls`: requires client certificates of the test's CA. */
   readonly strictPort: number;
   /** Each listener has a cluster port. By default it is the next port, which another test may have reserved. */
@@ -43,7 +45,7 @@ export function openBaoConfig(setup: OpenBaoSetup, folder: ScratchFolder): strin
     // Vault 1.20 and later refuse raft storage unless this is set. OpenBao never locks memory.
     disable_mlock: true,
     api_addr: setup.addr,
-    cluster_addr: `https://${cluster}`,
+    cluster_addr: `https://${hostPort(setup.address, setup.clusterProxyPort ?? setup.clusterPort)}`,
     ...(setup.audit ? { audit: [{ file: { [AUDIT_DEVICE]: auditDevice(folder) } }] } : {}),
   });
 }

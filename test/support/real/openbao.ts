@@ -22,6 +22,8 @@ export interface OpenBaoOptions {
   readonly tls?: boolean;
   /** Record each request with its author: see `auditFile`. */
   readonly audit?: boolean;
+  /** Starts a proxy for the cluster port, and returns the port that the other nodes connect to instead. */
+  readonly clusterProxy?: ((clusterPort: number) => Promise<number>) | undefined;
 }
 
 type Headers = Readonly<Record<string, string>>;
@@ -98,7 +100,8 @@ export class OpenBao implements AsyncDisposable {
     const clusterPort = await freePort(address);
     const strictPort = await freePort(address);
     const strictClusterPort = await freePort(address);
-    const ports = { port, clusterPort, strictPort, strictClusterPort };
+    const clusterProxyPort = await options.clusterProxy?.(clusterPort);
+    const ports = { port, clusterPort, clusterProxyPort, strictPort, strictClusterPort };
     const setup = { address, ...ports, addr, storage, tls, audit };
     mkdirSync(folder.file('data'));
     folder.write('config.json', openBaoConfig(setup, folder));
@@ -111,8 +114,8 @@ export class OpenBao implements AsyncDisposable {
   }
 
   /** Starts a standby in the cluster of this node, which has raft storage. Dispose of it too. */
-  addNode(): Promise<OpenBao> {
-    return OpenBao.create(this.#setup, 'raft', this);
+  addNode(clusterProxy?: OpenBaoOptions['clusterProxy']): Promise<OpenBao> {
+    return OpenBao.create({ ...this.#setup, clusterProxy }, 'raft', this);
   }
 
   /** The process id; 0 while it is stopped. */

@@ -67,7 +67,7 @@ export async function nameWithAddresses(
   return `http://nodes.test:${port}`;
 }
 
-function relay(client: Socket, { port, hostname }: URL): void {
+export function relay(client: Socket, { port, hostname }: URL): void {
   const node = connect(Number(port), hostname);
   client.pipe(node).pipe(client);
   node.on('error', () => client.destroy());
