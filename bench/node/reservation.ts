@@ -1,4 +1,4 @@
-import { quantity } from '../../src/cli/inject/cel.ts';
+import { quantity } from '../../src/shared/kube/quantity.ts';
 import type { Container, PodSpec } from '../../src/shared/wire/kubernetes.ts';
 
 /** What the scheduler sets aside for a pod. */

@@ -395,21 +395,49 @@ tests:
       - { eval_time: 14m, alertname: KubernetesVaultSecretsBroken }
       - { eval_time: 14m, alertname: KubernetesVaultSecretsAtRisk }
 
-  - name: a pod that cannot be replaced is about to lose its lease
+  - name: pods are not replaced, and the alert says why
     interval: 15s
     input_series:
-      - { series: 'kubernetesvault_pods_expiring_unreplaced{instance="a"}', values: '0x4 1 0x14 1x20' }
+      - { series: 'kubernetesvault_pods_not_replaced{instance="a",app_namespace="shop",workload="deployment/web",secret="expiring",reason="budget",subject="web"}', values: '_x5 1 stale _x13 1x20' }
+      - { series: 'kubernetesvault_pods_not_replaced{instance="a",app_namespace="shop",workload="deployment/api",secret="revoked",reason="no-secrets",subject="api-x2x8q"}', values: '_x5 1 stale _x13 1x20' }
+      - { series: 'kubernetesvault_pods_not_replaced{instance="a",app_namespace="shop",workload="statefulset/db",secret="revoked",reason="last-pod",subject="db-0"}', values: '_x5 1 stale _x13 1x20' }
+      - { series: 'kubernetesvault_pods_not_replaced{instance="a",app_namespace="shop",workload="deployment/frozen",secret="expired",reason="exempt",subject=""}', values: '_x5 1 stale _x13 1x20' }
     alert_rule_test:
       - { eval_time: 4m, alertname: KubernetesVaultSecretsExpiring }
       - eval_time: 9m
         alertname: KubernetesVaultSecretsExpiring
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/web, secret: expiring, reason: budget, subject: web }
             exp_annotations:
-              summary: 'Running pods are about to lose a lease or certificate, and cannot be replaced: 1'
+              summary: 'Running pods of deployment/web in shop have a secret that is expiring, and are not replaced: 1 (budget web)'
               description: >-
-                Less than a sixth of the secret's life is left. `kubernetes-vault status` and the
-                VaultSecretStale Events of the pods say when it ends, what is in the way, and what to do.
+                The PodDisruptionBudget web allows no disruption. Undo a stuck release if there is one. Otherwise, check that
+                Vault can issue the secret, and relax the budget with `kubectl -n shop edit pdb web`.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
+                in the way, and what to do.
+          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/api, secret: revoked, reason: no-secrets, subject: api-x2x8q }
+            exp_annotations:
+              summary: 'Running pods of deployment/api in shop have a secret that is revoked, and are not replaced: 1 (no-secrets api-x2x8q)'
+              description: >-
+                A new pod can't get its secrets. Keep the old pods until new ones start. To see Vault's answer, run
+                `kubectl -n shop describe pod api-x2x8q`.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
+                in the way, and what to do.
+          - exp_labels: { severity: critical, app_namespace: shop, workload: statefulset/db, secret: revoked, reason: last-pod, subject: db-0 }
+            exp_annotations:
+              summary: 'Running pods of statefulset/db in shop have a secret that is revoked, and are not replaced: 1 (last-pod db-0)'
+              description: >-
+                The app's last ready pod may still work, and might not come back. If the app has lost its access, check that
+                Vault can issue a new lease, and only then run `kubectl -n shop delete pod db-0`.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
+                in the way, and what to do.
+          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/frozen, secret: expired, reason: exempt }
+            exp_annotations:
+              summary: 'Running pods of deployment/frozen in shop have a secret that is expired, and are not replaced: 1 (exempt)'
+              description: >-
+                The controllers keep these pods.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
+                in the way, and what to do.
 
   - name: two writers are missing, and the leader changes while the alert is pending
     interval: 15s

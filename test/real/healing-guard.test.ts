@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { examineHealing } from '../../src/cli/doctor/cluster/healing.ts';
-import { budgetsOf, deletePod, isGuarded } from '../../src/controller/healing/healing-api.ts';
+import { deletePod, isGuarded } from '../../src/controller/healing/healing-api.ts';
 import { isReplaceable } from '../../src/controller/healing/next-step.ts';
+import { budgetsOf } from '../../src/controller/rollouts/disruption-limits.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import type { ControllerSettings } from '../../src/shared/config/settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
@@ -184,9 +185,10 @@ test('a budget whose status has not been computed yet allows no disruption', asy
   const spec = { minAvailable: 0, selector: { matchLabels: { app: 'web' } } };
   const path = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
   await kube.request('POST', path, { metadata: { name: 'web' }, spec });
-  assert.partialDeepStrictEqual(await budgetsOf(controller, replicaOf(kept), signal), [
-    { name: 'web', allowsDisruption: false },
-  ]);
+  assert.partialDeepStrictEqual(
+    await budgetsOf(controller, 'default', replicaOf(kept).labels ?? [], signal),
+    [{ name: 'web', disruptionsAllowed: 0 }],
+  );
 });
 
 test('the doctor notices a missing guard without deleting a pod, and an upgrade restores the guard', async () => {

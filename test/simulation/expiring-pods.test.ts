@@ -1,39 +1,21 @@
 /** A pod's lease never ends under it if the pod can be replaced, and someone is told in time if it can't. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { adviceFor, messageFor } from '../support/messages.ts';
-import { CREDS } from '../support/rollouts/model-kv.ts';
-import type { ModelWorkload, WorkloadSpec } from '../support/rollouts/model-workload.ts';
+import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
 import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
+import {
+  aLeasedWorkload,
+  LIFE,
+  ON_DELETE,
+  ofExpiring,
+  ofMissed,
+  PAUSED,
+  type Trouble,
+} from './expiry/leased-workload.ts';
 
-const LIFE = 3_600;
-const LIST = `sys/leases/lookup/${CREDS}/`;
-const PAUSED = { spec: { paused: true } };
-const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } };
-
-async function aLeasedWorkload(spec: Partial<WorkloadSpec> = {}) {
-  const world = new RolloutWorld(60, { heals: true });
-  const web = world.add({ replicas: 2, leaseSeconds: LIFE, ...spec });
-  await world.advanceSeconds(100);
-  const working = () =>
-    web.pods.filter(({ name, state }) => state === 'ready' && world.kv.hasLease(name));
-  /** No ready pod has a dead lease, and at most one pod is out of service. */
-  const servesFor = async (seconds: number, atLeast = web.spec.replicas - 1) => {
-    for (let second = 0; second < seconds; second += 4) {
-      await world.advanceSeconds(4);
-      assert.equal(working().length, web.serving().length, 'a lease has ended under its pod');
-      assert.ok(working().length >= atLeast, `only ${working().length} pods serve`);
-    }
-  };
-  const assertStranded = (advice: RegExp) => {
-    const problem = world.problemOf(web, working()[0]);
-    assert.partialDeepStrictEqual(problem, { isStranded: true, impact: 'at-risk' });
-    assert.match(String(problem?.remedy), advice);
-  };
-  return { world, web, kv: world.kv, working, servesFor, assertStranded };
-}
-
-type Trouble = (web: ModelWorkload, world: RolloutWorld) => unknown;
+const RECREATE = { spec: { strategy: { type: 'Recreate' } } };
 const writeWrongValue: Trouble = (_, { kv }) => kv.put(API, 'bad');
 const undoWrongValue: Trouble = async (web, world) => {
   world.kv.put(API, 'bad');
@@ -49,7 +31,7 @@ const BLOCKED: Record<string, [Partial<WorkloadSpec>, Trouble?]> = {
   'a wrong value': [{}, writeWrongValue],
   'a wrong value that was undone': [{}, undoWrongValue],
   'a pause and a wrong value': [PAUSED, writeWrongValue],
-  'Recreate and a wrong value': [{ spec: { strategy: { type: 'Recreate' } } }, writeWrongValue],
+  'Recreate and a wrong value': [RECREATE, writeWrongValue],
   'OnDelete in a StatefulSet': [{ kind: 'StatefulSet', ...ON_DELETE }, writeWrongValue],
   'OnDelete in a DaemonSet': [{ kind: 'DaemonSet', ...ON_DELETE }],
   'a lease below minLifetime': [{ leaseSeconds: 300 }],
@@ -81,19 +63,19 @@ test('while rollouts work, nothing is deleted, not even after a revocation', asy
 test("an app's only pod goes five minutes before the end, and its warning says so", async () => {
   const { world, web, servesFor } = await aLeasedWorkload({ replicas: 1, ...PAUSED });
   await servesFor(LIFE - 100 - 310, 1);
-  const { isStranded, remedy } = world.problemOf(web) ?? assert.fail();
+  const { obstacle, remedy } = world.problemOf(web) ?? assert.fail();
   assert.match(String(remedy), adviceFor('VaultSecretStale', 'healing-last-call'));
   await world.advanceSeconds(20);
-  assert.deepEqual([isStranded, world.deleted.length], [undefined, 1]);
+  assert.deepEqual([obstacle, world.deleted.length], [undefined, 1]);
 });
 
-const ofMissed = (hold: string) => adviceFor('VaultSecretFailed', `healing-${hold}`);
-const ofExpiring = (hold: string) => adviceFor('VaultSecretStale', `healing-${hold}`);
 const setInWorld =
   (fields: Partial<RolloutWorld>): Trouble =>
   (_, world) =>
     Object.assign(world, fields);
-const NO_DISRUPTION = { metadata: { name: 'web' }, spec: { selector: {} }, status: {} };
+
+const exceedQuota: Trouble = (web) => Object.assign(web, { isOverQuota: true });
+const EXEMPT = { metadata: { annotations: { [ANNOTATION.keepPods]: 'true' } } };
 const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
   'a bare pod': [{ kind: 'Pod' }, () => {}, ofMissed('not-recreated')],
   "a Job's pod": [{ kind: 'Job' }, () => {}, ofMissed('job-started')],
@@ -137,24 +119,61 @@ const HARMFUL: Record<string, [Partial<WorkloadSpec>, Trouble, RegExp]> = {
   'a database that is down': [
     {},
     (_, { kv }) => Object.assign(kv, { isDatabaseDown: true }),
-    ofMissed('not-ready'),
+    ofExpiring('no-secrets'),
   ],
   'a sealed Vault': [{}, (_, { kv }) => Object.assign(kv, { isDown: true }), ofMissed('no-vault')],
   'a spent budget': [
     PAUSED,
-    setInWorld({ budgets: [NO_DISRUPTION] }),
+    (web) => Object.assign(web, { budget: 0 }),
     /PodDisruptionBudget web .* delete pod web-1$/,
   ],
   'a spent budget, and a new pod of a release that never starts': [
     {},
     async (web, world) => {
-      world.budgets = [NO_DISRUPTION];
+      web.budget = 0;
       web.hasNoNode = true;
       web.deploy('next');
       await world.advanceSeconds(LIFE - 100 - 8 * 60 - 10);
       web.evict(web.pods.at(-1));
     },
     /PodDisruptionBudget web/,
+  ],
+  'a failing release that has spent the budget': [
+    { replicas: 4, maxUnavailable: 1 },
+    (web) => Object.assign(web, { budget: 1 }).deploy('broken'),
+    /PodDisruptionBudget web /,
+  ],
+  "Pod Security, which has refused the rollout's pod": [
+    {},
+    (web) => Object.assign(web, { isRefused: true }),
+    ofExpiring('pod-refused'),
+  ],
+  'an exceeded quota and a pause': [PAUSED, exceedQuota, ofExpiring('over-quota')],
+  'an exceeded quota and a StatefulSet': [
+    { kind: 'StatefulSet' },
+    exceedQuota,
+    ofExpiring('over-quota'),
+  ],
+  'an exceeded quota and a StatefulSet of one': [
+    { kind: 'StatefulSet', replicas: 1 },
+    exceedQuota,
+    ofExpiring('over-quota'),
+  ],
+  'a parallel StatefulSet that has a pod on a lost node': [
+    { kind: 'StatefulSet', replicas: 3, spec: { podManagementPolicy: 'Parallel' } },
+    (web) => web.loseNodeOf(),
+    /describe pod web-1$/,
+  ],
+  'the annotation vault-keep-pods': [EXEMPT, () => {}, ofMissed('exempt')],
+  'the annotation vault-keep-pods on an Argo Rollout': [
+    { ...EXEMPT, kind: 'Rollout' },
+    () => {},
+    ofMissed('exempt'),
+  ],
+  'Recreate, one replica and a pause': [
+    { replicas: 1, spec: { ...RECREATE.spec, paused: true } },
+    () => {},
+    ofExpiring('recreate'),
   ],
   'a missing guard': [
     { replicas: 1 },
@@ -169,7 +188,9 @@ for (const [title, [spec, trouble, advice]] of Object.entries(HARMFUL)) {
     await trouble(web, world);
     await world.advanceSeconds(LIFE - 8 * 60 - world.clock.now() / 1_000);
     assertStranded(advice);
+    const [serving, patches] = [web.serving().length, world.patches.length];
     await world.advanceSeconds(8 * 60 - 5);
+    assert.deepEqual([web.serving().length, world.patches.length], [serving, patches]);
     assert.deepEqual(
       world.deleted.filter(({ state }) => state === 'ready'),
       [],
@@ -177,99 +198,133 @@ for (const [title, [spec, trouble, advice]] of Object.entries(HARMFUL)) {
   });
 }
 
-test('a replacement that gets no node, no quota or no user costs one pod, even across leaders', async () => {
-  for (const trouble of [{ hasNoNode: true }, { isOverQuota: true }, undefined]) {
+test('a replacement that gets no node or no user, or is refused costs one pod, even across leaders and after the end', async () => {
+  for (const trouble of [{ hasNoNode: true }, { isRefused: true }, undefined]) {
     const { world, web, kv } = await aLeasedWorkload({ replicas: 4, ...PAUSED });
     Object.assign(web, trouble);
     kv.isDatabaseDown = trouble === undefined;
     await world.advanceSeconds(LIFE - 100 - 490);
-    for (let leader = 0; leader < 4; leader += 1) {
+    for (let leader = 0; leader < 10; leader += 1) {
       world.newLeader();
       await world.advanceSeconds(120);
     }
-    assert.deepEqual([world.deleted.length, world.problemOf(web)?.isStranded], [1, true]);
+    assert.deepEqual([world.deleted.length, !!world.problemOf(web)?.obstacle], [1, true]);
   }
 });
 
-test("if a broken release takes a deleted pod's room, the next pod makes room when its lease ends", async () => {
-  const { world, web, working } = await aLeasedWorkload();
-  web.room = 2;
-  web.deploy('broken');
-  await world.advanceSeconds(LIFE - 100 + 30);
-  assert.equal(working().length, 1);
+test('a pod is deleted as late as is safe, because nothing shows a ConfigMap that a release has broken', async () => {
+  const { world, web, servesFor } = await aLeasedWorkload({ leaseSeconds: 4 * LIFE });
+  Object.assign(web, { hasBrokenConfig: true }).deploy('broken');
+  await servesFor(4 * LIFE - 100 - 8 * 60, 2);
+  assert.match(String(world.problemOf(web)?.remedy), ofExpiring('later'));
+  await world.advanceSeconds(LIFE);
+  assert.equal(web.serving().length, 1);
 });
 
-test('a lost pod keeps those with dead leases only if their StatefulSet would not recreate them', async () => {
-  for (const [podManagementPolicy, count] of Object.entries({ OrderedReady: 0, Parallel: 2 })) {
-    const spec = { podManagementPolicy };
-    const { world, web, kv } = await aLeasedWorkload({ kind: 'StatefulSet', replicas: 3, spec });
-    web.loseNodeOf();
-    kv.leases.clear();
-    await world.advanceSeconds(400);
-    assert.equal(world.deleted.length, count, podManagementPolicy);
+test('a pod that a failing release has taken the place of still counts as lost', async () => {
+  const { world, web } = await aLeasedWorkload({ replicas: 3 });
+  Object.assign(web, { hasBrokenConfig: true }).deploy('broken');
+  while (world.deleted.length === 0) await world.advanceSeconds(10);
+  await world.advanceSeconds(10);
+  web.deploy('broken-again');
+  await world.advanceSeconds(LIFE);
+  assert.equal(web.serving().length, 2);
+});
+
+for (const [title, spec] of Object.entries({
+  'a StatefulSet': { kind: 'StatefulSet' },
+  'a DaemonSet': { kind: 'DaemonSet' },
+  'a Deployment with maxUnavailable: 1': { maxUnavailable: 1 },
+  'a Deployment with Recreate': RECREATE,
+})) {
+  test(`the only pod of ${title} gets its rollout five minutes before the end, and no alert`, async () => {
+    const { world, web, servesFor } = await aLeasedWorkload({ replicas: 1, ...spec });
+    await servesFor(LIFE - 100 - 310, 1);
+    const { impact, remedy } = world.problemOf(web) ?? assert.fail();
+    assert.match(String(remedy), adviceFor('VaultSecretStale', 'rollout planned'));
+    assert.deepEqual([impact, world.patches], ['notice', []]);
+    await world.advanceSeconds(40);
+    await servesFor(600, 1);
+    assert.deepEqual([world.deleted, world.patches.length], [[], 1]);
+  });
+}
+
+test('if the CA cuts each certificate off at the same time, only one pod is deleted', async () => {
+  for (const replicas of [1, 3]) {
+    const world = new RolloutWorld(60, { heals: true });
+    const web = world.add({
+      ...PAUSED,
+      replicas,
+      caEndsAt: world.clock.wallClock() + LIFE * 1_000,
+    });
+    await world.advanceSeconds(LIFE - 10);
+    assert.match(String(world.problemOf(web)?.remedy), ofExpiring('same-end'));
+    await world.advanceSeconds(600);
+    assert.equal(world.deleted.length, 1);
   }
+});
+
+test('below a partition, a pod is replaced only if it comes back with its release', async () => {
+  const { world, web } = await aLeasedWorkload({ kind: 'StatefulSet', replicas: 3 });
+  const partition = (ordinal: number) => ({
+    ordinals: { start: 1 },
+    updateStrategy: { rollingUpdate: { partition: ordinal } },
+  });
+  web.currentRevision = web.hashOf(web.template);
+  web.isWithheld = true;
+  web.spec = { ...web.spec, spec: partition(2) };
+  web.deploy('next');
+  const updated = Object.assign(web.pods[2] ?? assert.fail(), { template: web.template });
+  world.relist();
+  await world.advanceSeconds(100);
+  web.spec = { ...web.spec, spec: partition(3) };
+  await world.advanceSeconds(LIFE - 200 - 10);
+  assert.match(String(world.problemOf(web, updated)?.remedy), ofExpiring('other-release'));
+  assert.deepEqual(
+    world.deleted.map(({ name }) => name),
+    ['web-1', 'web-2'],
+  );
+});
+
+test('with ordinals.start, a partition covers the last pod too', async () => {
+  const spec = { ordinals: { start: 1 }, updateStrategy: { rollingUpdate: { partition: 3 } } };
+  const { world, web } = await aLeasedWorkload({ kind: 'StatefulSet', replicas: 3, spec });
+  Object.assign(web, { currentRevision: web.hashOf(web.template), isWithheld: true }).deploy(
+    'next',
+  );
+  await world.advanceSeconds(LIFE - 100 - 10);
+  assert.deepEqual(
+    world.deleted.map(({ name }) => name),
+    ['web-1', 'web-2', 'web-3'],
+  );
+});
+
+test("after the leader's term has lapsed, a warning keeps its reason, and the status says that it is incomplete", async () => {
+  const { world, web, assertStranded } = await aLeasedWorkload(PAUSED);
+  web.budget = 0;
+  await world.advanceSeconds(LIFE - 100 - 400);
+  world.newTerm();
+  assert.deepEqual([world.problemOf(web), world.hasCheckedAll()], [undefined, false]);
+  for (let second = 0; !world.problemOf(web); second += 1) {
+    assert.ok(second < 5);
+    await world.advanceSeconds(1);
+  }
+  assertStranded(/PodDisruptionBudget web /);
+  assert.ok(world.hasCheckedAll());
 });
 
 test('with a short lease, a new pod that is stuck is named before the end', async () => {
   const { world, kv, assertStranded } = await aLeasedWorkload({ leaseSeconds: 300, ...PAUSED });
   kv.isDatabaseDown = true;
   await world.advanceSeconds(180);
-  assertStranded(ofMissed('not-ready'));
+  assertStranded(ofExpiring('no-secrets'));
 });
 
-test("a budget doesn't keep a pod whose lease is dead", async () => {
-  const { world, kv, working } = await aLeasedWorkload(PAUSED);
-  world.budgets = [NO_DISRUPTION];
-  kv.leases.clear();
-  await world.advanceSeconds(120);
+test("a budget doesn't keep a pod whose lease has expired", async () => {
+  const { world, web, working } = await aLeasedWorkload(PAUSED);
+  web.budget = 0;
+  await world.advanceSeconds(LIFE - 100 + 60);
   assert.equal(working().length, 2);
-});
-
-test('a StatefulSet whose readiness needs the database recovers from a revocation', async () => {
-  const { world, kv, working } = await aLeasedWorkload({
-    kind: 'StatefulSet',
-    replicas: 3,
-    probesDatabase: true,
-  });
-  kv.leases.clear();
-  await world.advanceSeconds(120);
-  assert.deepEqual([working().length, world.conditions()], [3, ['current']]);
-});
-
-test('after vault-refresh-at, the replacement for a revoked lease starts within 15 seconds', async () => {
-  for (const spec of [{}, PAUSED]) {
-    const { world, web, kv } = await aLeasedWorkload(spec);
-    await world.advanceSeconds(25);
-    kv.leases.delete('web-2');
-    web.setRefreshAt('now');
-    await world.advanceSeconds(15);
-    const started = [...world.patches, ...world.deleted.map(({ name }) => name)];
-    assert.deepEqual(started, [spec === PAUSED ? 'web-2' : 'shop/web']);
-  }
-});
-
-test("a pod with vault-role is replaced after a revocation, unless the controllers' Vault may not be its own", async () => {
-  const rollouts = { 'https://vault.test/': 1, 'https://other.test': 0, '$(ADDRESS)': 0 };
-  for (const [logsInAt, count] of Object.entries(rollouts)) {
-    const { world, kv } = await aLeasedWorkload({ logsInAt });
-    kv.leases.clear();
-    await world.advanceSeconds(120);
-    assert.equal(world.patches.length, count, logsInAt);
-  }
-});
-
-test('Vault gets one request for each role, and neither a refusal nor an outage counts as a revocation', async () => {
-  const { world, kv } = await aLeasedWorkload({ replicas: 50 });
-  world.add({ name: 'api', namespace: 'other', leaseSeconds: LIFE, secrets: [] });
-  kv.requests.length = 0;
-  await world.advanceSeconds(590);
-  assert.equal(kv.requests.filter(({ path }) => path === LIST).length, 10);
-  kv.isDown = true;
-  await world.advanceSeconds(200);
-  kv.isDown = false;
-  kv.denied.add(LIST);
-  await world.advanceSeconds(200);
-  assert.deepEqual([world.patches, world.deleted, world.events()], [[], [], []]);
 });
 
 test('neither a lease of seconds nor endless revocations cause endless deletions', async () => {
@@ -288,7 +343,7 @@ test('neither a lease of seconds nor endless revocations cause endless deletions
 test('a certificate counts like a lease', async () => {
   const world = new RolloutWorld(60, { heals: true });
   world.add({ ...PAUSED, report: { replaceAfterSeconds: (LIFE * 2) / 3 } });
-  await world.advanceSeconds((LIFE * 5) / 6 - 5);
+  await world.advanceSeconds(LIFE - 8 * 60);
   assert.equal(world.deleted.length, 0);
   await world.advanceSeconds(120);
   assert.equal(world.deleted.length, 3);

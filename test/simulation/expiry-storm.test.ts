@@ -1,90 +1,112 @@
-/** Rollouts and healing together, on a workload with leases that has one trouble after another. */
+/**
+ * Rollouts and healing together, on a workload with leases that has one trouble after another. Each history also runs
+ * in a twin world where nothing acts on leases, to measure what the replacements cost.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
+import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
+import { RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { pick, seededRandom } from '../support/seeded-random.ts';
+import { LIFE } from './expiry/leased-workload.ts';
+import { HarmMeter, needsPerson, type Side, wouldStart } from './expiry/rules.ts';
+import { EVERYDAY_TROUBLES, repair, TREACHEROUS_TROUBLES } from './expiry/troubles.ts';
 import { forEachSeed } from './seeds.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 40);
-const LIFE = 3_600;
 /** How long after a revocation or an outage the pods may take to be replaced, and the leader to report a dead lease. */
 const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
 
-for (const [kind, share] of Object.entries({ Deployment: 1, StatefulSet: 0.25, DaemonSet: 0.25 })) {
-  test(`in a storm, no pod of a ${kind} that could be replaced outlives its lease, and no dead lease goes unreported`, () =>
+for (const [kind, share] of Object.entries({ Deployment: 1, StatefulSet: 0.5, DaemonSet: 0.25 })) {
+  test(`in a storm, a ${kind} is no worse off than its twin, no pod that could be replaced outlives its lease, and no dead lease goes unreported`, () =>
     forEachSeed(Math.ceil(SEEDS * share), (seed) => play(kind, seed)));
 }
 
 async function play(kind: string, seed: number): Promise<void> {
   const random = seededRandom(seed);
   const any = <T>(items: readonly T[]) => pick(items, random());
-  const world = new RolloutWorld(60, { heals: true });
-  const { kv } = world;
-  const web = world.add({
-    kind,
-    leaseSeconds: LIFE,
-    replicas: any([1, 2, 4]),
+  const replicas = any([1, 2, 3, 4]);
+  const spec = {
+    ...{ kind, replicas, leaseSeconds: LIFE, hasSpareLease: true },
     probesDatabase: any([true, false]),
-  });
-  await world.advanceSeconds(100);
-  const pause = kind === 'Deployment' ? { paused: true } : { updateStrategy: { type: 'OnDelete' } };
-  const story: string[] = [];
-  const troubles = Object.entries({
-    'a broken release': () => web.deploy(`broken-${story.length}`),
-    'a good release': () => web.deploy(`good-${story.length}`),
-    'a wrong value': () => kv.put(API, 'bad'),
-    'a good value': () => kv.put(API, `good-${story.length}`),
-    'an undo': () => web.history.length > 0 && web.undo(),
-    'a pause begins or ends': () =>
-      Object.assign(web.spec, { spec: web.spec.spec ? undefined : pause }),
-    'the nodes fill up': () => Object.assign(web, { room: web.spec.replicas }),
-    'the nodes have room': () => Object.assign(web, { room: Infinity }),
-    'one revocation': () => kv.leases.delete(any(web.pods).name),
-    'a revocation by prefix': () => kv.leases.clear(),
-    'Vault is down': () => Object.assign(kv, { isDown: true }),
-    'the database is down': () => Object.assign(kv, { isDatabaseDown: true }),
-    'a new leader': () => world.newLeader(),
-  });
-  let [second, excusedAt, blindAt] = [0, -Infinity, -Infinity];
-  while (second < 3 * LIFE) {
-    Object.assign(kv, { isDown: false, isDatabaseDown: false });
-    const [name, cause] = any(troubles);
+    maxUnavailable: kind === 'Deployment' ? any([0, 0, 1, Math.ceil(replicas / 2)]) : 0,
+  };
+  const sides = [await begin(spec, true), await begin(spec, false)] as const;
+  const [ours, twin] = sides;
+  const story = [JSON.stringify(spec)];
+  const [meter, watch] = [new HarmMeter(), new LeaseWatch(ours)];
+  const isTreacherous = seed % 3 !== 0;
+
+  for (let second = 0; second < 3 * LIFE; ) {
+    // Some troubles last until the next one is over too, so that they overlap, and outlast the leases.
+    if (!isTreacherous || random() < 0.6) for (const { web, world } of sides) repair(web, world);
+    const troubles = isTreacherous && random() < 0.5 ? TREACHEROUS_TROUBLES : EVERYDAY_TROUBLES;
+    const [name, cause] = any(Object.entries(troubles));
+    const id = Math.floor(random() * 1e6);
     story.push(`${second}: ${name}`);
-    cause();
-    if (name.includes('revocation')) excusedAt = second;
-    if (/revocation|leader/.test(name)) blindAt = second;
-    for (const end = second + any([10, 200, 600, 1_500]); second < end; second += 10) {
-      await world.advanceSeconds(10);
-      // A pod is replaced only while its replacement would get a user, and a node that a failing pod doesn't take.
-      const isCrowdedOut =
-        web.pods.some(({ state }) => state === 'pending') &&
-        web.pods.some(({ state }) => state === 'crashing');
-      // Only a Deployment recreates a pod with its own template, rather than one that differs or fails.
-      const wouldDiffer =
-        kind !== 'Deployment' &&
-        web.pods.some(
-          ({ template, state }) =>
-            state === 'crashing' || template.release !== web.template.release,
-        );
-      if (kv.isDown || kv.isDatabaseDown || isCrowdedOut || wouldDiffer) excusedAt = second;
-      if (kv.isDown) blindAt = second;
-      story.push(...world.events().map((event) => `  ${second}: ${event.slice(0, 160)}`));
-      for (const pod of web.pods.filter((one) => one.init && !kv.hasLease(one.name))) {
-        const problem = world.problemOf(web, pod);
-        const isLate = pod.state !== 'crashing' && second > excusedAt + RECOVERY_SECONDS;
-        const isUnreported = problem?.impact !== 'broken' && second > blindAt + REPORT_SECONDS;
-        if (!isLate && !isUnreported) continue;
-        const pods = web.pods.map(
-          (one) => `${one.name} ${one.state} ${web.hashOf(one.template)} ${one.init?.values}`,
-        );
-        assert.fail(
-          [
-            ...story,
-            ...pods,
-            `${second}: ${pod.name} has a dead lease: ${String(problem?.remedy)}`,
-          ].join('\n'),
-        );
-      }
+    for (const { web, world } of sides) cause(web, world, id);
+    watch.note(name, second);
+
+    for (const end = second + any([10, 200, 600, 1_500, 4_000]); second < end; second += 1) {
+      for (const { world } of sides) await world.advanceSeconds(1);
+      story.push(...ours.world.events().map((event) => `  ${second}: ${event.slice(0, 160)}`));
+      const failure = meter.measure(ours, twin) ?? watch.check(second);
+      if (failure)
+        assert.fail([...story, ...sides.map(podsOf), `${second}: ${failure}`].join('\n'));
     }
+  }
+}
+
+/** Beside the workload, a tenant with the same role has a pod that never gets its secrets. */
+async function begin(spec: Partial<WorkloadSpec>, acts: boolean): Promise<Side> {
+  const world = new RolloutWorld(60, { heals: acts, rotates: acts });
+  const web = world.add(spec);
+  const secrets = ['apps/tenant/key'];
+  const tenant = world.add({ namespace: 'tenant', name: 'failing', replicas: 1, secrets });
+  tenant.spec = { ...tenant.spec, leaseSeconds: LIFE, readsAfterMs: Infinity };
+  tenant.evict();
+  await world.advanceSeconds(100);
+  return { world, web };
+}
+
+function podsOf({ web }: Side): string {
+  return web.pods
+    .map((one) => `${one.name} ${one.state} ${web.hashOf(one.template)} ${one.init?.values}`)
+    .join(', ');
+}
+
+/** Finds a pod that has a dead lease for too long, or without a report. */
+class LeaseWatch {
+  readonly #side: Side;
+  #excusedAt = -Infinity;
+  #blindAt = -Infinity;
+
+  constructor(side: Side) {
+    this.#side = side;
+  }
+
+  note(trouble: string, second: number): void {
+    if (/revocation/.test(trouble)) this.#excusedAt = second;
+    if (/revocation|leader|term/.test(trouble)) this.#blindAt = second;
+  }
+
+  check(second: number): string | undefined {
+    const { world, web } = this.#side;
+    const { kv } = world;
+    const leased = web.pods.filter(({ init }) => init);
+    const dead = leased.filter(({ name }) => !kv.hasLease(name));
+    if (kv.isDown || kv.isStalled) this.#blindAt = second;
+    const isKept = leased.some((pod) => needsPerson(this.#side, pod));
+    const isUnseen = kv.isStalled && dead.length > 0;
+    const isExcused = isUnseen || (isKept && (dead.length > 0 || web.disruptionsAllowed() === 0));
+    if (isExcused || !wouldStart(this.#side)) this.#excusedAt = second;
+    if (second % 10 !== 0) return undefined;
+
+    for (const pod of dead) {
+      const problem = world.problemOf(web, pod);
+      const says = `${pod.name} has a dead lease, and its warning says: ${String(problem?.remedy)}`;
+      if (pod.state !== 'crashing' && second > this.#excusedAt + RECOVERY_SECONDS) return says;
+      if (problem?.impact !== 'broken' && second > this.#blindAt + REPORT_SECONDS) return says;
+    }
+    return undefined;
   }
 }

@@ -1,13 +1,14 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
 import type { Hold } from '../../src/controller/healing/next-step.ts';
+import { describeReplacement } from '../../src/controller/healing/replacement.ts';
 import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
 import {
-  describeReplacement,
   remedyFor,
   reportDeletion,
   reportNoReplacement,
 } from '../../src/controller/healing/report.ts';
+import type { Deadline } from '../../src/controller/rollouts/decide/deadlines.ts';
 import { expiringPod, NOW } from './running-pods.ts';
 import { type Message, type Section, writtenBy } from './section.ts';
 
@@ -20,15 +21,18 @@ const pod = {
 };
 const owner = { namespace: 'shop', kind: 'Deployment', name: 'web' };
 
+const REVOKED = { revokedPaths: ['database/creds/shop.db'] };
+
 const HOLDS: readonly Hold[] = [
   { kind: 'in-progress' },
-  { kind: 'not-ready', pod: 'web-7d4b9c-k5m2p' },
+  { kind: 'not-ready', subject: 'web-7d4b9c-k5m2p' },
   { kind: 'no-replacement' },
   { kind: 'no-vault' },
   { kind: 'missed-again' },
   { kind: 'last-replica' },
   { kind: 'last-attempt' },
-  { kind: 'budget', budget: 'web' },
+  { kind: 'budget', subject: 'web' },
+  { kind: 'exempt' },
   { kind: 'unguarded' },
   { kind: 'tainted-node' },
   { kind: 'refused', error: '403 pods "web" is forbidden: User "kubernetes-vault" cannot delete' },
@@ -42,8 +46,26 @@ const EXPIRY_HOLDS: readonly Hold[] = [
   { kind: 'other-release' },
   { kind: 'bad-version' },
   { kind: 'no-policy' },
+  { kind: 'later', at: NOW },
+  { kind: 'same-end' },
+  { kind: 'pod-refused' },
+  { kind: 'over-quota', subject: 'compute' },
+  { kind: 'recreate' },
+];
+
+const REVOCATION_HOLDS: readonly Hold[] = [
+  { kind: 'last-pod', subject: 'db-0' },
+  { kind: 'no-secrets', subject: 'db-2' },
+  { kind: 'budget', subject: 'db' },
   { kind: 'too-often' },
 ];
+
+function leaseWarning(sample: string, known: Partial<Deadline>, hold?: Hold): Message[] {
+  const member = { name: 'db-0', owner: { ...owner, kind: 'StatefulSet', name: 'db' } };
+  const usual = { revokedPaths: [], noticedAt: NOW, lastCallAt: NOW, rollout: 'none' } as const;
+  const of = hold?.kind === 'recreate' ? replica() : member;
+  return expiringPod(sample, describeReplacement({ ...usual, pod: of, ...known }, hold));
+}
 
 function replica(exempt?: Miss['exempt']): Replica {
   const request = { annotations: [], isAnnotatedLate: false };
@@ -54,6 +76,7 @@ function replica(exempt?: Miss['exempt']): Replica {
     ...times,
     ...state,
     owner,
+    workload: owner,
     revision: '',
     resourceVersion: '',
     missed: { request, exempt },
@@ -101,14 +124,11 @@ export const HEALING: Section = {
         reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }, { isRevoked, endsAt: NOW }),
       ),
     ),
-    ...EXPIRY_HOLDS.flatMap((hold) => {
-      const stateful = { ...replica(), name: 'db-0', owner: { ...owner, kind: 'StatefulSet' } };
-      const isRevoked = hold.kind === 'too-often';
-      return expiringPod(`healing-${hold.kind}`, {
-        isRevoked,
-        ...describeReplacement(stateful, hold),
-      });
-    }),
-    ...expiringPod('revoked lease', { isRevoked: true, isExpected: true }),
+    ...EXPIRY_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.kind}`, {}, hold)),
+    ...REVOCATION_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.kind}`, REVOKED, hold)),
+    ...(['planned', 'under-way', 'none'] as const).flatMap((rollout) =>
+      leaseWarning(`rollout ${rollout}`, { rollout }),
+    ),
+    ...leaseWarning('revoked lease', { ...REVOKED, rollout: 'under-way' }),
   ],
 };

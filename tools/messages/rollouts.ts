@@ -48,6 +48,7 @@ const DELETED: Sample = {
 };
 
 const BLOCKERS: Samples<Blocker['reason']> = {
+  exempt: [{}],
   paused: [{}, { ...FROM_GIT, variant: 'from Git' }, ARGO],
   recreate: [{}],
   'on-delete': [{}],
@@ -193,6 +194,9 @@ function blocked(names: Names): Samples<BlockedReason> {
     ],
     'needs-deleted': [{ detail: 'secret/apps/shop/db' }],
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],
+    'over-quota': [{ detail: 'compute' }],
+    budget: [{ detail: 'web' }],
+    'member-down': [{}],
     aborted: [{ facts: ARGO.facts }],
     'failing-release': [NEW_RELEASE, FROM_GIT, ARGO_RELEASE],
     undone: [{}],
@@ -215,6 +219,11 @@ function warnings(names: Names): Samples<SecretWarning['reason']> {
     unversioned: [{ detail: 'kv/shop/api' }],
     'short-lease': [{ detail: 'database/creds/web ends in less than 59m' }],
     'short-token': [{ detail: 'database/creds/web ends in less than 59m' }],
+    'lease-unreported': [{}],
+    'lease-not-granted': [{}],
+    'lease-unreadable': [
+      { detail: 'sys/leases/lookup/database/creds/web/ (403 permission denied)' },
+    ],
     'no-writer': [{}],
     'writer-unverified': [
       {

@@ -98,9 +98,9 @@ export function runningPods(names?: readonly string[]): Section[] {
 }
 
 /** The warning on a pod with rollouts whose lease is running out. */
-export function expiringPod(sample: string, known: Omit<Replacement, 'noticedAt'>): Message[] {
-  const replacement = { ...known, noticedAt: NOW };
-  const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring: ['DB_USER', 'DB_PASSWORD'] };
+export function expiringPod(sample: string, replacement: Replacement): Message[] {
+  const expiring = ['DB_USER', 'DB_PASSWORD'];
+  const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring, use: 'none' } as const;
   return withoutSidecar({ token, usesRollouts: true }, undefined, replacement)
     .flatMap(warningOf)
     .map((message) => ({ ...message, sample }));

@@ -16,6 +16,12 @@ patches:
         value: { apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create] }
       - op: add
         path: /rules/-
+        value: { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
+      - op: add
+        path: /rules/-
+        value: { apiGroups: [''], resources: [resourcequotas], verbs: [list] }
+      - op: add
+        path: /rules/-
         value: { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, patch] }
       - op: add
         path: /rules/-

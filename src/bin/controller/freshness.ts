@@ -6,11 +6,11 @@ import { followProbeWarnings } from '../../controller/freshness/probe-warnings.t
 import type { TokenKeepAlive } from '../../controller/freshness/problems.ts';
 import { listWriters } from '../../controller/freshness/writers/deployments.ts';
 import type { Healer } from '../../controller/healing/healer.ts';
+import { findReplacement } from '../../controller/healing/replacement.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
-import { findReplacement } from './healing.ts';
 
 /** Reports stale secrets of running pods, while this controller is the leader. */
 export function monitorFreshness(

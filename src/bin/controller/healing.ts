@@ -1,5 +1,4 @@
 import type { PolicyStates } from '../../controller/delivery/missing-container.ts';
-import type { Replacement } from '../../controller/freshness/problems.ts';
 import { Healer } from '../../controller/healing/healer.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
@@ -24,21 +23,4 @@ export function startHealing(
     deadlines: () => rollouts?.deadlines() ?? new Map(),
     onReplace: (cause) => (cause === 'missed' ? replacedPods : replacedExpiringPods).inc(),
   });
-}
-
-/** A pod whose secret is running out is replaced by a rollout, or else by healing. */
-export function findReplacement(
-  uid: string,
-  rollouts: RolloutController,
-  healer: Healer | undefined,
-): Replacement | undefined {
-  const deadline = rollouts.deadlines().get(uid);
-  if (deadline === undefined) return undefined;
-  const { isRevoked, noticedAt, isRollingOut } = deadline;
-  return {
-    isRevoked,
-    noticedAt,
-    isExpected: isRollingOut,
-    ...(!isRollingOut && healer?.replacementOf(uid, deadline)),
-  };
 }

@@ -78,7 +78,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;
-    const running = listRunning(freshness.findings(), isLeader);
+    const running = listRunning(freshness.findings(), isLeader, rollouts?.hasCheckedAll());
     const workloads = rollouts && (rollouts.workloads() ?? []);
     return {
       time: timeText(clock.wallClock()),

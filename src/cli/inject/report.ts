@@ -1,8 +1,8 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
+import { quantity } from '../../shared/kube/quantity.ts';
 import { approleScript, isOnHostNetwork, scriptBlockers, shellCommand } from './approle-script.ts';
-import { quantity } from './cel.ts';
 import { AGENT_LABEL } from './policy.ts';
 import {
   type ConfigMaps,

@@ -24,7 +24,7 @@ import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers
 export interface CheckerDeps extends WriterCheckerDeps {
   readonly tokens: TokenKeepAlive;
   /** Undefined if rollouts are off. */
-  readonly replacementOf?: ((uid: string) => Replacement | undefined) | undefined;
+  readonly replacementOf?: ((uid: string) => Replacement | 'unknown' | undefined) | undefined;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
   readonly ask: (
     sidecar: PushTarget,
@@ -241,12 +241,10 @@ export class Checker implements Disposable {
       const answer = this.#lastAnswers.get(pod.uid);
       if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
     } else {
-      const result = problemsWithoutSidecar(
-        pod,
-        tokens,
-        clock.wallClock(),
-        replacementOf?.(pod.uid),
-      );
+      const replacement = pod.usesRollouts ? replacementOf?.(pod.uid) : undefined;
+      // A guess would replace the pod's last warning, which is more likely to be right.
+      if (replacement === 'unknown') return;
+      const result = problemsWithoutSidecar(pod, tokens, clock.wallClock(), replacement);
       if (result === 'unknown') {
         this.#unchecked.add(pod.uid);
       } else {

@@ -20,7 +20,9 @@ export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
 export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
   return new StandingProblems({
     maxPerSecond: MAX_EVENTS_PER_SECOND,
-    keyOf: ({ reason, impact, names, isStranded }) => `${reason} ${impact} ${names} ${isStranded}`,
+    // A warning must not go on naming an obstacle that has given way to another one.
+    keyOf: ({ reason, impact, names, obstacle }) =>
+      `${reason} ${impact} ${names} ${obstacle?.reason} ${obstacle?.subject}`,
     needsAction,
     report(pod, problem, isNew) {
       const { reason, impact, message, remedy } = problem;

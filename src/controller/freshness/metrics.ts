@@ -1,12 +1,15 @@
 import { namespaceLabeler } from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { FreshnessMonitor } from './monitor.ts';
-import { isAppMistake } from './problems.ts';
+import { isAppMistake, type PodProblem } from './problems.ts';
+import type { PodIdentity } from './running-pod.ts';
 import { WRITER_MISSING } from './writers/report.ts';
 import type { Writer } from './writers/writer-checker.ts';
 
-/** Tenants choose the names of releases, so the number of their time series needs a limit. */
+/** Tenants choose the names of releases and workloads, so the number of their time series needs a limit. */
 const MAX_NAMED_RELEASES = 10;
+const MAX_NAMED_WORKLOADS = 50;
+const NO_NAMES = { app_namespace: '', workload: '', subject: '' };
 
 /**
  * At each scrape, counts the pods that have problems with their secrets, and those that were not checked. Only the
@@ -16,13 +19,15 @@ export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
 ): void {
-  const { withProblems, appMistakes, unchecked, stranded, missingWriters } = metrics.secrets;
+  const { withProblems, appMistakes, unchecked, stranded, notReplaced, missingWriters } =
+    metrics.secrets;
   metrics.onScrape(() => {
     const findings = monitor.findings();
     withProblems.reset();
     appMistakes.reset();
     unchecked.reset();
     stranded.reset();
+    notReplaced.reset();
     missingWriters.reset();
     if (findings === undefined) return;
     unchecked.set(findings.unchecked);
@@ -31,12 +36,29 @@ export function registerFreshnessMetrics(
     const reported = findings.podsWithProblems
       .flatMap(({ pod, problems }) => problems.map((one) => ({ ...one, pod })))
       .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
-    stranded.set(reported.filter((one) => one.isStranded && one.impact === 'at-risk').length);
+    stranded.set(reported.filter((one) => one.obstacle && one.impact === 'at-risk').length);
+    countNotReplaced(metrics.secrets, reported);
     for (const { reason, impact } of reported) withProblems.inc({ reason, impact });
     const labelOf = namespaceLabeler();
     for (const { reason, pod } of reported.filter(isAppMistake).sort((a, b) => a.time - b.time))
       appMistakes.inc({ reason, app_namespace: labelOf(pod.namespace) });
   });
+}
+
+function countNotReplaced(
+  { notReplaced }: Metrics['secrets'],
+  problems: readonly (PodProblem & { readonly pod: PodIdentity })[],
+): void {
+  const named = new Set<string>();
+  for (const { pod, obstacle, reason, impact } of problems.toSorted((a, b) => a.time - b.time)) {
+    if (obstacle === undefined) continue;
+    const key = `${pod.namespace} ${obstacle.workload}`;
+    if (named.size < MAX_NAMED_WORKLOADS) named.add(key);
+    const ending = impact === 'broken' ? 'expired' : 'expiring';
+    const secret = reason === 'secret-not-renewed' ? ending : 'revoked';
+    const names = named.has(key) ? { app_namespace: pod.namespace } : NO_NAMES;
+    notReplaced.inc({ ...obstacle, secret, ...names });
+  }
 }
 
 /** A missing writer counts as a pod with stale secrets, so that the alert rules of earlier versions fire for it too. */

@@ -41,8 +41,8 @@ export interface PodProblem extends Explanation {
   readonly time: number;
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
-  /** The pod relies on being replaced before its secret ends, and that won't happen without someone's help. */
-  readonly isStranded?: boolean;
+  /** The pod relies on being replaced before its secret ends, and this is why that won't happen without someone's help. */
+  readonly obstacle?: Obstacle | undefined;
   /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
   readonly skipsEventsAndMetrics?: true;
 }
@@ -98,12 +98,24 @@ export type TokenKeepAlive = Pick<KeepAlive, 'outlook'> | undefined;
 
 /** What rollouts and healing know about a pod whose lease or certificate is due for rotation. */
 export interface Replacement {
-  readonly isRevoked: boolean;
+  /** The paths of the pod's revoked leases. */
+  readonly revokedPaths: readonly string[];
   /** In milliseconds since the Unix epoch. */
   readonly noticedAt: number;
-  /** The pod will be replaced without anyone's help. */
-  readonly isExpected: boolean;
-  readonly remedy?: Remedy;
+  /** Undefined if the pod will be replaced without anyone's help. */
+  readonly obstacle?: Obstacle;
+  /** Nothing is wrong: the pod is kept for as long as is safe. */
+  readonly isPlanned?: true;
+  readonly remedy: Remedy;
+}
+
+/** The fields are labels of a metric, so that an alert can name them. */
+export interface Obstacle {
+  /** Such as `statefulset/db`. */
+  readonly workload: string;
+  readonly reason: string;
+  /** The pod, budget or quota that the reason is about, or ''. */
+  readonly subject: string;
 }
 
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
@@ -114,6 +126,8 @@ const ADD_SIDECAR_REMEDY =
 
 const NO_ROLLOUT_REMEDY =
   "read the workload's Events, and raise the secret's TTL if its rollout is only slow; if there are none, set rollouts.enabled in the chart";
+
+const NO_ROLLOUTS: Obstacle = { workload: '', reason: 'no-rollout', subject: '' };
 
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
   const {
@@ -172,11 +186,9 @@ export function problemsWithoutSidecar(
     tokenNeededFor === 'leases' && ttlSeconds > 0 && !controllersRenewToken;
   const secretTtlMs =
     Math.min(secretTtlSeconds, leasesEndWithToken ? ttlSeconds : Infinity) * 1_000;
-  // A token that is gone has taken its leases with it, and has a report of its own below.
-  const isRevoked =
-    replacement?.isRevoked && renewal?.risk !== 'gone' && now < pod.deliveredAt + secretTtlMs;
+  const isRevoked = replacement?.revokedPaths.length && now < pod.deliveredAt + secretTtlMs;
   const expiring = isRevoked
-    ? [revokedLease(pod, replacement)]
+    ? [revokedLease(replacement, renewal?.risk === 'gone')]
     : expiringSecret(pod, secretTtlMs, now, replacement);
   const problems = [...expiring, ...reported.map(toPodProblem)];
 
@@ -244,24 +256,19 @@ function tokenNotRenewed({ logsInByItself }: PodWithoutSidecar, expiresAt: numbe
   };
 }
 
-function expiringNames({ token }: PodWithoutSidecar): string {
-  return listNames(fitNames(token.expiring ?? [], MAX_NAMES_BYTES));
-}
-
+/** A token that is gone has taken all of the pod's leases with it. */
 function revokedLease(
-  pod: PodWithoutSidecar,
-  { noticedAt, remedy, isExpected }: Replacement,
+  { revokedPaths, noticedAt, remedy, obstacle }: Replacement,
+  isTokenGone: boolean,
 ): PodProblem {
-  const names = expiringNames(pod);
-  return {
-    reason: 'revoked',
-    impact: 'broken',
-    names,
-    time: noticedAt,
-    message: `${names && `${names}: `}a lease of the pod was revoked, or was lost in a restore of Vault`,
-    remedy: remedy ?? 'delete the pod, unless a rollout is already replacing it',
-    isStranded: !isExpected,
-  };
+  const names = listNames(fitNames(revokedPaths, MAX_NAMES_BYTES));
+  const cause = isTokenGone
+    ? ({ reason: 'gone', message: RISKS.gone[0], isOverdue: true } as const)
+    : ({
+        reason: 'revoked',
+        message: `the pod's lease of ${names} was revoked, or was lost in a restore of Vault`,
+      } as const);
+  return { ...cause, impact: 'broken', names, time: noticedAt, remedy, obstacle };
 }
 
 /** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
@@ -274,20 +281,27 @@ function expiringSecret(
   if (lifetimeMs === Infinity) return [];
   const expiresAt = pod.deliveredAt + lifetimeMs;
   const date = formatTime(expiresAt);
-  const names = expiringNames(pod);
+  const names = listNames(fitNames(pod.token.expiring ?? [], MAX_NAMES_BYTES));
   const verb = expiresAt <= now ? 'expired' : 'expires';
   const why = pod.usesRollouts
     ? 'no rollout has replaced the pod yet'
     : 'the pod has no sidecar to renew it';
   const message = `${names && `${names}: `}a secret ${verb} at ${date}, and ${why}`;
   const remedy = pod.usesRollouts ? (replacement?.remedy ?? NO_ROLLOUT_REMEDY) : ADD_SIDECAR_REMEDY;
+  const notice: PodProblem = {
+    reason: 'secret-expires',
+    impact: 'notice',
+    names,
+    time: expiresAt,
+    message,
+    remedy,
+  };
   // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
   // delays the warning until the last sixth, so that the rollout has time to finish.
-  if (expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs)) {
-    const cause = { reason: 'secret-not-renewed', message, remedy } as const;
-    const isStranded = pod.usesRollouts && !replacement?.isExpected;
-    return [{ ...overdueRenewal(expiresAt, now, cause), names, ...(isStranded && { isStranded }) }];
-  }
-  if (pod.usesRollouts) return [];
-  return [{ reason: 'secret-expires', impact: 'notice', names, time: expiresAt, message, remedy }];
+  if (!expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs))
+    return pod.usesRollouts ? [] : [notice];
+  if (replacement?.isPlanned) return [notice];
+  const cause = { reason: 'secret-not-renewed', message, remedy } as const;
+  const obstacle = replacement ? replacement.obstacle : pod.usesRollouts && NO_ROLLOUTS;
+  return [{ ...overdueRenewal(expiresAt, now, cause), names, ...(obstacle && { obstacle }) }];
 }

@@ -1,18 +1,16 @@
 /**
- * Decides which pod may be deleted because its lease or certificate is running out. While the secret works, any sign that
- * a replacement would fail is a reason to wait. Once it is dead, only a fresh sign is.
+ * Decides which pod may be deleted because its lease or certificate is running out, by the rule in
+ * docs/reference/healing.md. A sign that the replacement would fail holds for as long as the cluster shows it.
  */
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import {
   awaitLastDeletion,
   awaitPod,
   byName,
-  ESTABLISHED_MS,
   type History,
   type Hold,
   isEnding,
   isUp,
-  PATIENCE_MS,
   steadyTest,
   type WorkloadState,
 } from './next-step.ts';
@@ -23,13 +21,14 @@ export interface ExpiringPod {
   readonly deadline: Deadline;
 }
 
-export function isDead({ isRevoked, endsAt }: Deadline, now: number): boolean {
+/** Whether Vault no longer has the secret. After a restore of Vault, the pod may work all the same. */
+function isLost({ isRevoked, endsAt }: Deadline, now: number): boolean {
   return isRevoked || endsAt <= now;
 }
 
-/** A pod that has become unready with a dead secret won't recover. */
+/** A pod that has become unready with a lost secret is not expected to recover. */
 export function isServing({ pod, deadline }: ExpiringPod, now: number): boolean {
-  return isDead(deadline, now) ? pod.isReady : isUp(pod, now);
+  return isLost(deadline, now) ? pod.isReady : isUp(pod, now);
 }
 
 /** Why the pod is not deleted, however the other pods are. */
@@ -41,116 +40,98 @@ export function findObstacle({ pod, deadline }: ExpiringPod): Hold | undefined {
 
 /**
  * Returns the most urgent pod of each revision, the most urgent first. There is one for each, so that the pods of a broken
- * release can't hold up those that work.
+ * release can't hold up those that work. A pod counts from the start of its warning, which names what is in its way.
  */
 export function nextToExpire(all: readonly ExpiringPod[], now: number): ExpiringPod[] {
-  const endOf = ({ deadline }: ExpiringPod) => (isDead(deadline, now) ? 0 : deadline.endsAt);
+  const isNear = ({ isRevoked, replaceAt, warnAt }: Deadline) =>
+    isRevoked || Math.min(replaceAt, warnAt) <= now;
+  // An ordered StatefulSet recreates no pod until those before it are ready, so pods that are down go by their names.
+  const rankOf = (one: ExpiringPod) =>
+    isServing(one, now) ? 2 - Number(isLost(one.deadline, now)) : 0;
+  const endOf = (one: ExpiringPod) =>
+    rankOf(one) === 0 && isLost(one.deadline, now) ? 0 : one.deadline.endsAt;
   const due = all
-    .filter((one) => !findObstacle(one) && !one.deadline.isRollingOut && !one.pod.endsAt)
-    .filter(({ deadline }) => deadline.isRevoked || deadline.replaceAt <= now)
-    .sort(
-      (a, b) =>
-        Number(isServing(a, now)) - Number(isServing(b, now)) ||
-        endOf(a) - endOf(b) ||
-        byName(a.pod.name, b.pod.name),
-    );
+    .filter((one) => !findObstacle(one) && !one.pod.endsAt)
+    .filter(({ deadline }) => deadline.rollout === 'none' && isNear(deadline))
+    .sort((a, b) => rankOf(a) - rankOf(b) || endOf(a) - endOf(b) || byName(a.pod.name, b.pod.name));
   return [...Map.groupBy(due, ({ pod }) => pod.revision).values()].flatMap(
     ([first]) => first ?? [],
   );
 }
 
-/** @param now milliseconds since the Unix epoch */
+/**
+ * Returns what shows that the pod's replacement would fail, or that the workload can't spare the pod.
+ * @param now milliseconds since the Unix epoch
+ */
 export function findExpiryHold(
   expiring: ExpiringPod,
   pods: readonly Replica[],
-  history: History,
+  { last, state }: History,
   now: number,
 ): Hold | undefined {
   const { pod: next, deadline } = expiring;
-  const { state } = history;
-  const isStale = isDead(deadline, now) && now - (history.last?.at ?? 0) >= PATIENCE_MS;
-  const last = isStale ? undefined : history.last;
+  if (state?.neverRunsTwice) return { kind: 'recreate' };
   // A workload that has been scaled down since the last deletion owes no replacement.
-  const isOwed =
-    last && now - last.at < ESTABLISHED_MS && last.desiredPods <= (state?.desiredPods ?? 0);
+  const isOwed = last && last.desiredPods <= (state?.desiredPods ?? 0);
   const unreplaced = isOwed && awaitLastDeletion(next, last, now);
   if (unreplaced) return unreplaced;
   // An earlier leader, or a rollout, may have deleted such a pod.
   if (!last && pods.some((pod) => isEnding(pod, now))) return { kind: 'in-progress' };
 
-  const awaited =
-    findAwaited(expiring, pods, { last, state }, now) ??
-    findMissingMember(expiring, pods, state, now);
-  if (awaited && isEnding(awaited, now)) return { kind: 'in-progress' };
-  // A short lease would end before the usual patience does.
-  if (awaited) return awaitPod(awaited, now, deadline.endsAt - deadline.lastCallAt);
-  const mayWait = isServing(expiring, now) && !isDead(deadline, now);
-  return mayWait && state?.lacksPods ? { kind: 'no-replacement' } : undefined;
-}
-
-/** Returns a pod that has to come up before the next one goes. */
-function findAwaited(
-  expiring: ExpiringPod,
-  pods: readonly Replica[],
-  { last, state }: History,
-  now: number,
-): Replica | undefined {
-  const { pod: next, deadline } = expiring;
-  const others = pods.filter((pod) => pod !== next && !pod.endsAt);
   const isSteady = steadyTest(state, now);
   const isEqual = (pod: Replica) => deadline.equalRevisions.includes(pod.revision);
   // A pod that fails says nothing about new pods if a later one works.
-  const since = others
+  const provenAt = pods
     .filter((pod) => isEqual(pod) && isSteady(pod))
-    .reduce(
-      (latest, { createdAt }) => Math.max(latest, createdAt),
-      Math.max(next.createdAt + 1, isDead(deadline, now) ? now - PATIENCE_MS : 0),
-    );
-  const isTrial = (pod: Replica) => isEqual(pod) && pod.createdAt >= since;
-  const isReplacement = (pod: Replica) => pod.uid === last?.replacedBy;
+    .reduce((latest, { createdAt }) => Math.max(latest, createdAt), next.createdAt);
+  const trials = pods.filter((pod) => pod.createdAt > provenAt && !pod.endsAt && !isSteady(pod));
+  const awaiting = (pod: Replica): Hold =>
+    isEnding(pod, now) ? { kind: 'in-progress' } : awaitPod(pod, now, deadline.patienceMs);
 
-  // The members of a cluster may become ready only together, so a pod that is down doesn't wait for readiness.
-  if (!isServing(expiring, now))
-    return others.find((pod) => isTrial(pod) && pod.hasNode && !pod.hasSecrets);
+  // A revocation may mean that Vault is broken, and a pod of any release can show that.
+  const withoutSecrets = trials.find(
+    (pod) => pod.hasNode && !pod.hasSecrets && (isEqual(pod) || deadline.isRevoked),
+  );
+  if (withoutSecrets) {
+    const hold = awaiting(withoutSecrets);
+    return hold.kind === 'not-ready' ? { ...hold, kind: 'no-secrets' } : hold;
+  }
+  // A pod that is down costs nothing, and the members of a cluster may become ready only together.
+  if (!isServing(expiring, now)) return undefined;
 
-  // On full nodes, an older pending pod may take the room of the deleted one, which is just as good.
-  const hasRecovered = last !== undefined && pods.filter(isSteady).length >= last.steadyPods;
-  return others.find((pod) => {
-    if (isSteady(pod)) return false;
-    if (isReplacement(pod) && !hasRecovered) return true;
-    if (pod.hasNode) return isTrial(pod);
-    // A pending pod may only need the room of the next one, unless it is itself the replacement of a deleted pod.
-    const mayBeReplacement = pod.revision === next.revision && pod.createdAt >= deadline.replaceAt;
-    return isTrial(pod) && mayBeReplacement && !(hasRecovered && last.wasReady);
-  });
+  // A pod beyond the replicas that has no node may only need the room of the next one.
+  const isComplete = pods.filter(isSteady).length >= (state?.desiredPods ?? 0);
+  const awaited =
+    trials.find((pod) => isEqual(pod) && (pod.hasNode || !isComplete)) ??
+    // A StatefulSet may need its quorum.
+    pods.find((pod) => next.owner.kind === 'StatefulSet' && pod !== next && !isSteady(pod));
+  if (awaited) return awaiting(awaited);
+  if (state?.isRefused) return { kind: 'pod-refused' };
+  const usable = pods.filter((pod) => !pod.endsAt && (pod.isReady || isEqual(pod)));
+  return state && lacksPods(next, usable, state) ? { kind: 'no-replacement' } : undefined;
+}
+
+/** A Deployment can give the place of a failed replacement to a failing release, and then only the count shows the loss. */
+function lacksPods({ daemon }: Replica, usable: readonly Replica[], state: WorkloadState): boolean {
+  return state.lacksPods || (!daemon && usable.length < state.desiredPods - state.maxUnavailable);
 }
 
 /**
- * A StatefulSet may need its quorum, and an ordered one recreates no pod until those before it are ready. A terminating
- * pod counts too, because it has no replacement until it is gone, which never happens on a lost node.
+ * Returns a reason to wait if the pod can still stay. A deletion can fail for a reason that nothing shows, such as a
+ * changed ConfigMap, so it comes as late as is safe. An app's last pod may work despite a revocation, so it stays too.
  */
-function findMissingMember(
-  expiring: ExpiringPod,
-  pods: readonly Replica[],
-  state: WorkloadState | undefined,
-  now: number,
-): Replica | undefined {
-  const { pod: next, deadline } = expiring;
-  if (next.owner.kind !== 'StatefulSet' || !isServing(expiring, now)) return undefined;
-  const isSteady = steadyTest(state, now);
-  const isNeeded = ({ name }: Replica) =>
-    !isDead(deadline, now) || (state?.isParallel === false && byName(name, next.name) < 0);
-  return pods.find((pod) => pod !== next && !isSteady(pod) && isNeeded(pod));
-}
-
-/** An app's only pod leaves a gap, and someone may still repair its rollout. So it stays for as long as is safe. */
-export function staysUntilLastCall(
+export function findTimeLeft(
   expiring: ExpiringPod,
   pods: readonly Replica[],
   now: number,
-): boolean {
+): Hold | undefined {
   const { pod: next, deadline } = expiring;
   const isSteady = steadyTest(undefined, now);
-  const isAlone = isServing(expiring, now) && !pods.some((pod) => pod !== next && isSteady(pod));
-  return isAlone && !deadline.isRevoked && now < deadline.lastCallAt;
+  const isLast = isServing(expiring, now) && !pods.some((pod) => pod !== next && isSteady(pod));
+  if (deadline.isRevoked)
+    return isLast && now < deadline.lastCallAt
+      ? { kind: 'last-pod', subject: next.name }
+      : undefined;
+  const at = isLast ? deadline.lastCallAt : deadline.replaceAt;
+  return now < at ? { kind: isLast ? 'last-call' : 'later', at } : undefined;
 }

@@ -5,13 +5,12 @@ import type { Term } from '../../shared/base/term.ts';
 import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
-import type { Replacement } from '../freshness/problems.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import { findObstacle } from './expiring.ts';
 import { Healing, type HealingDeps } from './healing.ts';
-import { isReplaceable } from './next-step.ts';
+import { type Hold, isReplaceable } from './next-step.ts';
 import type { Replica } from './replica.ts';
-import { describeReplacement, remedyFor } from './report.ts';
+import { remedyFor } from './report.ts';
 
 interface Workload {
   /** The pods that ask for secrets, by UID. */
@@ -44,15 +43,11 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     return remedyFor(pod, healing?.holdOf(pod), healing?.state?.canSurge);
   }
 
-  /** What becomes of a pod whose lease or certificate is running out, if no rollout replaces it. */
-  replacementOf(
-    uid: string,
-    deadline: Deadline,
-  ): Pick<Replacement, 'isExpected' | 'remedy'> | undefined {
+  /** Why a pod whose lease or certificate is running out is not deleted now. Undefined until healing has looked at it. */
+  holdOf(uid: string, deadline: Deadline): Hold | undefined {
     const pod = this.pods.get(uid);
     if (pod === undefined) return undefined;
-    const healing = this.#workloads.get(keyOf(pod))?.healing;
-    return describeReplacement(pod, findObstacle({ pod, deadline }) ?? healing?.holdOf(pod));
+    return findObstacle({ pod, deadline }) ?? this.#workloads.get(keyOf(pod))?.healing?.holdOf(pod);
   }
 
   protected see({ uid, replica: pod }: PodFacts & { replica?: Replica }): void {
@@ -81,7 +76,7 @@ export class Healer extends PodKeeper<Replica, Disposable> {
 
   #beginHealing(pod: Replica | undefined): void {
     const workload = pod && this.#workloads.get(keyOf(pod));
-    if (workload) workload.healing ??= new Healing(this.#deps, pod.owner, workload.pods);
+    if (workload) workload.healing ??= new Healing(this.#deps, workload.pods);
   }
 
   /** The workloads take turns, so the API server gets one request at a time. */
@@ -100,6 +95,6 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   }
 }
 
-function keyOf({ owner }: Replica): string {
-  return `${owner.namespace}/${owner.kind}/${owner.name}`;
+function keyOf({ workload }: Replica): string {
+  return `${workload.namespace}/${workload.kind}/${workload.name}`;
 }

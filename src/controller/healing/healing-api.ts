@@ -7,17 +7,13 @@ import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
 import { readNode } from '../../shared/kube/kubelet-versions.ts';
-import { checkRequirements } from '../../shared/kube/label-selector.ts';
-import type { Owner } from '../../shared/kube/owner.ts';
-import type {
-  DaemonSet,
-  Deployment,
-  Job,
-  List,
-  ObjectMeta,
-  PodDisruptionBudget,
-  StatefulSet,
-} from '../../shared/wire/kubernetes.ts';
+import { apiVersionOf, type Owner } from '../../shared/kube/owner.ts';
+import {
+  desiredPodsOf,
+  isExempt,
+  maxUnavailableOf,
+  type Workload,
+} from '../rollouts/workload-object.ts';
 import type { WorkloadState } from './next-step.ts';
 import { JOB, type Replica } from './replica.ts';
 
@@ -26,14 +22,6 @@ export type Kube = Pick<KubeClient, 'json'>;
 export interface PodName {
   readonly namespace: string;
   readonly name: string;
-}
-
-/** A PodDisruptionBudget that covers a pod. */
-export interface Budget {
-  readonly name: string;
-  /** Differs for each budget, and changes whenever its status does. */
-  readonly state: string;
-  readonly allowsDisruption: boolean;
 }
 
 /**
@@ -74,30 +62,6 @@ function requestDeletion(
   });
 }
 
-/** @throws KubeError; the signal's reason */
-export async function budgetsOf(
-  kube: Kube,
-  { owner, labels: pairs = [] }: Replica,
-  signal: AbortSignal,
-): Promise<Budget[]> {
-  const { items } = await kube.json<List<PodDisruptionBudget>>({
-    name: 'list PodDisruptionBudgets',
-    path: `/apis/policy/v1/namespaces/${owner.namespace}/poddisruptionbudgets`,
-    parse: parseTenantJson,
-    signal,
-  });
-  const labels = Object.fromEntries(pairs);
-  // A budget without a selector covers no pod, and one with an empty selector covers all.
-  const covers = ({ spec }: PodDisruptionBudget) =>
-    spec?.selector && checkRequirements(spec.selector, labels).every(({ isMet }) => isMet);
-  return (items ?? []).filter(covers).map(({ metadata = {}, status }) => ({
-    name: metadata.name ?? '',
-    state: `${metadata.uid} ${metadata.resourceVersion}`,
-    allowsDisruption:
-      status?.observedGeneration === metadata.generation && (status?.disruptionsAllowed ?? 0) > 0,
-  }));
-}
-
 /** A DaemonSet leaves its pod on a node that has got a NoSchedule taint, but would not create it there again. */
 export async function isOnTaintedNode(kube: Kube, { daemon }: Replica): Promise<boolean> {
   if (daemon === undefined) return false;
@@ -112,13 +76,6 @@ export async function isOnTaintedNode(kube: Kube, { daemon }: Replica): Promise<
   return taints.some((taint) => taint.effect === 'NoSchedule' && !isTolerated(taint));
 }
 
-/** Has the fields of all kinds. */
-interface Workload {
-  readonly metadata?: ObjectMeta;
-  readonly spec?: Partial<Deployment['spec'] & StatefulSet['spec'] & Job['spec']>;
-  readonly status?: Partial<Deployment['status'] & DaemonSet['status'] & Job['status']>;
-}
-
 /** @throws KubeError; the signal's reason */
 export async function readWorkload(
   kube: Kube,
@@ -126,27 +83,33 @@ export async function readWorkload(
   signal: AbortSignal,
 ): Promise<WorkloadState> {
   const { namespace, name } = owner;
-  const [group, kind] = owner.kind === JOB ? ['batch', 'Job'] : ['apps', owner.kind];
-  const {
-    metadata,
-    spec = {},
-    status = {},
-  } = await kube.json<Workload>({
+  const kind = owner.kind === JOB ? 'Job' : owner.kind;
+  const workload = await kube.json<Workload>({
     name: `get a ${kind}`,
-    path: `/apis/${group}/v1/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`,
+    path: `/apis/${apiVersionOf(kind)}/namespaces/${namespace}/${kind.toLowerCase()}s/${name}`,
     parse: parseTenantJson,
     signal,
   });
-  const desired = spec.replicas ?? status.desiredNumberScheduled ?? 0;
+  const { metadata, spec = {}, status = {} } = workload;
+  const desired = kind === 'Job' ? 0 : desiredPodsOf(workload);
   const retries = spec.backoffLimitPerIndex ?? spec.backoffLimit ?? Infinity;
   return {
     object: { namespace, kind, name, uid: metadata?.uid ?? '' },
     generation: metadata?.generation,
     desiredPods: desired,
     lacksPods: (status.replicas ?? status.currentNumberScheduled ?? 0) < desired,
+    maxUnavailable: maxUnavailableOf(kind, workload),
+    // A quota that is only full has room again once a pod is gone. One that is exceeded is found in the quota itself.
+    isRefused: (status.conditions ?? []).some(
+      (one) =>
+        one.type === 'ReplicaFailure' &&
+        one.status === 'True' &&
+        !one.message?.includes('exceeded quota: '),
+    ),
+    isExempt: isExempt(workload),
+    neverRunsTwice: kind === 'Deployment' && spec.strategy?.type === 'Recreate' && desired === 1,
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
     isLastAttempt: (status.failed ?? 0) >= retries,
-    isParallel: spec.podManagementPolicy === 'Parallel',
     canSurge:
       spec.strategy?.type === 'RollingUpdate' &&
       !spec.paused &&

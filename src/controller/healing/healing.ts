@@ -8,21 +8,15 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
+import { budgetsOf, findExceededQuota } from '../rollouts/disruption-limits.ts';
 import {
   type ExpiringPod,
   findExpiryHold,
-  isDead,
+  findTimeLeft,
+  isServing,
   nextToExpire,
-  staysUntilLastCall,
 } from './expiring.ts';
-import {
-  budgetsOf,
-  deletePod,
-  isGuarded,
-  isOnTaintedNode,
-  type Kube,
-  readWorkload,
-} from './healing-api.ts';
+import { deletePod, isGuarded, isOnTaintedNode, type Kube, readWorkload } from './healing-api.ts';
 import {
   type Deletion,
   ESTABLISHED_MS,
@@ -33,7 +27,6 @@ import {
   isReplaceable,
   isUp,
   nextToReplace,
-  steadyTest,
   type WorkloadState,
 } from './next-step.ts';
 import type { Replica } from './replica.ts';
@@ -57,6 +50,8 @@ type Candidate = ExpiringPod | { readonly pod: Replica; readonly deadline?: unde
 /** Each API server loads a policy by itself, so the one that gets the new pod may be later than the one that we ask. */
 const SETTLE_MS = 10_000;
 const RETRY_MS = 10_000;
+/** While a pod only waits for its time, this is how often the leader looks for anything else in its way. */
+const RECHECK_MS = 60_000;
 /** For what is likely to last, such as a node's taint. */
 const SLOW_RETRY_MS = 300_000;
 /** If something revokes each new lease at once, a pod is kept for this long after the first few deletions. */
@@ -68,7 +63,6 @@ export class Healing implements History {
   last: Deletion | undefined;
   state?: WorkloadState;
   readonly #deps: HealingDeps;
-  readonly #owner: Owner;
   readonly #pods: ReadonlyMap<string, Replica>;
   /** Why each queue of pods waits, and until when it causes no request (ms, monotonic). See `queueOf`. */
   #holds = new Map<string, { readonly hold: Hold; readonly retryAt: number }>();
@@ -82,9 +76,8 @@ export class Healing implements History {
   /** A replacement lacked our init container. */
   #isMissedAgain = false;
 
-  constructor(deps: HealingDeps, owner: Owner, pods: ReadonlyMap<string, Replica>) {
+  constructor(deps: HealingDeps, pods: ReadonlyMap<string, Replica>) {
     this.#deps = deps;
-    this.#owner = owner;
     this.#pods = pods;
   }
 
@@ -126,7 +119,10 @@ export class Healing implements History {
     for (const next of await this.#candidates(signal)) {
       const queue = queueOf(next.pod);
       const earlier = this.#holds.get(queue);
-      const hasEnded = earlier?.hold.kind === 'last-call' && !this.#lastCallOf(next);
+      const hasEnded =
+        earlier &&
+        isAboutTime(earlier.hold) &&
+        this.#findTimeLeft(next)?.kind !== earlier.hold.kind;
       if (earlier && !hasEnded && clock.now() < earlier.retryAt) {
         holds.set(queue, earlier);
         continue;
@@ -174,7 +170,7 @@ export class Healing implements History {
     if (!last || last.replacedBy || this.#overdue === last || !isOverdue(last, clock.wallClock()))
       return;
     this.#overdue = last;
-    const state = await readWorkload(kube, this.#owner, signal).catch(asKubeError);
+    const state = await readWorkload(kube, last.workload, signal).catch(asKubeError);
     if (!isKubeError(state) && state.lacksPods) reportNoReplacement(this.#deps, state.object);
   }
 
@@ -183,7 +179,7 @@ export class Healing implements History {
     try {
       // The usual wait for a replacement costs no request.
       if (this.#findHold(next)?.kind !== 'in-progress')
-        this.state = await readWorkload(this.#deps.kube, this.#owner, signal);
+        this.state = await readWorkload(this.#deps.kube, workloadOf(next), signal);
       return this.#findHold(next) ?? (await this.#replace(next, term, signal).catch(ignoreChange));
     } catch (error) {
       return { kind: 'refused', error: asKubeError(error).detail };
@@ -204,17 +200,20 @@ export class Healing implements History {
       return undefined;
     }
 
-    // A budget would keep a pod with a dead secret indefinitely, although that pod will soon stop working anyway.
-    const isWorking =
-      isUp(pod, clock.wallClock()) && !(deadline && isDead(deadline, clock.wallClock()));
-    const budgets = isWorking ? await budgetsOf(kube, pod, signal) : [];
-    const spent = budgets.find((one) => !one.allowsDisruption || spentBudgets.has(one.state));
-    if (spent) return { kind: 'budget', budget: spent.name };
+    const now = clock.wallClock();
+    const serves = next.deadline ? isServing(next, now) : isUp(pod, now);
+    const quota = serves && deadline && (await findExceededQuota(kube, namespace, signal));
+    if (quota) return { kind: 'over-quota', subject: quota };
+    // A budget that allows no disruption would make the outage of an expired secret permanent.
+    const isProtected = serves && now < (deadline?.endsAt ?? Infinity);
+    const budgets = isProtected ? await budgetsOf(kube, namespace, pod.labels ?? [], signal) : [];
+    const spent = budgets.find((one) => one.disruptionsAllowed < 1 || spentBudgets.has(one.state));
+    if (spent) return { kind: 'budget', subject: spent.name };
     if (!(await isGuarded(kube, { namespace, name: pod.name }, signal)))
       return { kind: 'unguarded' };
     // This comes last, so that any other reason is reported while there is time to act.
-    const lastCall = this.#lastCallOf(next);
-    if (lastCall) return lastCall;
+    const timeLeft = this.#findTimeLeft(next);
+    if (timeLeft) return timeLeft;
 
     // The pods can change while the API server answers.
     const isStillDue =
@@ -228,6 +227,7 @@ export class Healing implements History {
   /** Returns a reason to wait that takes no request to find. */
   #findHold(next: Candidate): Hold | undefined {
     const { clock, hasVault } = this.#deps;
+    if (this.state?.isExempt) return { kind: 'exempt' };
     if (this.#isMissedAgain) return { kind: 'missed-again' };
     if (this.#isEarly(next) && this.#earlyDeletions.allowsAt(clock.now()) > clock.now())
       return { kind: 'too-often' };
@@ -238,10 +238,8 @@ export class Healing implements History {
     return hold ?? (hasVault() ? undefined : { kind: 'no-vault' });
   }
 
-  #lastCallOf(next: Candidate): Hold | undefined {
-    if (next.deadline && staysUntilLastCall(next, this.#all(), this.#deps.clock.wallClock()))
-      return { kind: 'last-call', at: next.deadline.lastCallAt };
-    return undefined;
+  #findTimeLeft(next: Candidate): Hold | undefined {
+    return next.deadline && findTimeLeft(next, this.#all(), this.#deps.clock.wallClock());
   }
 
   #isEarly({ pod, deadline }: Candidate): boolean {
@@ -255,14 +253,12 @@ export class Healing implements History {
     const { kube, clock, onReplace } = this.#deps;
     const { pod, deadline } = next;
     const { last: before, state } = this;
-    const at = clock.wallClock();
-    const isSteady = steadyTest(state, at);
     // This comes first, because the watch can report the replacement before the answer arrives, or the answer can be lost.
     this.last = {
       uid: pod.uid,
-      at,
+      workload: workloadOf(next),
+      at: clock.wallClock(),
       wasReady: pod.isReady,
-      steadyPods: this.#all().filter((one) => (one === pod ? one.isReady : isSteady(one))).length,
       desiredPods: state?.desiredPods ?? 0,
     };
     try {
@@ -286,9 +282,18 @@ function queueOf({ missed, revision }: Replica): string {
   return missed ? 'missed' : `revision ${revision}`;
 }
 
-function retryDelay({ kind }: Hold): number {
-  if (kind === 'in-progress') return 0;
-  return kind === 'last-call' ? SLOW_RETRY_MS : RETRY_MS;
+/** An expiring pod of an Argo Rollout is judged by that Rollout. A missed one needs no right to it, and goes by its ReplicaSet. */
+function workloadOf({ pod, deadline }: Candidate): Owner {
+  return deadline ? pod.workload : pod.owner;
+}
+
+function isAboutTime({ kind }: Hold): boolean {
+  return kind === 'later' || kind === 'last-call' || kind === 'last-pod';
+}
+
+function retryDelay(hold: Hold): number {
+  if (hold.kind === 'in-progress') return 0;
+  return isAboutTime(hold) ? RECHECK_MS : RETRY_MS;
 }
 
 /** A pod that has changed or is gone needs no report, because the watch brings its new state. */

@@ -1,5 +1,6 @@
 /** The pace of healing, and which missed pod may be deleted next. Both follow from what the cluster shows, so a new leader decides the same. */
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import type { Miss, Replica } from './replica.ts';
 
@@ -13,23 +14,29 @@ export interface WorkloadState {
   readonly desiredPods: number;
   /** It has fewer pods than it wants, as when a quota refuses new ones. */
   readonly lacksPods: boolean;
+  /** How many ready pods its rollouts stop before a new one is ready. */
+  readonly maxUnavailable: number;
+  /** The API server refuses its new pods, as Pod Security can. */
+  readonly isRefused: boolean;
+  /** It has the annotation `vault-keep-pods`. */
+  readonly isExempt: boolean;
+  /** It is a Deployment of one with the strategy Recreate, whose ReplicaSet would replace a deleted pod at once. */
+  readonly neverRunsTwice: boolean;
   readonly minReadyMs: number;
   /** It is a Job that would fail with the next deleted pod. */
   readonly isLastAttempt: boolean;
   /** A restart of the workload starts a new pod before it stops an old one. */
   readonly canSurge: boolean;
-  /** It is a StatefulSet that creates a pod without waiting for those before it. */
-  readonly isParallel: boolean;
 }
 
 /** The last pod that this controller has deleted in a workload. */
 export interface Deletion {
   readonly uid: string;
+  readonly workload: Owner;
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly wasReady: boolean;
-  /** How many pods the workload had in service before the deletion, and how many it wanted. */
-  readonly steadyPods: number;
+  /** How many pods the workload wanted. */
   readonly desiredPods: number;
   goneAt?: number;
   /** The UID of the first pod that has appeared since. */
@@ -47,13 +54,15 @@ export type Hold =
   | { readonly kind: 'in-progress' }
   /** The workload has changed, and the leader has yet to see what a replacement would get now. */
   | { readonly kind: 'changed' }
-  | { readonly kind: 'not-ready'; readonly pod: string }
+  /** `subject` names the pod, the PodDisruptionBudget or the ResourceQuota. */
+  | { readonly kind: 'not-ready' | 'no-secrets' | 'last-pod'; readonly subject: string }
+  | { readonly kind: 'budget' | 'over-quota'; readonly subject: string }
+  | { readonly kind: 'exempt' | 'recreate' | 'pod-refused' }
   | { readonly kind: 'no-replacement' | 'missed-again' | 'last-replica' | 'last-attempt' }
   | { readonly kind: 'no-vault' | 'no-policy' | 'unguarded' | 'too-often' }
   | { readonly kind: 'not-recreated' | 'job-started' | 'tainted-node' }
   | { readonly kind: NonNullable<Deadline['obstacle']> }
-  | { readonly kind: 'last-call'; readonly at: number }
-  | { readonly kind: 'budget'; readonly budget: string }
+  | { readonly kind: 'later' | 'last-call'; readonly at: number }
   | { readonly kind: 'refused'; readonly error: string };
 
 /** An app that has run for this long without its secrets may well work without them. */
@@ -61,7 +70,7 @@ export const ESTABLISHED_MS = 3_600_000;
 /** An app without a readiness probe is ready until it crashes, so being ready for a moment proves nothing. */
 const STEADY_MS = 10_000;
 /** A wait for a pod is reported after this long. */
-export const PATIENCE_MS = 300_000;
+const PATIENCE_MS = 300_000;
 /** A workload creates a pod within seconds after the old one is gone. */
 const RECREATED_WITHIN_MS = 30_000;
 /** A pod on a lost node never ends, and its StatefulSet or DaemonSet doesn't replace it. */
@@ -141,7 +150,7 @@ export function awaitPod(
   patienceMs = PATIENCE_MS,
 ): Hold {
   const isLate = !(isReady && !endsAt) && now - createdAt >= patienceMs;
-  return isLate ? { kind: 'not-ready', pod: name } : { kind: 'in-progress' };
+  return isLate ? { kind: 'not-ready', subject: name } : { kind: 'in-progress' };
 }
 
 /** Whether the deleted pod should have a replacement by now. */

@@ -3,13 +3,14 @@ import { bounded } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { allStatuses } from '../../shared/kube/containers.ts';
 import { successfulStart } from '../../shared/kube/init-facts.ts';
-import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf } from '../../shared/kube/owner.ts';
+import { MAX_OWNER_NAME_LENGTH, type Owner, ownerOf, workloadOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus, Toleration } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
 import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
+import type { Labels } from '../rollouts/disruption-limits.ts';
 import { asksForRollouts, revisionOf } from '../rollouts/rollout-pod.ts';
 
 /** A pod of a workload. Times are in milliseconds since the Unix epoch. */
@@ -17,6 +18,8 @@ export interface Replica {
   readonly uid: string;
   readonly name: string;
   readonly owner: Owner;
+  /** The same as `owner`, except that it is the Argo Rollout of a ReplicaSet that has one. */
+  readonly workload: Owner;
   /** Its owner creates a new pod in its place. */
   readonly isRecreated: boolean;
   readonly revision: string;
@@ -32,7 +35,7 @@ export interface Replica {
   /** This is set if the pod lacks our init container. */
   readonly missed?: Miss;
   /** Disruption budgets select pods by these. Like `daemon`, they are stored only for a pod that may ever be deleted. */
-  readonly labels?: readonly (readonly [string, string])[];
+  readonly labels?: Labels;
   /** A DaemonSet's pod comes back only if it tolerates its node's taints. */
   readonly daemon?: { readonly node: string; readonly tolerations: readonly Toleration[] };
 }
@@ -67,6 +70,10 @@ export function decodeReplica(
     uid,
     name,
     owner,
+    workload:
+      owner.kind === 'ReplicaSet'
+        ? bounded(workloadOf(facts, metadata), MAX_OWNER_NAME_LENGTH)
+        : owner,
     isRecreated: RECREATING_KINDS.includes(owner.kind) && WORKLOAD_NAME.test(owner.name),
     revision: revisionOf(metadata),
     resourceVersion: metadata.resourceVersion ?? '',

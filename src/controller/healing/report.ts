@@ -8,8 +8,10 @@ import {
   type PodNotice,
 } from '../../shared/kube/events/events-api.ts';
 import { isRbacRefusal } from '../../shared/kube/guard.ts';
-import type { Replacement } from '../freshness/problems.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { OWN_TOKEN_PATH } from '../../shared/wire/versions.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
+import { PLAIN_PATH } from '../rollouts/report/vault-commands.ts';
 import type { Hold } from './next-step.ts';
 import type { Replica } from './replica.ts';
 
@@ -35,7 +37,7 @@ function describeCause(deadline: Pick<Deadline, 'isRevoked' | 'endsAt'> | undefi
   if (deadline === undefined)
     return 'it was created before the admission policy took effect, and so had no secrets';
   const end = deadline.isRevoked
-    ? 'its lease has ended'
+    ? 'its lease was revoked'
     : `its lease or certificate was valid only until ${formatTime(deadline.endsAt)}`;
   return `${end}, and no rollout was replacing it`;
 }
@@ -68,38 +70,79 @@ export function remedyFor(
 ): Remedy | undefined {
   const exempt = pod.missed?.exempt;
   if (pod.missed === undefined || exempt === 'not-helped') return undefined;
-  return explainHold(pod, exempt ? { kind: exempt } : hold, canSurge);
+  const when = canSurge ? '' : 'choose a time when this replica can be down, and ';
+  const byHand = advise`${when}run: ${replaceCommand(pod, canSurge)}`;
+  return explainHold(pod, exempt ? { kind: exempt } : hold, byHand);
 }
 
-/** Completes the warning about a pod whose secret is running out. A restart is never advised, since rollouts don't work. */
-export function describeReplacement(
-  pod: Replica,
-  hold: Hold | undefined,
-): Pick<Replacement, 'isExpected' | 'remedy'> {
-  const isExpected = !hold || ['in-progress', 'changed', 'last-call'].includes(hold.kind);
-  return { isExpected, remedy: explainHold(pod, hold, false) };
+/** With each of these, a deleted pod might not come back. */
+const SIGNS_OF_FAILURE: readonly Hold['kind'][] = [
+  'no-policy',
+  'no-replacement',
+  'no-secrets',
+  'no-vault',
+  'not-ready',
+  'over-quota',
+  'pod-refused',
+];
+
+/** Completes the warning about a pod whose secret is running out. */
+export function remedyForExpiring(
+  { pod, revokedPaths }: Pick<Deadline, 'pod' | 'revokedPaths'>,
+  hold: Hold,
+): Remedy {
+  // A restart is no way out if rollouts don't work, except that it is the only way to honor Recreate.
+  const restarts = hold.kind === 'recreate';
+  const command = replaceCommand(pod, restarts);
+  const byHand =
+    revokedPaths.length === 0
+      ? advise`choose a time when this replica can be down, and run: ${command}`
+      : advise`${checkVault(revokedPaths)}, and only then run: ${command}`;
+  const keep = SIGNS_OF_FAILURE.includes(hold.kind) ? 'keep the pod until new pods start; ' : '';
+  return advise`${keep}${explainHold(pod, hold, byHand)}`;
 }
 
-function explainHold({ name, owner }: Replica, hold: Hold | undefined, canSurge: boolean): Remedy {
+function checkVault(paths: readonly string[]): Remedy {
+  const path = paths.find((one) => one !== OWN_TOKEN_PATH && PLAIN_PATH.test(one));
+  const read = path && runnable(`vault read -field=lease_duration ${path}`);
+  return advise`check that Vault can issue a new lease${read ? advise` (${read})` : ''}`;
+}
+
+type NamedPod = Pick<Replica, 'name' | 'owner'>;
+
+function replaceCommand({ name, owner }: NamedPod, restarts: boolean): Remedy {
+  const words = restarts ? `rollout restart deployment/${owner.name}` : `delete pod ${name}`;
+  return runnable(`kubectl -n ${owner.namespace} ${words}`);
+}
+
+/** Only a reason that says nothing against the replacement ends with `byHand`, the way to replace the pod oneself. */
+function explainHold({ owner }: NamedPod, hold: Hold | undefined, byHand: Remedy): Remedy {
   const kubectl = (words: string) => runnable(`kubectl -n ${owner.namespace} ${words}`);
-  const deletion = kubectl(`delete pod ${name}`);
-  const byHand = canSurge
-    ? advise`run: ${kubectl(`rollout restart deployment/${owner.name}`)}`
-    : advise`choose a time when this replica can be down, and run: ${deletion}`;
   const holdsBack = (why: string) =>
     advise`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
+  const waitsUntil = (when: Remedy) => advise`the controllers will replace it once ${when}`;
 
   switch (hold?.kind) {
     case 'not-recreated':
-      return advise`the controllers replace only the pods of Kubernetes' own workloads, so delete this one with ${deletion} and have it created again`;
+      return "the controllers replace only the pods of Kubernetes' own workloads, because nothing may recreate this one; replace it in the way that you or its operator created it";
     case 'job-started':
-      return advise`the controllers don't interrupt a Job, so let it end; to stop it, which counts as a failed attempt, run: ${deletion}`;
+      return "the controllers don't interrupt a Job, because its work would be lost; let it end, or run the Job again";
     case 'tainted-node':
       return 'the controllers will replace it once its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node';
     case 'too-short':
-      return advise`the controllers won't replace it, because its secret lasts less than a minute; raise the secret's TTL, and run: ${deletion}`;
+      return advise`the controllers won't replace it, because its secret lasts less than a minute; raise the secret's TTL, ${byHand}`;
+    case 'same-end':
+      return advise`the controllers won't replace it, because a newer pod's secret ends at the same time, as when the CA expires; renew the CA, ${byHand}`;
+    case 'exempt':
+      return advise`the controllers won't replace it, because its workload has the annotation ${ANNOTATION.keepPods}; to let them, remove that annotation`;
+    case 'recreate':
+      return advise`the controllers won't delete it, because its replacement would start while it still runs, despite the strategy Recreate; resume the Deployment if it is paused, ${byHand}`;
+    case 'last-pod':
+      return advise`the controllers keep it, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`;
+    case 'later':
+      return `the controllers will replace it at about ${formatTime(hold.at)}; to avoid that, repair the rollout, as the workload's Events advise`;
     case 'other-release':
-      return advise`the controllers won't replace it, because it might come back with another release; roll the ${owner.kind} back to this pod's release or, to accept the new one, run: ${deletion}`;
+      return `the controllers won't replace it, because it might come back with another release; keep the pod, and either finish the update of the ${owner.kind}, or roll that back to this pod's release`;
     case 'bad-version':
       return "the controllers won't replace it, because the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise";
     case 'last-call':
@@ -107,17 +150,35 @@ function explainHold({ name, owner }: Replica, hold: Hold | undefined, canSurge:
     case 'too-often':
       return "the controllers will replace it once it is 10 minutes old, because the leases of new pods keep ending early; find the cause in Vault's audit log";
     case 'no-policy':
-      return advise`the controllers will replace it once the admission policy is in effect again (an upgrade of the chart restores it)`;
+      return waitsUntil(
+        'the admission policy is in effect again (an upgrade of the chart restores it)',
+      );
     case undefined:
     case 'changed':
     case 'in-progress':
       return "wait for the controllers to replace it; if they can't, this warning will say why";
     case 'not-ready':
-      return advise`the controllers will replace it once the pod ${hold.pod} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${hold.pod}`)}`;
+      return waitsUntil(
+        advise`the pod ${hold.subject} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${hold.subject}`)}`,
+      );
+    case 'no-secrets':
+      return waitsUntil(
+        advise`the new pod ${hold.subject} has got its secrets; to see why it can't, run: ${kubectl(`describe pod ${hold.subject}`)}`,
+      );
+    case 'pod-refused':
+      return waitsUntil(
+        advise`the API server admits the workload's new pods; ${findRefusal(owner.namespace)}`,
+      );
+    case 'over-quota':
+      return waitsUntil(
+        `the namespace is within its ResourceQuota ${hold.subject}; raise the quota, or use less of it`,
+      );
     case 'no-replacement':
-      return advise`the controllers will replace it once the workload has all its replicas; ${findRefusal(owner.namespace)}`;
+      return waitsUntil(advise`the workload has all its replicas; ${findRefusal(owner.namespace)}`);
     case 'no-vault':
-      return advise`the controllers will replace it once they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`;
+      return waitsUntil(
+        advise`they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
+      );
     case 'missed-again':
       return advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`;
     case 'last-replica':
@@ -125,7 +186,7 @@ function explainHold({ name, owner }: Replica, hold: Hold | undefined, canSurge:
     case 'last-attempt':
       return advise`the controllers won't replace it, because the Job has no attempt left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`;
     case 'budget':
-      return holdsBack(`the PodDisruptionBudget ${hold.budget} allows no disruption now`);
+      return holdsBack(`the PodDisruptionBudget ${hold.subject} allows no disruption now`);
     case 'unguarded':
       return holdsBack(
         'the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)',

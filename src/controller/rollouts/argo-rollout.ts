@@ -3,7 +3,16 @@ import type { ObjectMeta } from '../../shared/wire/kubernetes.ts';
 
 export interface ArgoRollout {
   readonly metadata?: ObjectMeta;
-  readonly spec?: { readonly workloadRef?: object };
+  readonly spec?: {
+    readonly workloadRef?: object;
+    readonly strategy?: {
+      readonly canary?: {
+        readonly maxUnavailable?: string | number;
+        readonly maxSurge?: string | number;
+        readonly trafficRouting?: object;
+      };
+    };
+  };
   readonly status?: {
     /** A string in a Rollout, and a number in the built-in kinds. */
     readonly observedGeneration?: string | number;
@@ -11,7 +20,7 @@ export interface ArgoRollout {
     readonly stableRS?: string;
     readonly abort?: boolean;
     readonly phase?: string;
-    readonly conditions?: readonly { readonly type?: string }[];
+    readonly conditions?: readonly Partial<Record<'type' | 'status' | 'message', string>>[];
   };
 }
 

@@ -12,6 +12,7 @@ import { pace } from './decide/pacing.ts';
 import { roundRobin } from './decide/round-robin.ts';
 import type { Unversioned } from './decide/unversioned.ts';
 import type { Progress, WorkloadStatus } from './decide/workload-status.ts';
+import { readLimits } from './disruption-limits.ts';
 import type { GrantSettings } from './granted-paths.ts';
 import { RealSecrets, type Writer } from './real-secrets.ts';
 import { Recorder, type RecorderDeps } from './recorder.ts';
@@ -19,9 +20,9 @@ import { EventReporter } from './report/event-reporter.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { TrackedWorkloads } from './tracked-workloads.ts';
-import { hasUnlistedLease, polledPathsOf } from './vault-view.ts';
-import { type PollerDeps, VersionPoller } from './version-poller.ts';
-import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
+import { findRevokedPaths, marksByPath, polledPathsOf } from './vault-view.ts';
+import { type LookUp, type PollerDeps, VersionPoller } from './version-poller.ts';
+import { type Change, formatVersionsAnnotation, isRotation } from './versions-annotation.ts';
 import {
   claimAnnotations,
   getWorkload,
@@ -58,8 +59,8 @@ const RETRY_MS = 5_000;
  * outdated, it starts a rollout by patching the annotation `vault-versions` in the workload's pod template.
  */
 export class Reconciler implements Disposable {
-  /** By the pods' UIDs. */
-  deadlines: ReadonlyMap<string, Deadline> = new Map();
+  /** By the pods' UIDs. Undefined until the first tick has ended. */
+  deadlines: ReadonlyMap<string, Deadline> | undefined;
   readonly #deps: ReconcilerDeps;
   readonly #pods: ReadonlyMap<string, RolloutPod>;
   readonly #term: Term;
@@ -72,6 +73,9 @@ export class Reconciler implements Disposable {
   readonly #workloads = new TrackedWorkloads((dropped) => this.#events.forget(dropped));
   /** The UIDs of the pods whose annotation `vault-refresh-at` has changed since the last tick. */
   readonly #requestingPods = new Set<string>();
+  readonly #lookUp: LookUp = (path) => this.#poller.lastResult(path);
+  /** Each workload has been checked once in this term. */
+  #hasCheckedAll = false;
   #havePodsChanged = true;
   #haveSecretsChanged = false;
 
@@ -85,10 +89,8 @@ export class Reconciler implements Disposable {
     this.#realSecrets = new RealSecrets(deps);
     this.#unversioned = {
       minLifetimeMs: deps.settings.rollouts.minLifetimeMs,
-      isRevoked: (pod) =>
-        pod.leaseLifetimeMs !== undefined &&
-        (deps.isTokenGone(pod.uid) ||
-          hasUnlistedLease(pod, (path) => this.#poller.lastResult(path))),
+      revokedPaths: (pod) =>
+        findRevokedPaths(pod, deps.isTokenGone(pod.uid), this.#lookUp, deps.clock.wallClock()),
       lastChange: (secret) => this.#realSecrets.lastChange(secret),
       whyUnfollowed: (pod) => this.#realSecrets.whyUnfollowed(pod),
     };
@@ -113,6 +115,11 @@ export class Reconciler implements Disposable {
 
   workloads(): TrackedWorkload[] {
     return this.#workloads.all().filter((workload) => workload.isReportable());
+  }
+
+  /** Until this is true, a workload that has a problem may not show it yet. */
+  hasCheckedAll(): boolean {
+    return this.#hasCheckedAll;
   }
 
   [Symbol.dispose](): void {
@@ -147,6 +154,7 @@ export class Reconciler implements Disposable {
         for (const workload of workloads)
           workload.updateDeadlines(this.#unversioned, clock.wallClock());
         this.deadlines = new Map(workloads.flatMap(({ deadlines }) => [...deadlines]));
+        this.#hasCheckedAll ||= this.#workloads.all().every((one) => one.isChecked());
 
         // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
         const now = clock.now();
@@ -174,7 +182,7 @@ export class Reconciler implements Disposable {
     this.#havePodsChanged = false;
     const { settings, clock } = this.#deps;
     this.#workloads.setPods(this.#pods.values(), settings, clock.wallClock());
-    this.#poller.setPaths(this.#workloads.pathsByNamespace());
+    this.#poller.setPaths(this.#workloads.pathsByNamespace(), marksByPath(this.#pods.values()));
     this.#realSecrets.setPods(this.#pods.values());
   }
 
@@ -205,7 +213,12 @@ export class Reconciler implements Disposable {
   async #fetch(workload: TrackedWorkload, signal: AbortSignal): Promise<boolean> {
     workload.fetchedAt = this.#deps.clock.now();
     try {
-      const facts = await getWorkload(this.#deps.kube, workload.owner, signal);
+      const { kube } = this.#deps;
+      const facts = await getWorkload(kube, workload.owner, signal);
+      const stopsPods = facts.maxUnavailable > 0 && workload.status.changes.some(isRotation);
+      workload.limits = stopsPods
+        ? await readLimits(kube, workload.owner.namespace, facts.podLabels, signal)
+        : undefined;
       workload.setFacts(facts, this.#deps.clock.wallClock());
       await this.#claimAnnotations(workload, signal);
       return true;
@@ -248,7 +261,7 @@ export class Reconciler implements Disposable {
   }
 
   #evaluate(workload: TrackedWorkload): WorkloadStatus {
-    const lookUp = (path: string) => this.#poller.lastResult(path);
+    const lookUp = this.#lookUp;
     const now = this.#deps.clock.wallClock();
     const previous = workload.revisions.at(-1);
     if (workload.updateRevisions(lookUp, this.#unversioned, now))

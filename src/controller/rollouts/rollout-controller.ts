@@ -26,9 +26,14 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     return this.work?.workloads();
   }
 
-  /** The pods whose lease or certificate is due for rotation, by UID. Only the leader has any. */
-  deadlines(): ReadonlyMap<string, Deadline> {
-    return this.work?.deadlines ?? new Map();
+  /** Until this is true, a workload that has a problem may not show it yet. */
+  hasCheckedAll(): boolean {
+    return this.work?.hasCheckedAll() ?? false;
+  }
+
+  /** The pods whose lease or certificate is due for rotation, by UID. Undefined on a standby, and at the start of a term. */
+  deadlines(): ReadonlyMap<string, Deadline> | undefined {
+    return this.work?.deadlines;
   }
 
   /** Takes what a writer has said about its real Secrets. */

@@ -71,7 +71,9 @@ export interface RolloutPod extends LeaseHolder {
   readonly hasOnlyRealSecrets: boolean;
   /** From `initFinishedAt` until its first lease ends, by itself or with the token. Undefined without leases. */
   readonly leaseLifetimeMs: number | undefined;
-  /** The same until its first lease or certificate ends. */
+  /** The controllers renew its token, and so notice if that is revoked. */
+  readonly isKeptAlive: boolean;
+  /** Like `leaseLifetimeMs`, until its first lease or certificate ends. */
   readonly lifetimeMs: number | undefined;
   /** When the init container exited successfully. Undefined until then. */
   readonly initFinishedAt: number | undefined;
@@ -158,6 +160,7 @@ export function decodeRolloutPod(
     ),
     realSecrets: realSecretsOf(facts, spec),
     hasOnlyRealSecrets,
+    isKeptAlive,
     leaseLifetimeMs: leaseSeconds && leaseSeconds * 1_000,
     lifetimeMs: lifetimeSeconds < MAX_LEASE_SECONDS ? lifetimeSeconds * 1_000 : undefined,
     // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
@@ -184,16 +187,32 @@ export function rotationTime(start: number, lifetimeMs: number): number {
   return start + Math.round((lifetimeMs * 2) / 3);
 }
 
-/** When the pod's first lease or certificate is due for rotation, and when it ends. Undefined if the pod has none. */
+/** The life of a pod's first lease or certificate. Times are in milliseconds since the Unix epoch. */
+export interface Life {
+  readonly startedAt: number;
+  readonly rotateAt: number;
+  /** From this time on, a pod that has not been replaced gets a warning. */
+  readonly warnAt: number;
+  /** From this time on, even an app's last pod may be stopped, because it is about to fail anyway. */
+  readonly lastCallAt: number;
+  readonly endsAt: number;
+  readonly lifetimeMs: number;
+}
+
+/** This leaves time for a change of leader, and for a few failed requests. */
+const LAST_CALL_MS = 300_000;
+
+/** Returns undefined if the pod has no lease or certificate. */
 export function lifeOf({
   initFinishedAt: start,
   lifetimeMs,
-}: Pick<RolloutPod, 'initFinishedAt' | 'lifetimeMs'>):
-  | Readonly<Record<'rotateAt' | 'endsAt' | 'lifetimeMs', number>>
-  | undefined {
+}: Pick<RolloutPod, 'initFinishedAt' | 'lifetimeMs'>): Life | undefined {
   if (start === undefined || lifetimeMs === undefined) return undefined;
   return {
+    startedAt: start,
     rotateAt: rotationTime(start, lifetimeMs),
+    warnAt: start + (lifetimeMs * 5) / 6,
+    lastCallAt: start + lifetimeMs - Math.min(lifetimeMs / 6, LAST_CALL_MS),
     endsAt: start + lifetimeMs,
     lifetimeMs,
   };

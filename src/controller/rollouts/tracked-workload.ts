@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
-import { type Deadline, findDeadlines, needsRotation } from './decide/deadlines.ts';
+import { type Deadline, findDeadlines, firstToExpire, needsRotation } from './decide/deadlines.ts';
 import { type Backoff, hasFailedWith, type ObservedWorkload } from './decide/evaluate.ts';
 import { pinVersions } from './decide/pins.ts';
 import {
@@ -13,8 +13,9 @@ import {
 } from './decide/revisions.ts';
 import type { Unversioned } from './decide/unversioned.ts';
 import type { Blocker, RecordProblem, WorkloadStatus } from './decide/workload-status.ts';
+import type { DisruptionLimits } from './disruption-limits.ts';
 import type { GrantedVersion } from './granted-paths.ts';
-import type { RolloutPod } from './rollout-pod.ts';
+import type { Life, RolloutPod } from './rollout-pod.ts';
 import { viewOfVault } from './vault-view.ts';
 import type { LookUp } from './version-poller.ts';
 import { type Change, versionsIn } from './versions-annotation.ts';
@@ -70,6 +71,7 @@ export class TrackedWorkload implements ObservedWorkload {
   /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
+  limits: DisruptionLimits | undefined;
   status = INITIAL_STATUS;
   /** When `status.progress.state` last changed, in milliseconds since the Unix epoch. */
   lastTransitionAt: number;
@@ -79,6 +81,8 @@ export class TrackedWorkload implements ObservedWorkload {
   isDirty = false;
   /** By the pods' UIDs. */
   deadlines: ReadonlyMap<string, Deadline> = new Map();
+  /** The secret that came due first. It is remembered after its pod has gone, to see whether the next one lasts longer. */
+  firstLife: Life | undefined;
   /** Until this time, a new pod may be one that healing has caused, in milliseconds since the Unix epoch. */
   #rotatingUntil = 0;
   #lastPatch: LastPatch | undefined;
@@ -134,6 +138,12 @@ export class TrackedWorkload implements ObservedWorkload {
     this.#missing = { since: this.#missing?.since ?? now, until: now };
   }
 
+  /** Whether the leader has heard about the workload from both the API server and Vault. */
+  isChecked(): boolean {
+    const isFetched = this.facts !== undefined || this.blocker !== undefined;
+    return isFetched && ![...this.status.vault.values()].includes(undefined);
+  }
+
   /** Whether the workload gets Warning Events, and appears in the status and the metrics. */
   isReportable(): boolean {
     const missing = this.#missing;
@@ -168,6 +178,7 @@ export class TrackedWorkload implements ObservedWorkload {
 
   updateDeadlines(known: Unversioned, now: number): void {
     const isKnown = this.fetchedAt !== undefined || !isSupportedKind(this.owner);
+    this.firstLife = firstToExpire(this, now);
     this.deadlines = findDeadlines(this, isKnown, known, now);
   }
 

@@ -1,8 +1,8 @@
 /** What Vault has of one workload's secrets. A tenant can edit its record, so a path from there is looked up only here. */
-import type { GrantedVersion } from './granted-paths.ts';
+import type { GrantedLease, GrantedVersion } from './granted-paths.ts';
 import type { KvMetadata } from './kv-metadata.ts';
 import type { RolloutPod } from './rollout-pod.ts';
-import type { LookUp } from './version-poller.ts';
+import type { LookUp, Mark } from './version-poller.ts';
 
 /** By the path that the pods report. A secret is undefined until it is polled, and missing if it can't be. */
 export type VaultView = ReadonlyMap<string, KvMetadata | undefined>;
@@ -25,22 +25,38 @@ export function polledPathsOf(workload: SecretUser): string[] {
   ];
 }
 
-/** A standby of Vault may not know a new lease yet, so a list counts only if it is this much newer. */
-const STANDBY_LAG_MS = 5_000;
+/** Returns what the pods have got from each polled path. */
+export function marksByPath(pods: Iterable<RolloutPod>): Map<string, Set<Mark>> {
+  const marks = new Map<string, Set<Mark>>();
+  const add = (path: string, mark: Mark) =>
+    marks.set(path, (marks.get(path) ?? new Set()).add(mark));
+  for (const { grantedVersions, grantedLeases, isTerminating } of pods) {
+    if (isTerminating) continue;
+    for (const { metadataPath, createdAt } of grantedVersions) add(metadataPath, createdAt);
+    for (const { listPath, digest } of grantedLeases) add(listPath, digest);
+  }
+  return marks;
+}
 
-/** A refusal or an outage proves nothing. */
-export function hasUnlistedLease(
-  { grantedLeases, reportSeenAt }: RolloutPod,
+/** Returns the paths of the pod's revoked leases. A refusal or an outage proves nothing. */
+export function findRevokedPaths(
+  { versionReport, grantedLeases, initFinishedAt = 0, leaseLifetimeMs = 0 }: RolloutPod,
+  isTokenGone: boolean,
   lookUp: LookUp,
-): boolean {
-  return grantedLeases.some(({ listPath, digest }) => {
+  now: number,
+): string[] {
+  // Vault doesn't list an expired lease either.
+  if (initFinishedAt + leaseLifetimeMs <= now) return [];
+  const { leases, leaseMarks = [] } = versionReport ?? {};
+  const isRevoked = ({ listPath, digest }: GrantedLease) => {
     const list = lookUp(listPath);
-    return (
-      list?.kind === 'leases' &&
-      reportSeenAt + STANDBY_LAG_MS <= list.polledAt &&
-      !list.digests.has(digest)
-    );
-  });
+    return list?.kind === 'leases' && list.revoked.has(digest);
+  };
+  const revoked = grantedLeases.filter(isRevoked);
+  const paths = leaseMarks
+    .filter((mark) => revoked.some(({ digest }) => digest === mark.digest))
+    .map(({ path }) => path);
+  return [...new Set(isTokenGone ? leases?.paths : paths)];
 }
 
 export function viewOfVault(workload: SecretUser, lookUp: LookUp): VaultView {

@@ -7,6 +7,7 @@ import {
   type VaultError,
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
+import { upToDateClient } from '../../shared/vault/up-to-date.ts';
 import { isSameVersion } from '../../shared/wire/versions.ts';
 import { roundRobin } from './decide/round-robin.ts';
 import { type KvMetadata, readMetadata } from './kv-metadata.ts';
@@ -32,7 +33,8 @@ export type PollResult =
       /** False while the secret was written so recently that more writes may follow. */
       readonly isSettled: boolean;
     })
-  | { readonly kind: 'leases'; readonly digests: ReadonlySet<string>; readonly polledAt: number }
+  /** `revoked` has the digests of those pods' leases that an up-to-date node of Vault has not listed. */
+  | { readonly kind: 'leases'; readonly revoked: ReadonlySet<Mark> }
   | { readonly kind: 'unreadable'; readonly detail: string }
   /** The secret is not polled, because its namespace exceeds `MAX_PATHS_PER_NAMESPACE`. */
   | { readonly kind: 'too-many' };
@@ -40,10 +42,20 @@ export type PollResult =
 /** Returns what Vault last said about a secret, or undefined if Vault has not been asked yet. */
 export type LookUp = (metadataPath: string) => PollResult | undefined;
 
+/** What a pod has got from a path: the digest of a lease, or the creation time of a version. */
+export type Mark = string | number;
+
+/** The digests of a path's leases, or a secret's metadata. */
+type Answer = Set<string> | KvMetadata;
+
 interface PolledSecret {
   readonly path: string;
   /** The Kubernetes namespace whose share of the requests this secret uses. */
   readonly namespace: string;
+  /** What the pods have got from this path. */
+  marks: ReadonlySet<Mark>;
+  /** Those of the marks that Vault has been confirmed to lack. */
+  lost: ReadonlySet<Mark>;
   result: PollResult | undefined;
   nextPollAt: number;
   /** When the current burst of writes was first noticed. Undefined once the latest version has settled. */
@@ -76,7 +88,12 @@ const SETTLE_MS = 10_000;
 const MAX_UNSETTLED_MS = 600_000;
 const RETRY_MS = 5_000;
 
-/** Reads each secret's metadata, and each role's list of leases, once per interval, however many pods use them. */
+const NO_MARKS: ReadonlySet<Mark> = new Set();
+
+/**
+ * Reads each secret's metadata, and each role's list of leases, once per interval, however many pods use them. An answer
+ * that lacks what a pod has got may come from a standby that lags, so it counts only once it is confirmed.
+ */
 export class VersionPoller {
   readonly #deps: PollerDeps;
   #secrets = new Map<string, PolledSecret>();
@@ -84,6 +101,8 @@ export class VersionPoller {
   readonly #requests = new Map<string, Requests>();
   /** The most recent request, for whichever secret, failed with a temporary error. */
   #isVaultFailing = false;
+  /** A result has changed since `poll` last returned. */
+  #hasNews = false;
 
   constructor(deps: PollerDeps) {
     this.#deps = deps;
@@ -99,14 +118,18 @@ export class VersionPoller {
   }
 
   /** Replaces the set of metadata paths to poll. A path that was already in the set keeps its result. */
-  setPaths(pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>): void {
+  setPaths(
+    pathsByNamespace: ReadonlyMap<string, ReadonlySet<string>>,
+    marksByPath: ReadonlyMap<string, ReadonlySet<Mark>>,
+  ): void {
     const now = this.#deps.clock.now();
     const previous = this.#secrets;
     this.#secrets = new Map();
     for (const [namespace, paths] of pathsByNamespace) {
       for (const path of [...paths].slice(0, MAX_PATHS_PER_NAMESPACE)) {
-        const added = { path, namespace, result: undefined, nextPollAt: now };
-        this.#secrets.set(path, previous.get(path) ?? added);
+        const marks = marksByPath.get(path) ?? NO_MARKS;
+        const added = { path, namespace, lost: NO_MARKS, result: undefined, nextPollAt: now };
+        this.#secrets.set(path, Object.assign(previous.get(path) ?? added, { marks }));
       }
     }
     for (const [namespace, { waiting }] of this.#requests) {
@@ -144,16 +167,19 @@ export class VersionPoller {
     const regular = roundRobin(due, ({ namespace }) => namespace, MAX_READS_PER_SECOND);
     const requested = this.#takeRequested(now);
     const batch = [...new Set([...regular, ...requested.map(({ secret }) => secret)])];
-    const before = batch.map(({ result }) => fingerprint(result));
-    await Promise.all(batch.map((secret) => this.#read(secret, signal)));
+    const isDoubtful = await Promise.all(batch.map((secret) => this.#read(secret, signal)));
+    const doubtful = batch.filter((_, index) => isDoubtful[index]);
+    // A confirmation waits for Vault's replication, which must not hold up the leader's loop.
+    if (doubtful.length > 0)
+      this.#confirm(doubtful, signal).catch((error: unknown) => {
+        if (!signal.aborted) throw error;
+      });
     // A rollout needs a second read once the version has settled, which must not queue behind the regular polls.
     for (const { secret, waiting } of requested)
       if (secret.unsettledSince !== undefined) waiting.add(secret);
-    // A list that looks the same may still lack a lease that was created and revoked since the last one.
-    return (
-      requested.length > 0 ||
-      batch.some(({ result }, index) => fingerprint(result) !== before[index])
-    );
+    const hasNews = this.#hasNews || requested.length > 0;
+    this.#hasNews = false;
+    return hasNews;
   }
 
   /** Takes one secret from each namespace in turn. */
@@ -178,23 +204,58 @@ export class VersionPoller {
     return taken;
   }
 
-  async #read(secret: PolledSecret, signal: AbortSignal): Promise<void> {
+  /** Returns whether the answer has to be confirmed. */
+  async #read(secret: PolledSecret, signal: AbortSignal): Promise<boolean> {
     const { vault, clock, intervalMs } = this.#deps;
-    const polledAt = clock.now();
-    const request = isLeaseListPath(secret.path)
-      ? listLeases(vault, secret.path, signal)
-      : readMetadata(vault, secret.path, clock.wallClock(), signal);
-    const latest = await request.catch(vaultFailure);
+    const [polledAt, { marks }] = [clock.now(), secret];
+    const answer = await this.#ask(vault, secret, signal);
     // Polling a second early leaves time to patch the workload, so its rollout starts within one interval of the write.
     secret.nextPollAt = polledAt + intervalMs - 1_000;
-    if (isVaultError(latest)) return this.#handleError(secret, latest);
-    this.#isVaultFailing = false;
-    secret.hasFailed = false;
-    if (latest instanceof Set) {
-      secret.result = { kind: 'leases', digests: latest, polledAt };
-      return;
-    }
+    const isDoubtful = !isVaultError(answer) && !lackedBy(answer, marks).isSubsetOf(secret.lost);
+    if (!isDoubtful) this.#take(secret, answer, polledAt);
+    return isDoubtful;
+  }
 
+  async #confirm(secrets: readonly PolledSecret[], signal: AbortSignal): Promise<void> {
+    const { vault, clock } = this.#deps;
+    // Vault's answers cover only what the pods have got before this moment.
+    const [polledAt, asked] = [
+      clock.now(),
+      secrets.map((secret) => [secret, secret.marks] as const),
+    ];
+    const upToDate = await upToDateClient(vault, clock, signal).catch(vaultFailure);
+    for (const [secret, marks] of asked) {
+      const answer = isVaultError(upToDate) ? upToDate : await this.#ask(upToDate, secret, signal);
+      if (!isVaultError(answer)) secret.lost = lackedBy(answer, marks);
+      this.#take(secret, answer, polledAt);
+    }
+  }
+
+  #ask(
+    vault: VaultClient,
+    { path }: PolledSecret,
+    signal: AbortSignal,
+  ): Promise<Answer | VaultError> {
+    const request = isLeaseListPath(path)
+      ? listLeases(vault, path, signal)
+      : readMetadata(vault, path, this.#deps.clock.wallClock(), signal);
+    return request.catch(vaultFailure);
+  }
+
+  #take(secret: PolledSecret, answer: Answer | VaultError, polledAt: number): void {
+    const before = fingerprint(secret.result);
+    if (isVaultError(answer)) this.#handleError(secret, answer);
+    else {
+      this.#isVaultFailing = false;
+      secret.hasFailed = false;
+      if (answer instanceof Set) secret.result = { kind: 'leases', revoked: secret.lost };
+      else this.#takeMetadata(secret, answer, polledAt);
+    }
+    this.#hasNews ||= fingerprint(secret.result) !== before;
+  }
+
+  #takeMetadata(secret: PolledSecret, latest: KvMetadata, polledAt: number): void {
+    const { intervalMs } = this.#deps;
     const previous = secret.result?.kind === 'read' ? secret.result : undefined;
     const isNewVersion = previous === undefined || !isSameVersion(previous, latest);
     const settlesInMs = isNewVersion ? Math.min(SETTLE_MS, intervalMs / 2) - latest.ageMs : 0;
@@ -208,8 +269,8 @@ export class VersionPoller {
   #handleError(secret: PolledSecret, error: VaultError): void {
     const { clock, logger } = this.#deps;
     // The paths come from the pods, so a tenant can name one that returns something other than KV metadata. That must
-    // not look like an outage.
-    const hasWorked = secret.result !== undefined && 'polledAt' in secret.result;
+    // not look like an outage, and neither must a list of leases that has grown too long.
+    const hasWorked = secret.result?.kind === 'read';
     if (!error.retryable || (error.kind === 'malformed' && !hasWorked)) {
       secret.result = { kind: 'unreadable', detail: error.detail };
       return;
@@ -224,8 +285,14 @@ export class VersionPoller {
   }
 }
 
+/** Returns the marks that the answer does not account for. */
+function lackedBy(answer: Answer, marks: ReadonlySet<Mark>): Set<Mark> {
+  if (answer instanceof Set) return marks.difference(answer);
+  return new Set([...marks].filter((createdAt) => Number(createdAt) > answer.createdAt));
+}
+
 function fingerprint(result: PollResult | undefined): string | undefined {
-  if (result?.kind === 'leases') return `${result.digests.size}`;
+  if (result?.kind === 'leases') return [...result.revoked].join();
   return result?.kind === 'read'
     ? `${result.version} ${result.createdAt} ${result.isDeleted} ${result.readable.length}`
     : result?.kind;

@@ -11,34 +11,26 @@ import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
 import { ARGO_ROLLOUT, apiVersionOf, isArgoRollout, type Owner } from '../../shared/kube/owner.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type {
-  DaemonSet,
-  Deployment,
-  ManagedFields,
-  ObjectMeta,
-  PodTemplate,
-  Sent,
-  StatefulSet,
-  StringMap,
-} from '../../shared/wire/kubernetes.ts';
+import type { ManagedFields, PodTemplate, Sent, StringMap } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
 import {
   type ArgoFacts,
-  type ArgoRollout,
   decodeArgoFacts,
   isBeforePromotion,
   isStatusCurrent,
 } from './argo-rollout.ts';
+import type { Labels } from './disruption-limits.ts';
 import { asksForRollouts } from './rollout-pod.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
+import { desiredPodsOf, isExempt, maxUnavailableOf, type Workload } from './workload-object.ts';
 
 /**
  * A setting that keeps Kubernetes from replacing the pods gradually after a patch. `not-asked` means that the pod
  * template lacks `vault-on-change: rollout`, so the guard would refuse the patch. `workload-ref` means that an
- * Argo Rollout takes its template from another object.
+ * Argo Rollout takes its template from another object. `exempt` stands for the annotation `vault-keep-pods`.
  */
 export type BlockingSetting =
-  'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked' | 'workload-ref';
+  'exempt' | 'paused' | 'recreate' | 'on-delete' | 'partition' | 'not-asked' | 'workload-ref';
 
 export interface WorkloadFacts {
   readonly uid: string;
@@ -67,6 +59,10 @@ export interface WorkloadFacts {
   readonly desiredPods: number;
   /** What the grace period and `minReadySeconds` add to the replacement of one pod. */
   readonly pacingMs: number;
+  /** How many ready pods a rollout stops before a new one is ready. */
+  readonly maxUnavailable: number;
+  /** Disruption budgets select the pods by these. */
+  readonly podLabels: Labels;
   /** A StatefulSet recreates the pods below this ordinal with this revision. */
   readonly partition?: { readonly ordinal: number; readonly revision: string | undefined };
   readonly blockedBy: BlockingSetting | undefined;
@@ -77,15 +73,6 @@ export interface WorkloadFacts {
 }
 
 export type Kube = Pick<KubeClient, 'json'>;
-
-/** Has the fields of all kinds. */
-type Workload = ArgoRollout & BuiltInWorkload;
-
-interface BuiltInWorkload {
-  readonly metadata?: ObjectMeta;
-  readonly spec?: Partial<Deployment['spec'] & StatefulSet['spec']>;
-  readonly status?: Partial<Deployment['status'] & StatefulSet['status'] & DaemonSet['status']>;
-}
 
 const SUPPORTED_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', ARGO_ROLLOUT.kind];
 export const FIELD_MANAGER = 'kubernetes-vault';
@@ -223,7 +210,8 @@ function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
     ({ manager, operation }) => manager === FIELD_MANAGER && operation !== 'Apply',
   );
   const graceSeconds = spec.template?.spec?.terminationGracePeriodSeconds ?? 0;
-  const ordinal = spec.updateStrategy?.rollingUpdate?.partition;
+  const partition = spec.updateStrategy?.rollingUpdate?.partition;
+  const ordinal = partition && partition + (spec.ordinals?.start ?? 0);
   // A tenant controls these values, so `bounded` limits their length before they are kept in memory.
   return bounded({
     uid: metadata.uid ?? '',
@@ -236,7 +224,9 @@ function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFacts {
     patchedAt: time(ourPatch?.time),
     annotationsToClaim: findAnnotationsToClaim(spec.template, managers),
     syncedBy: managers.map(({ manager }) => SYNC_TOOLS.get(manager)).find(Boolean),
-    desiredPods: spec.replicas ?? status.desiredNumberScheduled ?? 1,
+    desiredPods: desiredPodsOf(workload),
+    maxUnavailable: maxUnavailableOf(kind, workload),
+    podLabels: Object.entries(spec.template?.metadata?.labels ?? {}),
     pacingMs: (graceSeconds + (spec.minReadySeconds ?? 0)) * 1_000,
     ...(ordinal && { partition: { ordinal, revision: status.currentRevision } }),
     blockedBy: findBlockingSetting(workload),
@@ -284,12 +274,13 @@ function countUpdatedPods(workload: Workload): WorkloadFacts['updatedPods'] {
 
 function findBlockingSetting(workload: Workload): BlockingSetting | undefined {
   const { spec = {} } = workload;
+  if (isExempt(workload)) return 'exempt';
   if (spec.workloadRef) return 'workload-ref';
   if (!asksForRollouts(spec.template?.metadata)) return 'not-asked';
+  // A canary that someone has paused is like one at a pause step: its revisions must keep their versions.
+  if (spec.paused && !isBeforePromotion(workload)) return 'paused';
   const strategy = (spec.strategy ?? spec.updateStrategy)?.type;
   if (strategy === 'Recreate') return 'recreate';
   if (strategy === 'OnDelete') return 'on-delete';
-  if (spec.updateStrategy?.rollingUpdate?.partition) return 'partition';
-  // A canary that someone has paused is like one at a pause step: its revisions must keep their versions.
-  return spec.paused && !isBeforePromotion(workload) ? 'paused' : undefined;
+  return spec.updateStrategy?.rollingUpdate?.partition ? 'partition' : undefined;
 }

@@ -36,7 +36,7 @@ export const RISKS = {
   ],
   gone: [
     "the pod's token has expired, was revoked, or was lost in a restore of Vault",
-    `recreate the pod, unless a rollout is already replacing it; if the app revokes its token on purpose, set the annotation ${ANNOTATION.keepAlive} to "false"`,
+    `if the app has lost its access, check that a new pod gets its secrets, and only then recreate this one; if the app revokes its token on purpose, set the annotation ${ANNOTATION.keepAlive} to "false"`,
   ],
   failing: [
     "the controllers' requests to Vault about the pod's token are failing",

@@ -14,7 +14,7 @@ const PLATFORM = [
   // The cluster.
   /(?:the|its) node(?! is busy)|the API server|the MTU|(?:a|that) webhook|(?:a|the|'s) quota|that obstacle|(?:another|different) namespace/,
   // Vault's configuration.
-  /unseal it|check (?:Vault|firewalls|that DNS|that Vault is running)|whether Vault|audit log|sys\/quotas|“auth\//,
+  /unseal it|check (?:Vault|firewalls|that DNS|that Vault (?:is running|can issue))|renew the CA|whether Vault|audit log|sys\/quotas|“auth\//,
   /(?:Vault|password) policy|(?:the|its|pod's) (?:App)?[Rr]ole\b|create it, or correct the annotation|secret's TTL/,
   /(?:enable|behind) the engine|the secrets engine|to KV version 2/,
 ];

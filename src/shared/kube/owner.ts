@@ -35,8 +35,7 @@ export function ownerOf({ namespace, name: podName }: PodFacts, metadata: Object
 }
 
 /**
- * Like `ownerOf`, but it also finds an Argo Rollout, which names its ReplicaSets as a Deployment does. Healing stays with
- * the ReplicaSet, so that it needs no right to Argo's objects.
+ * Like `ownerOf`, but it also finds an Argo Rollout, which names its ReplicaSets as a Deployment does.
  */
 export function workloadOf(facts: PodFacts, metadata: ObjectMeta = {}): Owner {
   const owner = ownerOf(facts, metadata);

@@ -1,5 +1,5 @@
 /**
- * Our annotations of pods. `make generate` writes the lists in the admission policies, the tables of
+ * Our annotations of pods and workloads. `make generate` writes the lists in the admission policies, the tables of
  * docs/reference/annotations.md and the promised names from this file. To add one, see deploy/policies/README.md.
  *
  * The init container imports only types from here, so that the manual's text stays out of every pod's memory.
@@ -139,6 +139,15 @@ const TABLE = {
     worksWithInjector: true,
     isSilentOnWorkload: true,
   },
+  keepPods: {
+    name: 'vault-keep-pods',
+    topic: 'changes',
+    value: '`"true"`',
+    effect:
+      'On the workload itself, [stops the controllers](healing.md#exempt-a-workload) from deleting its pods or rolling it out',
+    worksWithInjector: true,
+    isSilentOnWorkload: true,
+  },
 
   requestsCpu: {
     name: 'vault-requests-cpu',
@@ -260,6 +269,7 @@ export const SPELLING_HINTS: readonly (readonly [AnnotationName, RegExp?])[] = [
   ['vault-secrets', /sec|crets?$|file/],
   ['vault-on-change', /cha|restart/],
   ['vault-renew', /ren/],
+  ['vault-keep-pods', /ke+p.*pod/],
   ['vault-keep-alive', /ke+p|live/],
   ['vault-init-container', /init.*con/],
   ['vault-containers', /con|ainer/],

@@ -68,6 +68,7 @@ export type KubeNode = Item<core.INode>;
 export type KubeSecret = Item<core.ISecret>;
 
 export type DaemonSet = Item<apps.IDaemonSet>;
+export type ResourceQuota = Item<core.IResourceQuota>;
 export type Deployment = Item<apps.IDeployment>;
 export type StatefulSet = Item<apps.IStatefulSet>;
 export type Job = Item<batch.IJob>;

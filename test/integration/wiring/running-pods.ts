@@ -251,6 +251,8 @@ test('a bare pod whose lease is about to end counts for the critical alert', asy
   await create(pod);
   await untilEvent('web-1', 'VaultSecretStale');
   assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
+  const labels = 'workload="pod/web-1",secret="expiring",reason="not-recreated",subject=""';
+  assert.equal(await leader.metric(`pods_not_replaced{app_namespace="default",${labels}}`), 1);
 });
 
 // Proves: monitorFreshness

@@ -4,7 +4,7 @@ import {
   FinalVaultError,
   RetryableVaultError,
 } from '../../../src/shared/vault/client/vault-error.ts';
-import { type KvVersion, NO_VERSION } from '../../../src/shared/wire/versions.ts';
+import { type KvVersion, leaseListPath, NO_VERSION } from '../../../src/shared/wire/versions.ts';
 
 interface StoredVersion extends KvVersion {
   readonly value: string;
@@ -12,13 +12,20 @@ interface StoredVersion extends KvVersion {
 }
 
 export const CREDS = 'database/creds/web';
+/** A second lease, which an app holds but hardly uses. */
+export const SPARE_CREDS = 'aws/creds/web';
 
 /** The versions of the engine `secret/`, and the leases of `CREDS`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
 export class ModelKv {
   isDown = false;
+  /** Vault can't create users. Those that exist still work. */
   isDatabaseDown = false;
-  /** When each lease ends, by the last part of its ID. To revoke a lease, delete it. */
+  /** When the user of each lease ends, by the last part of its ID. To revoke a lease, delete it. */
   readonly leases = new Map<string, number>();
+  /** The leases that a restore has removed from Vault, and not from the database. */
+  readonly forgotten = new Set<string>();
+  /** The leases of `SPARE_CREDS`. Undefined while its engine is disabled. */
+  spareLeases: Set<string> | undefined = new Set();
   /** By name, such as `apps/shop/api`. */
   readonly latest = new Map<string, StoredVersion>();
   /** The values that no longer work at their source. */
@@ -27,13 +34,20 @@ export class ModelKv {
   readonly requests: { readonly path: string; readonly at: number }[] = [];
   readonly #clock: Clock;
   readonly #written = new Map<string, StoredVersion>();
+  /** What the controllers' standby knew when its replication stalled. Pods reach the active node. */
+  #stalled: { readonly leases: Record<string, string[]>; readonly at: number } | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   readonly client: VaultClient = {
-    send: async (request) => JSON.stringify({ data: this.#answer(request) }),
+    send: async (request, options) => {
+      const data = this.#answer(request);
+      if (!request.wrappingTtlSeconds) return JSON.stringify({ data });
+      options?.onIndex?.('the latest');
+      return JSON.stringify({ wrap_info: { token: 'marker' } });
+    },
     close() {},
   };
 
@@ -72,24 +86,47 @@ export class ModelKv {
     return this.#clock.wallClock() < (this.leases.get(key) ?? 0);
   }
 
-  #answer({ name, path }: VaultRequest): object {
+  restore(): void {
+    for (const key of this.leases.keys()) this.forgotten.add(key);
+    this.spareLeases?.clear();
+  }
+
+  get isStalled(): boolean {
+    return this.#stalled !== undefined;
+  }
+
+  set isStalled(isStalled: boolean) {
+    const known = this.#stalled ?? { leases: this.#listedLeases(), at: this.#clock.wallClock() };
+    this.#stalled = isStalled ? known : undefined;
+  }
+
+  #listedLeases(): Record<string, string[]> {
+    const isListed = (key: string) => this.hasLease(key) && !this.forgotten.has(key);
+    return {
+      [leaseListPath(CREDS)]: [...this.leases.keys()].filter(isListed),
+      [leaseListPath(SPARE_CREDS)]: [...(this.spareLeases ?? [])],
+    };
+  }
+
+  #answer({ name, path, index }: VaultRequest): object {
+    const stalled = this.#stalled;
     this.requests.push({ path, at: this.#clock.now() });
     if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
+    if (stalled && index) throw new RetryableVaultError('unavailable', name, 'HTTP 429');
+    if (/^sys\/(internal|wrapping)\//.test(path)) return {};
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };
     if (this.denied.has(path)) throw new FinalVaultError('denied', name, 'permission denied');
-    const keys = path.endsWith(`/${CREDS}/`)
-      ? [...this.leases.keys()].filter((key) => this.hasLease(key))
-      : [];
+    const keys = (stalled?.leases ?? this.#listedLeases())[path] ?? [];
     if (keys.length > 0) return { keys };
     const secret = path.replace(/^.*?secret\/metadata\//, '');
-    const latest = this.latest.get(secret);
+    const isKnown = ({ createdAt }: KvVersion) => createdAt <= (stalled?.at ?? Infinity);
+    const known = this.versionsOf(secret).filter(isKnown);
+    const latest = stalled ? known.at(-1) : this.latest.get(secret);
     if (latest === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');
-    const versions = [...this.versionsOf(secret), latest].map(
-      ({ version, createdAt, isDeleted }) => {
-        const created_time = new Date(createdAt).toISOString();
-        return [version, { created_time, deletion_time: isDeleted ? created_time : '' }];
-      },
-    );
+    const versions = [...known, latest].map(({ version, createdAt, isDeleted }) => {
+      const created_time = new Date(createdAt).toISOString();
+      return [version, { created_time, deletion_time: isDeleted ? created_time : '' }];
+    });
     return { current_version: latest.version, versions: Object.fromEntries(versions) };
   }
 }

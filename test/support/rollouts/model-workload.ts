@@ -4,8 +4,12 @@ import type { Clock } from '../../../src/shared/base/clock.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { pinnedVersions } from '../../../src/shared/wire/revision-record.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
-import { leaseDigest, type VersionReport } from '../../../src/shared/wire/versions.ts';
-import { CREDS, type ModelKv } from './model-kv.ts';
+import {
+  leaseDigest,
+  MIN_LIFE_SECONDS,
+  type VersionReport,
+} from '../../../src/shared/wire/versions.ts';
+import { CREDS, type ModelKv, SPARE_CREDS } from './model-kv.ts';
 import type { ModelSecrets } from './model-secrets.ts';
 
 export interface WorkloadSpec {
@@ -22,6 +26,12 @@ export interface WorkloadSpec {
   readonly readyAfterMs: number;
   /** Each pod gets a lease of this length, which has the pod's name as its key. */
   readonly leaseSeconds?: number;
+  /** Each pod gets a certificate of an hour, which Vault cuts off at this time. */
+  readonly caEndsAt?: number;
+  /** Each pod also gets a lease of `SPARE_CREDS`, without which it works but can't start. */
+  readonly hasSpareLease?: boolean;
+  /** How many ready pods a Deployment's rollout stops before a new one is ready. None by default. */
+  readonly maxUnavailable?: number;
   /** The pods have `vault-role`, and log in at this address. */
   readonly logsInAt?: string;
   /** A pod is ready only while its lease works. */
@@ -51,6 +61,7 @@ interface ModelledPod {
   state: 'pending' | 'starting' | 'ready' | 'crashing';
   stateSince: number;
   restarts: number;
+  hasConfig?: boolean;
   refreshAt?: string | undefined;
   /** When the pod was evicted from a lost node, where it never ends. */
   lostAt?: number;
@@ -88,12 +99,21 @@ export class ModelWorkload {
   history: Template[] = [];
   patchedAt: number | undefined;
   resourceVersion = 1;
-  /** No new pod can be made. */
+  /** No new pod can be made, and the namespace's quota shows that. */
   isOverQuota = false;
+  /** No new pod can be made, which shows only once the workload tries. */
+  isRefused = false;
+  /** A ConfigMap has been changed in place, so that an app of any release crashes if it starts now. */
+  hasBrokenConfig = false;
+  /** The `maxUnavailable` of the workload's PodDisruptionBudget, if it has one. */
+  budget: number | undefined;
   /** New pods stay pending. */
   hasNoNode = false;
   /** How many pods fit on the nodes. If this is set, pending pods get a node as soon as there is room. */
   room: number | undefined;
+  /** A partition keeps the template from all pods, and they come back with `currentRevision`. */
+  isWithheld = false;
+  currentRevision: string | undefined;
   /** The pods have no owner references. */
   hasOrphans = false;
   /** The API server has the pods, but not the workload. */
@@ -105,6 +125,9 @@ export class ModelWorkload {
   readonly #deps: ModelDeps;
   readonly #hashes = new WeakMap<Template, string>();
   #made = 0;
+  /** The templates of deleted pods that their ReplicaSets have yet to replace. */
+  #owed: Template[] = [];
+  #hasFailedCreate = false;
 
   constructor(deps: ModelDeps, spec: WorkloadSpec) {
     [this.#deps, this.spec] = [deps, spec];
@@ -189,7 +212,13 @@ export class ModelWorkload {
   /** `kubectl delete pod`. Only a ReplicaSet recreates the pod's own revision. */
   delete(pod: ModelledPod): void {
     this.pods = this.pods.filter((one) => one !== pod);
-    if (this.spec.kind === 'Deployment' && !this.isOverQuota) this.addPod(pod.template);
+    const keepsRevision = this.spec.kind === 'Deployment' || this.isWithheld;
+    if (keepsRevision && !this.#create(pod.template)) this.#owed.push(pod.template);
+  }
+
+  /** How many ready pods its budget lets go. */
+  disruptionsAllowed(): number {
+    return Math.max(0, this.serving().length - this.spec.replicas + (this.budget ?? Infinity));
   }
 
   loseNodeOf(pod = this.pods[0] ?? assert.fail()): void {
@@ -241,24 +270,37 @@ export class ModelWorkload {
 
   protected replacePods(): void {
     const { kind, replicas, spec } = this.spec;
-    const isFrozen = spec !== undefined && /"paused":true|OnDelete/.test(JSON.stringify(spec));
+    const isFrozen =
+      this.isWithheld ||
+      (spec !== undefined && /"paused":true|OnDelete/.test(JSON.stringify(spec)));
     const old = isFrozen ? [] : this.pods.filter((pod) => !this.#isUpdated(pod));
     const isReady = ({ state }: ModelledPod) => state === 'ready';
     const remove = (some: ModelledPod[]) => {
       this.pods = this.pods.filter((pod) => !some.includes(pod));
     };
+    this.#hasFailedCreate = false;
+    this.#owed = this.#owed.filter((one) => this.pods.length <= replicas && !this.#create(one));
+    if (kind === 'Deployment' && /Recreate/.test(JSON.stringify(spec ?? {}))) remove(old);
     const surge = kind === 'Deployment' && old.length > 0 ? 1 : 0;
+    const minAvailable = replicas - (this.spec.maxUnavailable ?? 0);
     const unready = old.filter((pod) => !isReady(pod));
     const starting = this.pods.filter((pod) => this.#isUpdated(pod) && !isReady(pod));
     if (kind === 'DaemonSet') remove(unready);
     if (kind === 'Deployment')
-      remove(unready.slice(0, Math.max(0, this.pods.length - replicas - starting.length)));
-    if (this.pods.filter(isReady).length >= replicas + surge)
+      remove(unready.slice(0, Math.max(0, this.pods.length - minAvailable - starting.length)));
+    if (this.pods.filter(isReady).length >= minAvailable + surge)
       remove(old.filter(isReady).slice(0, 1));
     const isReplacing = surge > 0 && this.pods.some((pod) => !this.#isUpdated(pod));
     const updated = this.pods.filter((pod) => this.#isUpdated(pod)).length;
     const hasRoom = this.pods.length < replicas + (isReplacing ? 1 : 0) && updated < replicas;
-    if (hasRoom && !this.isOverQuota) this.addPod();
+    if (hasRoom && this.#owed.length === 0) this.#create(this.template);
+  }
+
+  /** Returns whether the API server has admitted the pod. */
+  #create(template: Template): boolean {
+    this.#hasFailedCreate = this.isOverQuota || this.isRefused;
+    if (!this.#hasFailedCreate) this.addPod(template);
+    return !this.#hasFailedCreate;
   }
 
   json(): object {
@@ -270,6 +312,10 @@ export class ModelWorkload {
       metadata: { annotations: annotationsOf(this.template) },
       spec: { image: this.template.release },
     };
+    const rollingUpdate = { maxSurge: 1, maxUnavailable: this.spec.maxUnavailable ?? 0 };
+    const strategy = kind === 'Deployment' ? { type: 'RollingUpdate', rollingUpdate } : undefined;
+    const message = this.isRefused ? 'violates PodSecurity' : 'exceeded quota: pods';
+    const failure = { type: 'ReplicaFailure', status: 'True', message };
     return {
       kind,
       metadata: {
@@ -285,11 +331,13 @@ export class ModelWorkload {
         ].filter(Boolean),
         ...metadata,
       },
-      spec: { template, replicas: this.spec.replicas, ...spec },
+      spec: { template, replicas: this.spec.replicas, strategy, ...spec },
       status: {
         observedGeneration: this.resourceVersion,
         replicas: this.pods.length,
         updatedReplicas,
+        currentRevision: this.currentRevision,
+        conditions: this.#hasFailedCreate && kind === 'Deployment' ? [failure] : [],
       },
     };
   }
@@ -357,6 +405,10 @@ export class ModelWorkload {
     const values = pod.init.values.split(',');
     if (ageMs < readyAfterMs && pod.state === 'starting') return;
     const isWrong = values.some((value) => value === 'bad' || this.#deps.kv.revoked.has(value));
+    // A running app has read its ConfigMap already.
+    if (this.hasBrokenConfig && !pod.hasConfig) return this.#setState(pod, 'crashing');
+    if (!pod.hasConfig && pod.state === 'crashing') this.#setState(pod, 'starting');
+    pod.hasConfig = true;
     if (isWrong || pod.template.release.startsWith('broken')) this.#setState(pod, 'crashing');
     else if (this.spec.probesDatabase && !this.#deps.kv.hasLease(pod.name))
       this.#setState(pod, 'starting');
@@ -376,8 +428,9 @@ export class ModelWorkload {
 
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
     const { kv, records, secrets } = this.#deps;
-    const { namespace, realSecret, leaseSeconds: seconds } = this.spec;
+    const { namespace, realSecret, leaseSeconds: seconds, hasSpareLease } = this.spec;
     if (seconds && (kv.isDown || kv.isDatabaseDown)) return;
+    if (hasSpareLease && !kv.spareLeases?.add(`spare-${pod.name}`)) return;
     const real = realSecret && secrets.values.get(`${namespace}/${realSecret}`);
     // The kubelet waits for a missing Secret.
     if (realSecret && real === undefined) return;
@@ -397,18 +450,31 @@ export class ModelWorkload {
     this.#setState(pod, fails ? 'crashing' : state);
     if (fails) return;
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
+    const { caEndsAt } = this.spec;
+    const certificateSeconds =
+      caEndsAt && Math.min(3_600, Math.round((caEndsAt - this.#now()) / 1_000));
     const token = {
       accessor: 'a',
       ttlSeconds: 3_600,
-      secretTtlSeconds: seconds,
+      secretTtlSeconds: seconds ?? certificateSeconds,
       use: seconds ? 'leases' : 'none',
     } as const;
     if (seconds) kv.leases.set(pod.name, this.#now() + seconds * 1_000);
+    const paths = hasSpareLease ? [CREDS, SPARE_CREDS] : [CREDS];
     const lease = seconds && {
-      leases: { paths: [CREDS], seconds },
-      leaseMarks: [{ path: CREDS, digest: leaseDigest(pod.name) }],
+      leases: { paths, seconds },
+      leaseMarks: paths.map((path) => ({
+        path,
+        digest: leaseDigest(path === CREDS ? pod.name : `spare-${pod.name}`),
+      })),
     };
-    const message = encodeToken(token, { ...nothing, versions, ...lease, ...this.spec.report });
+    const message = encodeToken(token, {
+      ...nothing,
+      versions,
+      ...lease,
+      ...certificateReport(certificateSeconds),
+      ...this.spec.report,
+    });
     const values =
       [...versions.map(({ value }) => value), ...(real ? [real] : [])].join() || 'none';
     pod.init = { at: this.#now(), message, values };
@@ -421,6 +487,13 @@ export class ModelWorkload {
   #now(): number {
     return this.#deps.clock.wallClock();
   }
+}
+
+function certificateReport(seconds: number | undefined): Partial<VersionReport> {
+  if (seconds === undefined) return {};
+  return seconds < MIN_LIFE_SECONDS
+    ? { unfollowed: [{ reason: 'short-lived', paths: ['pki/issue/web'] }] }
+    : { replaceAfterSeconds: Math.round((seconds * 2) / 3) };
 }
 
 /** The status of the container that runs or fails at the moment. */

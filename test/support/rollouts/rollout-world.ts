@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { findReplacement } from '../../../src/bin/controller/healing.ts';
 import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import {
   type PodProblem,
   problemsWithoutSidecar,
 } from '../../../src/controller/freshness/problems.ts';
 import { Healer } from '../../../src/controller/healing/healer.ts';
+import { findReplacement } from '../../../src/controller/healing/replacement.ts';
 import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
 import { conditionsOf } from '../../../src/controller/rollouts/report/conditions.ts';
 import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
@@ -22,7 +22,7 @@ import type { KubeObject } from '../chart/rendered-chart.ts';
 import { asPod } from '../kube/pod-json.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
-import { CREDS, ModelKv } from './model-kv.ts';
+import { CREDS, ModelKv, SPARE_CREDS } from './model-kv.ts';
 import { ModelRollout } from './model-rollout.ts';
 import { ModelSecrets } from './model-secrets.ts';
 import { ModelWorkload, type WorkloadSpec } from './model-workload.ts';
@@ -38,7 +38,8 @@ export const API = 'apps/shop/api';
 /** Each namespace may follow its folder below `secret/apps`, and `secret/shared`. */
 export function grants(vaultNamespace?: string): GrantSettings {
   const names = { mount: 'pods', policy: 'own-folder', loginMount: 'accounts', audience: 'ours' };
-  const paths = [{ namespaces: ALL, prefixes: ['secret/shared', 'team/secret/shared', CREDS] }];
+  const prefixes = ['secret/shared', 'team/secret/shared', CREDS, SPARE_CREDS];
+  const paths = [{ namespaces: ALL, prefixes }];
   return {
     vault: { namespace: vaultNamespace, url: new URL('https://vault.test') },
     namespaceRoles: {
@@ -71,8 +72,6 @@ export class RolloutWorld {
   readonly requests: string[] = [];
   /** The pods that the leader has deleted. */
   readonly deleted: ModelWorkload['pods'] = [];
-  /** The PodDisruptionBudgets of every namespace. */
-  budgets: object[] = [];
   hasGuard = true;
   hasPolicy = true;
   /** The setting `tokens.keepAlive`. */
@@ -85,15 +84,20 @@ export class RolloutWorld {
   readonly #intervalMs: number;
   /** The state of each pod that the controller knows. */
   readonly #sentPods = new Map<string, string>();
+  /** The last result of `problemOf` in this term, by the pod's UID. */
+  readonly #problems = new Map<string, PodProblem | undefined>();
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
   #isTermValid = true;
   #rollouts: RolloutController | undefined;
   #healer: Healer | undefined;
   readonly #heals: boolean;
+  readonly #settings = grants();
 
-  constructor(intervalSeconds = 60, { heals = false } = {}) {
+  /** Without `rotates`, no lease is long enough for rollouts. */
+  constructor(intervalSeconds = 60, { heals = false, rotates = true } = {}) {
     this.#heals = heals;
+    if (!rotates) Object.assign(this.#settings.rollouts, { minLifetimeMs: 1e12 });
     this.#intervalMs = intervalSeconds * 1_000;
     every(this.clock, 1_000, () => {
       for (const workload of this.workloads) workload.step();
@@ -146,17 +150,25 @@ export class RolloutWorld {
     }
     this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
-      settings: grants(),
+      settings: this.#settings,
       watch: { kind: 'matching', regex: /./ },
       ...{ kube, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
     registerRolloutMetrics(metrics, this.#rollouts);
-    [this.#metrics, this.#term] = [metrics, new AbortController()];
+    this.#metrics = metrics;
+    this.newTerm();
+    this.relist();
+  }
+
+  /** The leader's term lapses, and the same process leads again. */
+  newTerm(): void {
+    this.killLeader();
+    this.#problems.clear();
+    this.#term = new AbortController();
     for (const worker of [this.#rollouts, this.#healer])
       worker?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
-    this.relist();
   }
 
   killLeader = () => this.#term.abort();
@@ -173,6 +185,8 @@ export class RolloutWorld {
     this.#sendPodEvents();
     this.#take({ kind: 'sync-finished' });
   }
+
+  hasCheckedAll = () => this.#rollouts?.hasCheckedAll();
 
   followed = () => this.#rollouts?.workloads() ?? [];
 
@@ -203,13 +217,14 @@ export class RolloutWorld {
     const { uid, running } = this.#decode(workload, pod ?? assert.fail());
     assert.ok(this.#rollouts && typeof running === 'object' && running.kind === 'no-sidecar');
     const replacement = findReplacement(uid, this.#rollouts, this.#healer);
+    if (replacement === 'unknown') return this.#problems.get(uid);
     const problems = problemsWithoutSidecar(
       running,
-      { outlook: () => undefined },
+      { outlook: () => (this.lostTokens.has(uid) ? { risk: 'gone', endsAt: 0 } : undefined) },
       this.clock.wallClock(),
       replacement,
     );
-    return problems === 'unknown' ? undefined : problems[0];
+    return this.#problems.set(uid, problems === 'unknown' ? undefined : problems[0]).get(uid);
   }
 
   #decode(workload: ModelWorkload, pod: ModelWorkload['pods'][number]) {
@@ -262,6 +277,12 @@ export class RolloutWorld {
     yield Buffer.from(JSON.stringify({ metadata: { resourceVersion: '1' }, items }));
   }
 
+  #budgetOf(workload: ModelWorkload): object[] {
+    const metadata = { name: workload.spec.name, resourceVersion: `${this.clock.now()}` };
+    const status = { disruptionsAllowed: workload.disruptionsAllowed() };
+    return workload.budget === undefined ? [] : [{ metadata, spec: { selector: {} }, status }];
+  }
+
   #answer(request: KubeRequest): object {
     this.intercept(request);
     this.requests.push(request.name);
@@ -274,7 +295,12 @@ export class RolloutWorld {
     }
     const refusal = (code: number, message: string) =>
       refusalError(request.name, { code, status: { message } });
-    if (request.path.endsWith('/poddisruptionbudgets')) return { items: this.budgets };
+    const inNamespace = this.workloads.filter(({ spec }) =>
+      request.path.includes(`/namespaces/${spec.namespace}/`),
+    );
+    if (request.path.endsWith('/poddisruptionbudgets'))
+      return { items: inNamespace.flatMap((one) => this.#budgetOf(one)) };
+    if (request.path.endsWith('/resourcequotas')) return { items: inNamespace.map(quotaOf) };
     if (request.path.endsWith('/nodes')) return {};
     if (request.method === 'DELETE') {
       if (applied.dryRun && this.hasGuard) throw refusal(422, REFUSAL);
@@ -303,6 +329,15 @@ export class RolloutWorld {
     this.patches.push(`${workload.spec.namespace}/${workload.spec.name}`);
     return workload.json();
   }
+}
+
+/** The quota has no room for a further pod, and with `isOverQuota` not even for a replacement. */
+function quotaOf({ isOverQuota }: ModelWorkload): object {
+  const status = {
+    hard: { 'requests.cpu': '2' },
+    used: { 'requests.cpu': `${isOverQuota ? 2_500 : 2_000}m` },
+  };
+  return { metadata: { name: 'compute' }, status };
 }
 
 /** A world in which one workload has been running for a while. */

@@ -213,15 +213,41 @@ groups:
             secrets, and what to do.
 
       - alert: KubernetesVaultSecretsExpiring
-        expr: max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[1m])) > 0
+        expr: |
+          max by (cluster, app_namespace, workload, secret, reason, subject) (
+            max_over_time(kubernetesvault_pods_not_replaced[1m])
+          ) > 0
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: 'Running pods are about to lose a lease or certificate, and cannot be replaced: {{ $value }}'
+          summary: >-
+            Running pods{{ with $labels.workload }} of {{ . }}{{ end }}{{ with $labels.app_namespace }} in {{ . }}{{ end }}
+            have a secret that is {{ $labels.secret }}, and are not replaced: {{ $value }}
+            ({{ $labels.reason }}{{ with $labels.subject }} {{ . }}{{ end }})
           description: >-
-            Less than a sixth of the secret's life is left. `kubernetes-vault status` and the
-            VaultSecretStale Events of the pods say when it ends, what is in the way, and what to do.
+            {{ $kubectl := print "kubectl -n " $labels.app_namespace -}}
+            {{ if not $labels.subject -}}
+            The controllers keep these pods.
+            {{- else if eq $labels.reason "last-pod" -}}
+            The app's last ready pod may still work, and might not come back. If the app has lost its access, check
+            that Vault can issue a new lease, and only then run `{{ $kubectl }} delete pod {{ $labels.subject }}`.
+            {{- else if eq $labels.reason "no-secrets" -}}
+            A new pod can't get its secrets. Keep the old pods until new ones start. To see Vault's answer, run
+            `{{ $kubectl }} describe pod {{ $labels.subject }}`.
+            {{- else if eq $labels.reason "not-ready" -}}
+            Another pod doesn't become ready. Keep the old pods until it does. To see why, run
+            `{{ $kubectl }} describe pod {{ $labels.subject }}`.
+            {{- else if eq $labels.reason "budget" -}}
+            The PodDisruptionBudget {{ $labels.subject }} allows no disruption. Undo a stuck release if there is one.
+            Otherwise, check that Vault can issue the secret, and relax the budget with
+            `{{ $kubectl }} edit pdb {{ $labels.subject }}`.
+            {{- else -}}
+            The namespace exceeds its ResourceQuota, so a new pod would be refused. To see by how much, run
+            `{{ $kubectl }} describe quota {{ $labels.subject }}`.
+            {{- end }}
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
+            in the way, and what to do.
 
       - alert: KubernetesVaultSecretsAtRisk
         expr: max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0

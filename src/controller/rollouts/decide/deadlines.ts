@@ -4,7 +4,7 @@
  */
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { isLost } from '../kv-metadata.ts';
-import { isReady, lifeOf, type RolloutPod } from '../rollout-pod.ts';
+import { isReady, type Life, lifeOf, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation } from '../versions-annotation.ts';
 import type { ObservedWorkload } from './evaluate.ts';
 import {
@@ -14,25 +14,27 @@ import {
   isPromoted,
   timeToStart,
 } from './revisions.ts';
-import type { Unversioned } from './unversioned.ts';
+import { isRevoked, type Unversioned } from './unversioned.ts';
 import type { WorkloadStatus } from './workload-status.ts';
 
 /** Times are in milliseconds since the Unix epoch. */
-export interface Deadline {
-  /** When the deletions must begin, so that all of the workload's pods are replaced in time. */
+export interface Deadline extends Life {
+  readonly pod: Pick<RolloutPod, 'name' | 'owner'>;
+  /** The latest time at which the deletions can begin, if all of the workload's pods are to be replaced in time. */
   readonly replaceAt: number;
-  /** The same for a pod whose deletion takes the app down for a moment. */
-  readonly lastCallAt: number;
-  readonly endsAt: number;
+  /** The paths of the pod's revoked leases, for messages. */
+  readonly revokedPaths: readonly string[];
   readonly isRevoked: boolean;
   /** When this leader found the pod due, or its lease revoked. */
   readonly noticedAt: number;
-  /** A rollout is about to replace the pod, or the leader doesn't know yet whether one is. */
-  readonly isRollingOut: boolean;
+  /** Whether a rollout replaces the pod: now, at its last call, or not at all. */
+  readonly rollout: 'unknown' | 'under-way' | 'planned' | 'none';
+  /** How long a new pod may take to become ready before that is reported. */
+  readonly patienceMs: number;
   /** The revisions whose new pods show how this pod's replacement would fare. */
   readonly equalRevisions: readonly string[];
   /** Why deleting the pod would not help. */
-  readonly obstacle: 'too-short' | 'other-release' | 'bad-version' | undefined;
+  readonly obstacle: 'too-short' | 'same-end' | 'other-release' | 'bad-version' | undefined;
   /** If the replacement gets the workload's template, all this holds only for this generation of the workload. */
   readonly generation: number | undefined;
 }
@@ -41,16 +43,43 @@ interface EvaluatedWorkload extends ObservedWorkload {
   readonly status: WorkloadStatus;
   /** The previous result of `findDeadlines`. */
   readonly deadlines: ReadonlyMap<string, Deadline>;
+  /** The result of `firstToExpire`. */
+  readonly firstLife: Life | undefined;
 }
 
 /** A shorter life would leave a pod hardly any time to serve. A lease of a minute has a little less when it arrives. */
 const MIN_LIFETIME_MS = 50_000;
-/** This leaves time for a change of leader, and for a few failed requests. */
-const LAST_CALL_MS = 300_000;
+/** The ends that two pods report for the same moment differ by this much, because an init container takes time to exit. */
+const SAME_END_MS = 15_000;
 
 export function needsRotation(pod: RolloutPod, known: Unversioned, now: number): boolean {
   const life = lifeOf(pod);
-  return !pod.isTerminating && life !== undefined && (life.rotateAt <= now || known.isRevoked(pod));
+  return (
+    !pod.isTerminating && life !== undefined && (life.rotateAt <= now || isRevoked(pod, known))
+  );
+}
+
+/** Returns the life of the due secret that ends first. An earlier result stays until a secret with another end is due. */
+export function firstToExpire(
+  { pods, firstLife }: EvaluatedWorkload,
+  now: number,
+): Life | undefined {
+  const due = pods.flatMap((pod) => lifeOf(pod) ?? []).filter(({ rotateAt }) => rotateAt <= now);
+  const [first] = due.sort((a, b) => a.endsAt - b.endsAt);
+  return first && !(firstLife && endTogether(first, firstLife)) ? first : firstLife;
+}
+
+function endTogether(a: Life, b: Life): boolean {
+  return Math.abs(a.endsAt - b.endsAt) <= SAME_END_MS;
+}
+
+/** Returns a life whose end a replacement does not move, as when Vault cuts certificates off at the end of their CA. */
+function findFixedEnd({ pods, firstLife }: EvaluatedWorkload): Life | undefined {
+  const isLater = (life: Life) =>
+    firstLife &&
+    endTogether(life, firstLife) &&
+    life.startedAt > firstLife.startedAt + 2 * SAME_END_MS;
+  return pods.flatMap((pod) => lifeOf(pod) ?? []).find(isLater);
 }
 
 /**
@@ -64,16 +93,54 @@ export function findDeadlines(
   now: number,
 ): Map<string, Deadline> {
   const deadlines = new Map<string, Deadline>();
-  const { pods, facts, revisions, status, templateChangedAt = 0 } = workload;
+  const { pods, facts, revisions } = workload;
   const due = pods.filter((pod) => needsRotation(pod, known, now));
   if (due.length === 0) return deadlines;
 
-  const current = currentRevision(revisions, facts);
   const startMs = timeToStart(pods);
-  const allPodsMs = pods.length * (startMs + (facts?.pacingMs ?? 0));
-  const { progress } = status;
-  const isQueued = progress.state === 'waiting' && progress.reason === 'turn';
-  const isAboutToStart = progress.state === 'due' || (isQueued && status.changes.some(isRotation));
+  const otherPodsMs = (pods.length - 1) * (startMs + (facts?.pacingMs ?? 0));
+  const rolloutOf = rolloutTest(workload, startMs, now);
+  const fixedEnd = findFixedEnd(workload);
+  for (const pod of due) {
+    const life = lifeOf(pod);
+    if (life === undefined) continue;
+    const own = revisions.find(({ hash }) => hash === pod.revision);
+    const next = nextRevisionOf(pod, workload);
+    const isEqual = (one: Revision) =>
+      one === next.revision || (one.release === own?.release && hasVersionsOf(pod, one.versions));
+    const revokedPaths = known.revokedPaths(pod);
+    const revoked = revokedPaths.length > 0;
+    const earlier = workload.deadlines.get(pod.uid);
+    const hasFixedEnd = !revoked && fixedEnd !== undefined && endTogether(life, fixedEnd);
+    const ofSecret = life.lifetimeMs < MIN_LIFETIME_MS ? 'too-short' : undefined;
+    deadlines.set(pod.uid, {
+      ...life,
+      pod,
+      replaceAt: Math.max(life.rotateAt, life.lastCallAt - otherPodsMs),
+      revokedPaths,
+      isRevoked: revoked,
+      noticedAt: earlier?.isRevoked === revoked ? earlier.noticedAt : now,
+      rollout: isKnown ? rolloutOf(pod, life, revoked) : 'unknown',
+      patienceMs: Math.min(startMs, life.lifetimeMs / 6),
+      equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
+      obstacle: hasFixedEnd ? 'same-end' : (ofSecret ?? findDifference(pod, own, next, workload)),
+      generation: next.isOwn ? undefined : facts?.generation,
+    });
+  }
+  return deadlines;
+}
+
+/** Returns a test of whether a rollout replaces a pod. */
+function rolloutTest(
+  { pods, facts, revisions, status, templateChangedAt = 0 }: EvaluatedWorkload,
+  startMs: number,
+  now: number,
+): (pod: RolloutPod, life: Life, isRevoked: boolean) => Deadline['rollout'] {
+  const current = currentRevision(revisions, facts);
+  const { progress, changes } = status;
+  const waitsFor = progress.state === 'waiting' ? progress.reason : undefined;
+  const isAboutToStart =
+    progress.state === 'due' || (waitsFor === 'turn' && changes.some(isRotation));
   const newPods = pods.filter(({ revision }) => revision === current?.hash && !current.hasFailed);
   // Until a new pod is ready, another one is only another attempt, as with a mistyped image. But a leader that has not
   // seen the template change has only the pods to go by.
@@ -82,56 +149,55 @@ export function findDeadlines(
     (latest, { createdAt }) => Math.max(latest, createdAt),
     templateChangedAt,
   );
-
-  for (const pod of due) {
-    const life = lifeOf(pod);
-    if (life === undefined) continue;
-    const { rotateAt, endsAt, lifetimeMs } = life;
-    const isOld = pod.revision !== current?.hash;
+  return (pod, { lifetimeMs }, revoked) => {
     // A pod that is down has nothing to gain by waiting, and may be what holds a StatefulSet's rollout up.
     const isMoving = isReady(pod) && now < lastProgressAt + Math.min(startMs, lifetimeMs / 12);
-    const getsTemplate = comesBackWithTemplate(pod, workload);
-    const own = revisions.find(({ hash }) => hash === pod.revision);
-    const isEqual = (one: Revision) =>
-      (getsTemplate && one === current) ||
-      (one.release === own?.release && hasVersionsOf(pod, one.versions));
-    const isRevoked = known.isRevoked(pod);
-    const earlier = workload.deadlines.get(pod.uid);
-    deadlines.set(pod.uid, {
-      replaceAt: Math.max(rotateAt, endsAt - Math.max(lifetimeMs / 6, allPodsMs)),
-      lastCallAt: endsAt - Math.min(lifetimeMs / 6, LAST_CALL_MS),
-      endsAt,
-      isRevoked,
-      noticedAt: earlier?.isRevoked === isRevoked ? earlier.noticedAt : now,
-      isRollingOut: !isKnown || isAboutToStart || (isOld && (isMoving || isPromoted(facts))),
-      equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
-      obstacle: lifetimeMs < MIN_LIFETIME_MS ? 'too-short' : whatWouldDiffer(pod, own, workload),
-      generation: getsTemplate ? facts?.generation : undefined,
-    });
-  }
-  return deadlines;
+    const isOld = pod.revision !== current?.hash;
+    if (isAboutToStart || (isOld && (isMoving || isPromoted(facts)))) return 'under-way';
+    // Several pods are better replaced one at a time.
+    return waitsFor === 'last-call' && pods.length === 1 && !revoked ? 'planned' : 'none';
+  };
 }
 
-/** A ReplicaSet recreates the pod's own revision, and so does a StatefulSet below its partition. */
-function comesBackWithTemplate(
-  { owner, name, revision }: RolloutPod,
-  { facts }: ObservedWorkload,
-): boolean {
-  if (owner.kind !== 'StatefulSet') return owner.kind === 'DaemonSet';
+/** What a pod comes back with. */
+interface NextRevision {
+  /** It is the pod's own revision, however the workload changes. */
+  readonly isOwn: boolean;
+  /** Undefined if the revision has had no pod yet. */
+  readonly revision: Revision | undefined;
+  readonly release: string | undefined;
+}
+
+/** A ReplicaSet recreates the pod's own revision. A StatefulSet takes its earlier one below its partition. */
+function nextRevisionOf(
+  { owner, name, revision: ownHash }: RolloutPod,
+  { facts, revisions }: ObservedWorkload,
+): NextRevision {
+  const isOwn = owner.kind !== 'StatefulSet' && owner.kind !== 'DaemonSet';
   const ordinal = Number(name.slice(owner.name.length + 1));
-  return !(revision === facts?.partition?.revision && ordinal < facts.partition.ordinal);
+  const isBelowPartition = ordinal < (facts?.partition?.ordinal ?? 0);
+  if (!isOwn && !isBelowPartition)
+    return { isOwn, revision: currentRevision(revisions, facts), release: facts?.release };
+  const hash = isOwn ? ownHash : facts?.partition?.revision;
+  const revision = revisions.find((one) => one.hash === hash);
+  // The leader doesn't know the release of a revision that was already withheld when it first saw it.
+  return {
+    isOwn,
+    revision,
+    release: hash === ownHash ? revision?.release : revision?.release || undefined,
+  };
 }
 
 /** A replacement must have the pod's release, and no version that is known to fail. */
-function whatWouldDiffer(
+function findDifference(
   pod: RolloutPod,
   own: Revision | undefined,
-  workload: EvaluatedWorkload,
+  next: NextRevision,
+  { revisions, status }: EvaluatedWorkload,
 ): Deadline['obstacle'] {
-  const { facts, revisions, status } = workload;
-  if (comesBackWithTemplate(pod, workload)) {
-    if (own === undefined || own.release !== facts?.release) return 'other-release';
-    const { hasFailed, hasWorked, pins, versions } = currentRevision(revisions, facts) ?? own;
+  if (!next.isOwn) {
+    if (own === undefined || own.release !== next.release) return 'other-release';
+    const { hasFailed, hasWorked, pins, versions } = next.revision ?? own;
     if (hasFailed && !hasVersionsOf(pod, hasWorked ? pins : versions)) return 'bad-version';
   }
   // If Vault has lost the pod's own version, the replacement reads the latest one.

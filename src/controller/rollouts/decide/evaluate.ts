@@ -8,6 +8,7 @@ import {
   type Revision,
 } from '../../../shared/wire/revision-record.ts';
 import { displayPath, isSameVersion } from '../../../shared/wire/versions.ts';
+import type { DisruptionLimits } from '../disruption-limits.ts';
 import { isLost } from '../kv-metadata.ts';
 import { isCrashing, isReady, type RolloutPod } from '../rollout-pod.ts';
 import { type SecretUser, type VaultView, viewOfVault } from '../vault-view.ts';
@@ -31,6 +32,7 @@ import {
   presentPods,
   STUCK_AFTER_MS,
 } from './revisions.ts';
+import { recreatesOnePod, whyRotationWaits } from './rotation.ts';
 import { type Unversioned, unversionedChanges } from './unversioned.ts';
 import { findLostVersion, findWarnings, findWrongVersion } from './warnings.ts';
 import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
@@ -56,6 +58,8 @@ export interface ObservedWorkload extends SecretUser {
   readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
+  /** Undefined unless a rotation is due, and its rollout would stop pods first. */
+  readonly limits: DisruptionLimits | undefined;
 }
 
 /** @param now milliseconds since the Unix epoch */
@@ -99,7 +103,10 @@ export function evaluate(
     comparison,
   });
 
-  if (blocker !== undefined) {
+  // A ReplicaSet replaces a deleted pod at once. So only a rollout can keep the promise of Recreate, that the old pod
+  // stops first.
+  const recreatesForRotation = recreatesOnePod(workload) && changes.some(isRotation);
+  if (blocker !== undefined && !recreatesForRotation) {
     return status(changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...blocker });
   }
 
@@ -126,7 +133,10 @@ export function evaluate(
     return status({ state: 'outdated', reason: 'read-again' });
   }
 
-  const progress = whyNotDue({ ...workload, pods }, newChanges, vault, now) ?? { state: 'due' };
+  const present = { ...workload, pods };
+  const isOnlyRotation = recreatesForRotation || newChanges.every(isRotation);
+  const progress = whyNotDue(present, newChanges, vault, now) ??
+    (isOnlyRotation ? whyRotationWaits(present, unversioned, now) : undefined) ?? { state: 'due' };
   const waitsForRelease = progress.state === 'waiting' && progress.reason === 'release';
   if (waitsForRelease && ongoing?.state === 'stuck') return status(ongoing);
   if (ongoing === undefined || progress.state !== 'outdated') return status(progress);

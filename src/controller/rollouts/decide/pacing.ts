@@ -37,25 +37,32 @@ class RolloutCounter {
   #clusterWide = 0;
   readonly #byNamespace = new Map<string, number>();
   readonly #stuckNamespaces = new Set<string>();
+  /** Those, and the namespaces with a workload that a new leader has yet to fetch, and that may turn out to be stuck. */
+  readonly #suspectNamespaces = new Set<string>();
 
   /**
    * A slow or stuck rollout counts only in its own namespace, so that one tenant cannot hold up the others. So do those
    * beyond the namespace's limit, which the tenant has started by writing the annotation itself.
    */
-  add(namespace: string, state: 'active' | 'slow' | 'stuck'): void {
+  add(namespace: string, state: 'active' | 'slow' | 'stuck' | 'unknown'): void {
     const inNamespace = (this.#byNamespace.get(namespace) ?? 0) + 1;
     this.#byNamespace.set(namespace, inNamespace);
     if (state === 'active' && inNamespace <= MAX_ROLLOUTS_PER_NAMESPACE) this.#clusterWide += 1;
     if (state === 'stuck') this.#stuckNamespaces.add(namespace);
+    if (state === 'stuck' || state === 'unknown') this.#suspectNamespaces.add(namespace);
   }
 
   isHalted(): boolean {
     return this.#stuckNamespaces.size >= HALT_AFTER_STUCK_NAMESPACES;
   }
 
+  mayBeHalted(): boolean {
+    return this.#suspectNamespaces.size >= HALT_AFTER_STUCK_NAMESPACES;
+  }
+
   hasRoomFor(namespace: string): boolean {
     const isNamespaceFull = (this.#byNamespace.get(namespace) ?? 0) >= MAX_ROLLOUTS_PER_NAMESPACE;
-    return this.#clusterWide < MAX_CONCURRENT_ROLLOUTS && !isNamespaceFull && !this.isHalted();
+    return this.#clusterWide < MAX_CONCURRENT_ROLLOUTS && !isNamespaceFull && !this.mayBeHalted();
   }
 }
 
@@ -93,6 +100,9 @@ export function pace<Workload extends EvaluatedWorkload>(
       // The only evidence against a version is a pod that fails with it, in a workload that was ready before.
       const isEvidence = status.progress.reason === 'pod-unready';
       for (const id of lines) counterOf(id).add(owner.namespace, isEvidence ? 'stuck' : 'slow');
+    } else if (facts === undefined && status.progress.state === 'due') {
+      // Only the workload itself shows that its rollout was taken back.
+      for (const { id } of status.changes) counterOf(id).add(owner.namespace, 'unknown');
     }
   }
 
@@ -110,13 +120,14 @@ export function pace<Workload extends EvaluatedWorkload>(
     );
     // Certificates and leases are exempt from the limits, because they could expire while waiting for other workloads.
     // But their rollout would also bring a version that has been halted, so then healing has to replace the pods.
-    const bringsHaltedVersion = triggers.some(
-      ({ secret, id }) => secret && counterOf(id).isHalted(),
-    );
+    const versions = triggers.filter(({ secret }) => secret).map(({ id }) => counterOf(id));
+    const bringsHaltedVersion = versions.some((one) => one.isHalted());
     const isHalted = (change: Change) =>
       isRotation(change) ? bringsHaltedVersion : counterOf(change.id).isHalted();
     const mayStart = (change: Change) =>
-      isRotation(change) ? !bringsHaltedVersion : counterOf(change.id).hasRoomFor(namespace);
+      isRotation(change)
+        ? !versions.some((one) => one.mayBeHalted())
+        : counterOf(change.id).hasRoomFor(namespace);
     if (started < MAX_STARTS_PER_SECOND && triggers.some(mayStart)) {
       started += 1;
       for (const { id } of changes) counterOf(id).add(namespace, 'active');

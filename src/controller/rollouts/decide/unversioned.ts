@@ -18,8 +18,8 @@ import type { SecretWarning } from './workload-status.ts';
 export interface Unversioned {
   /** The setting `rollouts.minLifetime`. */
   readonly minLifetimeMs: number;
-  /** Whether one of the pod's leases has ended early, by itself or with the pod's token. */
-  isRevoked(pod: RolloutPod): boolean;
+  /** The paths of the pod's leases that Vault has confirmed to have ended early, by themselves or with the pod's token. */
+  revokedPaths(pod: RolloutPod): readonly string[];
   /** @param secret `NAMESPACE/NAME` */
   lastChange(secret: string): SecretChange | undefined;
   /** Why a change of the pod's real Secrets would go unnoticed, if it would. */
@@ -31,6 +31,10 @@ export interface Unversioned {
  * it writes, and the kubelet reads from a cache.
  */
 const CHANGE_TAKES_MS = 5_000;
+
+export function isRevoked(pod: RolloutPod, known: Unversioned): boolean {
+  return known.revokedPaths(pod).length > 0;
+}
 
 /** @param now milliseconds since the Unix epoch */
 export function unversionedChanges(
@@ -48,7 +52,7 @@ export function unversionedChanges(
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
 
     const dueAt = rotationTime(initFinishedAt, leaseLifetimeMs);
-    const isDue = leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || known.isRevoked(pod));
+    const isDue = leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || isRevoked(pod, known));
     if (isDue && dueAt < (lease?.dueAt ?? Infinity)) lease = { dueAt, pod };
 
     for (const secret of pod.realSecrets) {
@@ -62,8 +66,9 @@ export function unversionedChanges(
   }
   if (certificateDueAt <= now) changes.push(certificateChange(certificateDueAt));
   if (lease) {
-    const paths = lease.pod.versionReport?.leases?.paths ?? [];
-    changes.push(leaseChange(lease.dueAt, paths, known.isRevoked(lease.pod)));
+    const revoked = known.revokedPaths(lease.pod);
+    const paths = revoked.length > 0 ? revoked : (lease.pod.versionReport?.leases?.paths ?? []);
+    changes.push(leaseChange(lease.dueAt, paths, revoked.length > 0));
   }
   return [...changes, ...outdatedSecrets.values()];
 }

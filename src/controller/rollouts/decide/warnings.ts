@@ -1,6 +1,6 @@
 /** Finds what is wrong with the secrets in a workload's pods, apart from their being outdated. */
 import type { Revision } from '../../../shared/wire/revision-record.ts';
-import { displayPath } from '../../../shared/wire/versions.ts';
+import { displayPath, OWN_TOKEN_PATH } from '../../../shared/wire/versions.ts';
 import { isLost } from '../kv-metadata.ts';
 import { listed } from '../listed.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
@@ -31,6 +31,7 @@ export function findWarnings(
     // `grantedVersions` has only the reported secrets whose paths the leader may look up for this namespace.
     if (grantedVersions.length < versionReport.versions.length) warn('not-granted');
     for (const { reason, paths } of versionReport.unfollowed) warn(reason, paths.join(', '));
+    for (const { reason, detail } of findUnwatchedLeases(pod, lookUp)) warn(reason, detail);
     for (const secret of grantedVersions) {
       const latest = lookUp(secret.metadataPath);
       if (latest?.kind === 'too-many') warn('too-many');
@@ -44,6 +45,21 @@ export function findWarnings(
     }
   }
   return [...warnings.values()];
+}
+
+/** Returns why the leader would not notice the revocation of one of the pod's leases. */
+function findUnwatchedLeases(pod: RolloutPod, lookUp: LookUp): SecretWarning[] {
+  const { leases, leaseMarks = [] } = pod.versionReport ?? {};
+  const paths = (leases?.paths ?? []).filter((path) => path !== OWN_TOKEN_PATH || !pod.isKeptAlive);
+  const warnings = pod.grantedLeases.flatMap(({ listPath }): SecretWarning | [] => {
+    const list = lookUp(listPath);
+    if (list?.kind === 'too-many') return { reason: 'too-many' };
+    if (list?.kind !== 'unreadable') return [];
+    return { reason: 'lease-unreadable', detail: `${listPath} (${list.detail})` };
+  });
+  if (leaseMarks.length < paths.length) warnings.push({ reason: 'lease-unreported' });
+  if (pod.grantedLeases.length < leaseMarks.length) warnings.push({ reason: 'lease-not-granted' });
+  return warnings;
 }
 
 /**

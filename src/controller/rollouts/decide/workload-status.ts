@@ -20,6 +20,9 @@ export type SecretWarning = Cause<
   | Unfollowed['reason']
   | 'short-lease'
   | 'short-token'
+  | 'lease-unreported'
+  | 'lease-not-granted'
+  | 'lease-unreadable'
   | 'no-writer'
   | 'writer-unverified'
   | 'no-report'
@@ -49,12 +52,15 @@ export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
   | ({ readonly state: 'waiting' } & Cause<
-      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion'
+      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion' | 'last-call'
     >)
   | ({ readonly state: 'stuck' } & Cause<StuckReason>)
   | ({ readonly state: 'outdated' } & Cause<
       | Blocker['reason']
       | 'needs-deleted'
+      | 'over-quota'
+      | 'budget'
+      | 'member-down'
       | 'held-back'
       | 'aborted'
       | 'failing-release'

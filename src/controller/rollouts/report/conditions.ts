@@ -2,6 +2,7 @@
 
 import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import {
@@ -46,6 +47,8 @@ type MessageTemplate = (
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
 const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
+const LEASES_PAGE = 'docs/reference/revocation.md';
+const UNNOTICED = 'a revoked lease would go unnoticed';
 const NOT_PINNED = 'a replaced pod would read the latest version of each secret, even a wrong one';
 
 const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
@@ -83,22 +86,39 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the Rollout has not been promoted, and a lease or certificate of its old pods is nearing its end',
     advise`run ${promote}`,
   ],
+  'last-call': (time) => [
+    `a rollout might stop the last pod that works, so it waits until ${time}`,
+    'to have no outage, run more replicas than a rollout stops at once',
+  ],
+  'over-quota': (quota) => [
+    `a rollout would stop a pod that could not return, because the namespace exceeds its ResourceQuota ${quota}`,
+    'raise the quota, or use less of it',
+  ],
+  budget: (budget) => [
+    `a rollout would stop more pods than the PodDisruptionBudget ${budget} allows, and they may still work`,
+    "follow the pods' Events",
+  ],
+  'member-down': () => [
+    'a rollout would stop a member of the StatefulSet while another one is down',
+    'find out why that pod is missing or not ready',
+  ],
+  exempt: () => [
+    `the workload has the annotation ${ANNOTATION.keepPods}`,
+    'remove that annotation when its pods may be replaced again',
+  ],
   paused: (_, { resume }) => [
     'the workload is paused',
-    advise`${resume}; to keep it paused, ${USE_RESTART_REMEDY}`,
+    advise`${resume}; to keep its pods even when a lease ends, give the workload the annotation ${ANNOTATION.keepPods}: "true"`,
   ],
-  recreate: () => [
+  recreate: (_, { restart }) => [
     'the strategy Recreate would stop all pods at once',
-    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
+    advise`use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}; to accept the outage, run ${restart}`,
   ],
   'on-delete': () => [
     'the strategy OnDelete does not replace pods',
-    `use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}`,
+    'use the strategy RollingUpdate',
   ],
-  partition: () => [
-    "the StatefulSet's partition would leave pods out",
-    `set the partition to 0, or ${USE_RESTART_REMEDY}`,
-  ],
+  partition: () => ["the StatefulSet's partition would leave pods out", 'set the partition to 0'],
   'not-asked': () => [
     'the pod template does not have the annotation vault-on-change: rollout',
     'add it to the template, or wait until the pods with the annotation are replaced',
@@ -145,7 +165,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   owned: (owner) => [
     `the workload's owner, ${owner}, has reverted the rollout`,
-    `delete the pods one at a time so that they read the new version, and ${USE_RESTART_REMEDY} for later changes`,
+    `have that owner replace the pods so that they read the new version, and ${USE_RESTART_REMEDY} for later changes`,
   ],
   'too-often': (_, { restart }) => [
     'the workload has had so many rollouts that it now gets only one every 10 minutes',
@@ -186,6 +206,18 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'short-token': (pathsAndEnd, { restart }) => [
     `nothing renews the pod's token, so the lease of ${pathsAndEnd}, which is too short for rollouts`,
     advise`raise the token_ttl of the pod's role, or set tokens.keepAlive if that is an AppRole, and then run ${restart}; or ${USE_RESTART_REMEDY}`,
+  ],
+  'lease-unreported': () => [
+    `${UNNOTICED}, because the pod's init container has not reported where Vault lists it`,
+    `update that container's image if it is older than 1.0.0-rc.4; for a token, or a lease in another Vault namespace, ${USE_RESTART_REMEDY}`,
+  ],
+  'lease-not-granted': () => [
+    `${UNNOTICED}, because the controllers do not watch its path for this namespace, or the pod uses another Vault`,
+    `add the path to the grants in access.yaml or to rollouts.paths, or its mount to rollouts.leaseMounts in the chart (${LEASES_PAGE})`,
+  ],
+  'lease-unreadable': (pathAndError) => [
+    `${UNNOTICED}, because the controllers cannot list ${pathAndError}`,
+    `if Vault denies that, add this rule to the controllers' Vault policy: path "${pathAndError.split(' (')[0]}" { capabilities = ["list", "sudo"] }`,
   ],
   'no-writer': () => [
     'a change starts no rollout, because no writer has reported any of the Secrets that the pods use',

@@ -5,7 +5,7 @@ import { isLost, type KvMetadata } from '../kv-metadata.ts';
 import type { VaultView } from '../vault-view.ts';
 
 /** A path that needs no quotes in a shell. */
-const PLAIN_PATH = /^\w[\w./@-]*$/;
+export const PLAIN_PATH = /^\w[\w./@-]*$/;
 
 /** Says how to replace a wrong value. */
 export function fixSecret(earlier: RecordedVersion | undefined, vault: VaultView): Remedy {

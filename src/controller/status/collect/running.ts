@@ -18,8 +18,20 @@ interface RunningPods {
   readonly survey: SurveyState;
 }
 
-/** @param findings undefined on a standby, and on a leader that is still listing pods */
-export function listRunning(findings: Findings | undefined, isLeader: boolean): RunningPods {
+const INCOMPLETE: SurveyState = {
+  checked: null,
+  gap: 'This status is incomplete: the leader is still checking the workloads with rollouts…',
+};
+
+/**
+ * @param findings undefined on a standby, and on a leader that is still listing pods
+ * @param hasCheckedWorkloads false while a new leader has yet to check some workload with rollouts
+ */
+export function listRunning(
+  findings: Findings | undefined,
+  isLeader: boolean,
+  hasCheckedWorkloads = true,
+): RunningPods {
   const [expiring, stale]: [ListedPod[], ListedPod[]] = [[], []];
   if (findings === undefined) {
     const gap = isLeader ? 'Checking the running pods…' : null;
@@ -37,12 +49,12 @@ export function listRunning(findings: Findings | undefined, isLeader: boolean): 
       (isOverdue ? expiring : stale).push({ pod: podName, cause, time });
     }
   }
-  return { expiring, stale, survey: surveyOf(findings) };
+  return { expiring, stale, survey: hasCheckedWorkloads ? surveyOf(findings) : INCOMPLETE };
 }
 
 /** The remedy of a stranded pod says what is in its way. Its commands name the pod, so they must not split a group. */
-function subjectOf({ names, remedy, isStranded }: PodProblem): string {
-  if (!isStranded) return names;
+function subjectOf({ names, remedy, obstacle }: PodProblem): string {
+  if (!obstacle) return names;
   return commandsIn(remedy).reduce(
     (text, command) => text.replace(command, ''),
     `${names} ${String(remedy)}`,

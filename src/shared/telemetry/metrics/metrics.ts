@@ -215,6 +215,11 @@ function secretMetrics() {
       'pods_expiring_unreplaced',
       'Pods with rollouts whose lease or certificate is in the last sixth of its life, and which the controllers cannot replace',
     ),
+    notReplaced: gauge(
+      'pods_not_replaced',
+      'Pods with rollouts that the controllers keep although a secret is expiring, expired or revoked, with the reason, and the pod, budget or quota that it is about. The first 50 workloads are named',
+      ['app_namespace', 'workload', 'secret', 'reason', 'subject'],
+    ),
     unchecked: unknownGauge(
       'pods_unchecked',
       'Running pods whose secrets the leader cannot check, usually because of an older init image or a network policy',

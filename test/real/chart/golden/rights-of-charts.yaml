@@ -18,6 +18,8 @@ one namespace, with Argo Rollouts:
     - core/events (list,watch)
     - core/pods (delete)
     - core/pods (list,watch)
+    - core/resourcequotas (list)
+    - policy/poddisruptionbudgets (list)
     - policy/poddisruptionbudgets (list)
 a cluster without admission policies:
   ServiceAccount kubernetes-vault/kubernetes-vault in all namespaces:
@@ -29,6 +31,8 @@ a cluster without admission policies:
     - core/events (list,watch)
     - core/nodes (list)
     - core/pods (list,watch)
+    - core/resourcequotas (list)
+    - policy/poddisruptionbudgets (list)
   ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
     - coordination.k8s.io/leases (create)
     - coordination.k8s.io/leases named kubernetes-vault,kubernetes-vault-cluster (get,list,watch,patch)

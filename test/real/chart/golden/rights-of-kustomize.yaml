@@ -43,6 +43,8 @@ components in one namespace:
     - core/events (create,patch)
     - core/events (list,watch)
     - core/pods (list,watch)
+    - core/resourcequotas (list)
+    - policy/poddisruptionbudgets (list)
   ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
     - coordination.k8s.io/leases (create)
     - coordination.k8s.io/leases named kubernetes-vault,kubernetes-vault-cluster (get,list,watch,patch)
@@ -66,3 +68,5 @@ components in all namespaces:
     - core/events (list,watch)
     - core/nodes (list)
     - core/pods (list,watch)
+    - core/resourcequotas (list)
+    - policy/poddisruptionbudgets (list)

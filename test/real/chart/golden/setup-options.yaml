@@ -124,6 +124,8 @@ rights:
     - core/nodes (list)
     - core/pods (delete)
     - core/pods (list,watch)
+    - core/resourcequotas (list)
+    - policy/poddisruptionbudgets (list)
     - policy/poddisruptionbudgets (list)
   ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
     - coordination.k8s.io/leases (create)

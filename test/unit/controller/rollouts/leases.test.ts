@@ -6,10 +6,7 @@ import { aRunningWorkload, RolloutWorld } from '../../../support/rollouts/rollou
 
 const CREDS = 'database/creds/web';
 const HOUR = 3_600;
-const leasing = (seconds: number) => ({
-  secrets: [],
-  report: { leases: { paths: [CREDS], seconds } },
-});
+const leasing = (leaseSeconds: number) => ({ secrets: [], leaseSeconds });
 
 test('pods are replaced after two thirds of their lease, once each time, whoever leads', async () => {
   const { world, web, advanceSeconds } = await aRunningWorkload(leasing(1.5 * HOUR));

@@ -6,6 +6,7 @@ import { grantedVersions } from '../../../../src/controller/rollouts/granted-pat
 import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { reportVersions } from '../../../../src/pod/secrets/refresh/report-versions.ts';
+import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { encodeToken, parseToken } from '../../../../src/shared/wire/termination.ts';
 import { parseVersions, UNFOLLOWED_REASONS } from '../../../../src/shared/wire/versions.ts';
 import { messageFor } from '../../../support/messages.ts';
@@ -30,6 +31,11 @@ const names = (count: number, folder: string) =>
 
 for (const [cause, on, spec] of [
   ['paused', 'Deployment/web', { spec: { paused: true } }],
+  [
+    'exempt',
+    'Deployment/web',
+    { metadata: { annotations: { [ANNOTATION.keepPods]: 'yes, please' } } },
+  ],
   ['recreate', 'Deployment/web', { spec: { strategy: { type: 'Recreate' } } }],
   [
     'recreate',
@@ -56,12 +62,7 @@ for (const [cause, on, spec] of [
     const [before = '', after = '', ...more] = world.events();
     assert.match(
       before,
-      messageFor(
-        'VaultSecretNotFollowed',
-        cause,
-        `${on} VaultSecretNotFollowed `,
-        'vault-on-change: restart',
-      ),
+      messageFor('VaultSecretNotFollowed', cause, `${on} VaultSecretNotFollowed `),
     );
     assert.match(
       after,

@@ -71,7 +71,14 @@ test('pods that cannot be replaced share a group only if the same thing is in th
     const name = `web-${index}`;
     const remedy = advise`fix ${obstacle}, or run: ${runnable(`kubectl delete pod ${name}`)}`;
     const cause = { reason: 'revoked', impact: 'broken', names: 'DB_USER', message: '' } as const;
-    const problems = [{ ...cause, remedy, time: at, isStranded: true }];
+    const problems = [
+      {
+        ...cause,
+        remedy,
+        time: at,
+        obstacle: { workload: 'deployment/web', reason: obstacle, subject: '' },
+      },
+    ];
     return { pod: { ...POD, ...STATE, name }, problems };
   });
   const findings = { podsWithProblems, unchecked: 0, notYetPolled: 0, checkedAt: at };

@@ -249,7 +249,7 @@ spec:
         request.kind.kind == 'Event'
           ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
         : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
-          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
+          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
 
     # The references in `env`, with their positions, and the volumes that have a reference.

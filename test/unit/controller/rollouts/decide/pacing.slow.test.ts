@@ -74,6 +74,27 @@ for (const kind of ['Deployment', 'DaemonSet']) {
   );
 }
 
+test(
+  'a new leader starts no rollout before it has seen the workloads that took a bad version back',
+  AT_SCALE,
+  async () => {
+    const world = new RolloutWorld(5);
+    addSharing(world, 50, 50);
+    await changed(world, 'bad');
+    await world.advanceSeconds(30);
+    for (const workload of world.workloads) if (workload.history.length > 0) workload.undo();
+    await world.advanceSeconds(60);
+    // The new leader comes to those workloads last.
+    for (const [namespace, text] of [...world.records].reverse()) {
+      world.records.delete(namespace);
+      world.records.set(namespace, text);
+    }
+    world.newLeader();
+    await world.advanceSeconds(60);
+    assert.equal(world.patches.length, 5);
+  },
+);
+
 test('in one namespace, a bad version stops after three workloads', AT_SCALE, async () => {
   const world = new RolloutWorld(5);
   addSharing(world, 20, 1);

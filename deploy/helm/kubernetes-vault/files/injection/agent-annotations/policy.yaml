@@ -147,7 +147,7 @@ spec:
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: asksAgent
       expression: |-
-        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
         'agent-inject' in variables.agentFlags && variables.agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: role

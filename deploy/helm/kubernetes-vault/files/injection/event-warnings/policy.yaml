@@ -187,7 +187,7 @@ spec:
         request.kind.kind == 'Event'
           ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
         : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
-          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
+          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
           dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
 
     - name: volumeReferences
@@ -372,7 +372,7 @@ spec:
     # annotation of ours leaves the pod to our own policy or, like vault-agent-annotations: disabled, to the injector.
     - name: injector_asksAgent
       expression: |-
-        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'init-port']) &&
+        variables.canInject && variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
         'agent-inject' in variables.injector_agentFlags && variables.injector_agent[?'agent-inject-status'].orValue('') != 'injected' &&
         dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled'
     - name: injector_role
@@ -706,11 +706,12 @@ spec:
             'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
             'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh',
             'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
-            'pod.boostport.com/vault-requests-cpu', 'pod.boostport.com/vault-limits-cpu',
-            'pod.boostport.com/vault-requests-memory', 'pod.boostport.com/vault-limits-memory',
-            'pod.boostport.com/vault-requests-ephemeral-storage', 'pod.boostport.com/vault-limits-ephemeral-storage',
-            'pod.boostport.com/vault-init-port', 'pod.boostport.com/vault-agent-annotations',
-            'pod.boostport.com/vault-init-container', 'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+            'pod.boostport.com/vault-keep-pods', 'pod.boostport.com/vault-requests-cpu',
+            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
+            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
+            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
+            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
+            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
           ]) &&
           (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
             (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
@@ -722,8 +723,9 @@ spec:
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
           ['templates', 'templ|config.?map'], ['refresh-at', 'refr.*(at|now)$'], ['refresh', 'refr|interval'],
           ['on-change', 'rollout'], ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'],
-          ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-alive', 'ke+p|live'],
-          ['init-container', 'init.*con'], ['containers', 'con|ainer'], ['init-port', 'port']
+          ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-pods', 'ke+p.*pod'],
+          ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'], ['containers', 'con|ainer'],
+          ['init-port', 'port']
         ]
     - name: unknownAnnotations
       expression: |-

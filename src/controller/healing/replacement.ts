@@ -1,0 +1,60 @@
+/** Says what becomes of a pod whose secret is running out: a rollout replaces it, or healing does, or nothing can. */
+import { formatTime } from '../../shared/base/duration.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import type { Replacement } from '../freshness/problems.ts';
+import type { Deadline } from '../rollouts/decide/deadlines.ts';
+import type { RolloutController } from '../rollouts/rollout-controller.ts';
+import type { Healer } from './healer.ts';
+import type { Hold } from './next-step.ts';
+import { remedyForExpiring } from './report.ts';
+
+const EXPECTED: readonly Hold['kind'][] = ['in-progress', 'changed', 'later', 'last-call'];
+
+/** Returns undefined if the pod needs no replacement, and `unknown` while the leader has yet to look at it. */
+export function findReplacement(
+  uid: string,
+  rollouts: RolloutController,
+  healer: Healer | undefined,
+): Replacement | 'unknown' | undefined {
+  const deadlines = rollouts.deadlines();
+  const deadline = deadlines?.get(uid);
+  if (deadlines === undefined || deadline?.rollout === 'unknown') return 'unknown';
+  if (deadline === undefined) return undefined;
+  if (deadline.rollout !== 'none' || healer === undefined) return describeReplacement(deadline);
+  const hold = healer.holdOf(uid, deadline);
+  return hold ? describeReplacement(deadline, hold) : 'unknown';
+}
+
+/** @param hold why healing waits. It is undefined if healing is off, or is not needed. */
+export function describeReplacement(
+  deadline: Pick<Deadline, 'pod' | 'revokedPaths' | 'noticedAt' | 'rollout' | 'lastCallAt'>,
+  hold?: Hold,
+): Replacement {
+  const { pod, revokedPaths, noticedAt, rollout, lastCallAt } = deadline;
+  const known = { revokedPaths, noticedAt };
+  const workload = sanitize(`${pod.owner.kind.split(' ').at(-1)?.toLowerCase()}/${pod.owner.name}`);
+  if (hold) {
+    const obstacle = {
+      workload,
+      reason: hold.kind,
+      subject: 'subject' in hold ? hold.subject : '',
+    };
+    const remedy = remedyForExpiring(deadline, hold);
+    return { ...known, remedy, ...(!EXPECTED.includes(hold.kind) && { obstacle }) };
+  }
+  if (rollout === 'planned') {
+    const remedy = `a rollout will replace it at ${formatTime(lastCallAt)}, with a short outage, because it is the app's only replica; to choose another time, restart the workload yourself`;
+    return { ...known, remedy, isPlanned: true };
+  }
+  if (rollout === 'under-way') {
+    const remedy =
+      "keep the pod until its rollout has replaced it; if that is too slow, raise the secret's TTL";
+    return {
+      ...known,
+      remedy: revokedPaths.length > 0 ? 'keep the pod until its rollout has replaced it' : remedy,
+    };
+  }
+  const remedy =
+    "keep the pod until new pods start, and repair the rollout, as the workload's Events advise";
+  return { ...known, remedy, obstacle: { workload, reason: 'no-rollout', subject: '' } };
+}

@@ -1,0 +1,56 @@
+/**
+ * A rollout that stops ready pods before their replacements are ready costs as much as deleting them. So if only a lease
+ * or certificate asks for it, it follows the rule of docs/reference/healing.md. Everything here is a pure function.
+ */
+import { formatTime } from '../../../shared/base/duration.ts';
+import { isReady, lifeOf, type RolloutPod } from '../rollout-pod.ts';
+import type { ObservedWorkload } from './evaluate.ts';
+import { hasAllPods } from './revisions.ts';
+import { isRevoked, type Unversioned } from './unversioned.ts';
+import type { Progress } from './workload-status.ts';
+
+/** Whether it is a Deployment of one replica that must never run twice, and nothing else blocks its rollouts. */
+export function recreatesOnePod({ blocker, facts, pods }: ObservedWorkload): boolean {
+  const isDeployment = pods[0]?.owner.kind === 'Deployment';
+  return isDeployment && blocker?.reason === 'recreate' && facts?.desiredPods === 1;
+}
+
+/**
+ * Returns why the rollout may not start now. Once it has started, the workload's own controller stops no further pod
+ * until the new ones are ready.
+ * @param now milliseconds since the Unix epoch
+ */
+export function whyRotationWaits(
+  { pods, facts, limits }: ObservedWorkload,
+  known: Unversioned,
+  now: number,
+): Progress | undefined {
+  const stops = facts?.maxUnavailable ?? 0;
+  const isExpired = (pod: RolloutPod) => (lifeOf(pod)?.endsAt ?? Infinity) <= now;
+  const isIntact = (pod: RolloutPod) => !isRevoked(pod, known) && !isExpired(pod);
+  // A pod whose secret works may be unready only for a moment.
+  const isDown = pods.every((pod) => !isReady(pod) && !isIntact(pod));
+  if (stops === 0 || isDown) return undefined;
+
+  if (limits?.exceededQuota !== undefined)
+    return { state: 'outdated', reason: 'over-quota', detail: limits.exceededQuota };
+  // Unlike an ordered StatefulSet, a parallel one may stop a member while another is down.
+  const isParallel = pods[0]?.owner.kind === 'StatefulSet' && !facts?.isOrderedStatefulSet;
+  if (isParallel && !(hasAllPods(pods, facts) && pods.every(isReady)))
+    return { state: 'outdated', reason: 'member-down' };
+
+  const lives = pods.flatMap((pod) => lifeOf(pod) ?? []);
+  const lastCallAt = lives.reduce((first, one) => Math.min(first, one.lastCallAt), Infinity);
+  // The rollout may begin with any pod. If only some have lost their leases, the others may be all that works.
+  const ready = pods.filter(isReady);
+  const mayStopAll = (ready.filter(isIntact).length || ready.length) <= stops;
+  if (mayStopAll && now < lastCallAt)
+    return { state: 'waiting', reason: 'last-call', detail: formatTime(lastCallAt) };
+
+  // A rotation on schedule is planned like a release, which ignores budgets. A revocation may mean that Vault is broken.
+  const isOnSchedule = lives.some(({ rotateAt }) => rotateAt <= now) && ready.every(isIntact);
+  const budget = limits?.budgets.find(({ disruptionsAllowed }) => disruptionsAllowed < stops);
+  if (budget && !isOnSchedule && now < lastCallAt)
+    return { state: 'outdated', reason: 'budget', detail: budget.name };
+  return undefined;
+}

@@ -1,0 +1,86 @@
+/** What must hold in a storm. These functions look only at the model, so that the product can't excuse itself. */
+import type { ModelWorkload } from '../../support/rollouts/model-workload.ts';
+import type { RolloutWorld } from '../../support/rollouts/rollout-world.ts';
+import { LIFE } from './leased-workload.ts';
+
+/** A lone pod may be stopped this long before the end of its secret. */
+const LAST_CALL_MS = 300_000;
+/** The same release or value reaches the two worlds up to an interval apart, so their leases end that far apart too. */
+const SKEW_MS = 90_000;
+
+export interface Side {
+  readonly world: RolloutWorld;
+  readonly web: ModelWorkload;
+}
+
+export type Pod = ModelWorkload['pods'][number];
+
+/** A pod works if it is ready, and the database accepts its login. */
+export function workingPods({ world, web }: Side): Pod[] {
+  return web.pods.filter(({ name, state }) => state === 'ready' && world.kv.hasLease(name));
+}
+
+function endOf({ init }: Pod): number {
+  return (init?.at ?? Infinity) + LIFE * 1_000;
+}
+
+/** Compares a workload, once a second, with its twin in a world where nothing acts on leases. */
+export class HarmMeter {
+  #working: Pod[] = [];
+  #deletions = 0;
+  /** The workload has no working pod, because the last one was stopped while its secret still had time. */
+  #hasLostLastPod = false;
+
+  /** Returns the harm, if there is any. */
+  measure(ours: Side, twin: Side): string | undefined {
+    const { world, web } = ours;
+    const now = world.clock.wallClock();
+    const working = workingPods(ours);
+    const ofTwin = workingPods(twin).filter((pod) => now + SKEW_MS < endOf(pod)).length;
+    const stopped = this.#working.filter((pod) => !web.pods.includes(pod));
+    const deleted = world.deleted.slice(this.#deletions);
+    [this.#working, this.#deletions] = [working, world.deleted.length];
+
+    const isEarly = (pod: Pod) => now < endOf(pod) - LAST_CALL_MS;
+    // No controller can keep a trouble from hitting the last working pod while another one is being replaced.
+    const isOurDoing = deleted.length > 0 || isRotating(web);
+    this.#hasLostLastPod =
+      working.length === 0 && (this.#hasLostLastPod || (isOurDoing && stopped.some(isEarly)));
+    if (this.#hasLostLastPod && ofTwin > 0) return 'its last working pod was stopped';
+    if (working.length < ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0))
+      return `${working.length} pods work, and ${ofTwin} of its twin`;
+
+    const isProtected = (pod: Pod) => pod.state === 'ready' && now < endOf(pod);
+    const isOverBudget = web.serving().length < web.spec.replicas - (web.budget ?? Infinity);
+    return isOverBudget && deleted.some(isProtected) ? 'its budget was overridden' : undefined;
+  }
+}
+
+function isRotating({ template }: ModelWorkload): boolean {
+  return /^lease due at [^\n]*(\nsome pods.*)?$/.test(template.versionsAnnotation ?? '');
+}
+
+/** Whether a pod that was deleted now would get a working replacement. */
+export function wouldStart({ world: { kv }, web }: Side): boolean {
+  const has = (state: Pod['state']) => web.pods.some((pod) => pod.state === state);
+  const lacksSecrets =
+    kv.isDown || kv.isDatabaseDown || (web.spec.hasSpareLease && !kv.spareLeases);
+  // A failing pod may take the node of the deleted one.
+  const isCrowdedOut = has('pending') && has('crashing');
+  // Only a Deployment recreates a pod with its own template, rather than one that differs or fails.
+  const wouldDiffer =
+    web.spec.kind !== 'Deployment' &&
+    (has('crashing') || web.pods.some(({ template }) => template.release !== web.template.release));
+  const isKeptOut = web.isRefused || web.isOverQuota || web.hasBrokenConfig;
+  return !(lacksSecrets || isCrowdedOut || wouldDiffer || isKeptOut);
+}
+
+/**
+ * From outside, a ready pod with a revoked lease looks like one that has lost it in a restore, and still works. So it
+ * may not be stopped against its budget, or if it is the last one. A person has to decide that.
+ */
+export function needsPerson({ world, web }: Side, pod: Pod): boolean {
+  const left = endOf(pod) - world.clock.wallClock();
+  if (pod.state !== 'ready' || left <= 0) return false;
+  return web.disruptionsAllowed() === 0 || (web.serving().length === 1 && left > LAST_CALL_MS);
+}
