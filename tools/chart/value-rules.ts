@@ -114,6 +114,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.minLifetime': configSchema(['rollouts', 'minLifetime']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
+  'rollouts.leaseMounts': configSchema(['rollouts', 'leaseMounts']),
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
   'injection.mesh': { enum: ['', 'istio', 'linkerd'] },
   'injection.meshOptions': {

@@ -145,6 +145,8 @@ rollouts:
   minLifetime: ""
   # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
   paths: []
+  # Engines in which each namespace follows the leases of MOUNT/creds/NAMESPACE.*, such as [database]: docs/how-to/database-roles.md.
+  leaseMounts: []
 
 # Replaces pods that were created before the admission policy took effect, and pods whose lease or certificate no
 # rollout rotates in time: docs/reference/healing.md.

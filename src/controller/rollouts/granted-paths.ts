@@ -67,20 +67,43 @@ export function grantedVersions(
   });
 }
 
-/** The same for the pod's leases. Each cluster of Vault lists only its own, so the pod must use that of the controllers. */
+/** The same for the pod's leases, for which `rollouts.leaseMounts` counts too. */
 export function grantedLeases(
   settings: GrantSettings,
   namespace: string,
-  { versionReport: report, ownVaultUrl }: LeaseHolder,
+  holder: LeaseHolder,
 ): GrantedLease[] {
-  const isSameVault = ownVaultUrl === undefined || ownVaultUrl === settings.vault.url.href;
-  if (report?.leaseMarks === undefined || !isSameVault) return [];
-  const prefix = relativeVaultNamespace(settings.vault.namespace ?? '', report.vaultNamespace);
+  const marks = holder.versionReport?.leaseMarks;
+  if (marks === undefined) return [];
+  const prefix = vaultNamespaceOfLeases(settings, holder);
   if (prefix === undefined) return [];
   const granted = grantedPaths(settings, namespace);
-  return report.leaseMarks
-    .filter(({ path }) => isAmong(granted, prefix + path))
+  const isInLeaseMount = (path: string) =>
+    settings.rollouts.leaseMounts.some((mount) => mount === mountOfOwnRole(namespace, path));
+  return marks
+    .filter(({ path }) => isAmong(granted, prefix + path) || isInLeaseMount(prefix + path))
     .map(({ path, digest }) => ({ listPath: prefix + leaseListPath(path), digest }));
+}
+
+/**
+ * Returns the Vault namespace of the pod's leases relative to that of the controllers, or undefined if they can't reach
+ * it. Each cluster of Vault lists only its own leases, so the pod must use that of the controllers.
+ */
+export function vaultNamespaceOfLeases(
+  { vault }: GrantSettings,
+  { versionReport, ownVaultUrl }: LeaseHolder,
+): string | undefined {
+  if (ownVaultUrl !== undefined && ownVaultUrl !== vault.url.href) return undefined;
+  return relativeVaultNamespace(vault.namespace ?? '', versionReport?.vaultNamespace);
+}
+
+/**
+ * Returns the mount of a path of the form `MOUNT/creds/NAMESPACE.APP`, and undefined for any other path. The name of a
+ * Kubernetes namespace has no dot, so such a role belongs to exactly one namespace.
+ */
+export function mountOfOwnRole(namespace: string, path: string): string | undefined {
+  const [, mount, owner] = /^(.+)\/creds\/([^./]+)(?:\.[\w@-]+)+$/.exec(path) ?? [];
+  return owner === namespace ? mount : undefined;
 }
 
 function isAmong(granted: readonly string[], path: string): boolean {

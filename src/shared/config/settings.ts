@@ -26,6 +26,7 @@ export interface ControllerSettings {
     readonly intervalMs: number;
     readonly minLifetimeMs: number;
     readonly paths: Readonly<ValidConfiguration['rollouts']['paths']>;
+    readonly leaseMounts: readonly string[];
   };
   readonly healing: { readonly enabled: boolean };
   readonly tokens: { readonly keepAlive: boolean };

@@ -236,6 +236,24 @@ test('a revoked lease that no rollout rotates is reported with the reason, and i
   assert.equal(await leader.metric('expiring_pods_replaced_total'), 1);
 });
 
+// Proves: rollouts.leaseMounts
+test("in a lease mount, the leader lists only the namespace's own roles, and a revocation starts a rollout", async () => {
+  await using _leader = await localLeader(home, {
+    rollouts: { enabled: true, interval: '6s', leaseMounts: ['database'] },
+  });
+  const paths = ['database/creds/shop-eu.web', 'database/creds/shop.web'];
+  const leaseMarks = paths.map((path) => ({ path, digest: 'unlisted' }));
+  await deploy(reporting({ leases: { paths, seconds: 7_200 }, leaseMarks }, 0));
+  await untilEvent('web', 'VaultRolloutStarted');
+  const listed = vaultProxy
+    .callsTo(/^sys\/leases\/lookup\/database\/creds\/shop/)
+    .map(({ url }) => url);
+  assert.deepEqual(
+    [...new Set(listed)],
+    ['/v1/sys/leases/lookup/database/creds/shop.web/?list=true'],
+  );
+});
+
 test('a bare pod whose lease is about to end counts for the critical alert', async () => {
   await using leader = await localLeader(home, {
     rollouts: { enabled: true },

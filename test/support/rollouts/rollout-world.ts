@@ -50,7 +50,13 @@ export function grants(vaultNamespace?: string): GrantSettings {
       reversePort: 0,
       managedBy: 'script',
     },
-    rollouts: { enabled: true, intervalMs: 60_000, minLifetimeMs: 59 * 60_000, paths },
+    rollouts: {
+      enabled: true,
+      intervalMs: 60_000,
+      minLifetimeMs: 59 * 60_000,
+      paths,
+      leaseMounts: [],
+    },
   };
 }
 

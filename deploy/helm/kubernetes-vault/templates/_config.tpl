@@ -33,7 +33,9 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- $_ := set $config "namespaceRoles" $roles -}}
 {{- end -}}
 {{- if (.Values.rollouts).enabled -}}
-{{- $_ := set $config "rollouts" (ternary (omit .Values.rollouts "minLifetime") .Values.rollouts (empty .Values.rollouts.minLifetime)) -}}
+{{- $rollouts := deepCopy .Values.rollouts -}}
+{{- range list "minLifetime" "leaseMounts" }}{{ if not (get $rollouts .) }}{{ $_ := unset $rollouts . }}{{ end }}{{ end -}}
+{{- $_ := set $config "rollouts" $rollouts -}}
 {{- end -}}
 {{- if include "kubernetes-vault.heals" . -}}
 {{- $_ := set $config "healing" (dict "enabled" true) -}}

@@ -303,6 +303,12 @@ const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.',
       "Further secrets that may start rollouts, besides a namespace's folder and grants.",
     example: '[{namespaces: [shop], prefixes: [secret/shop]}]',
   }),
+  leaseMounts: key(z._default(list(vaultPath, 'database'), []), {
+    title: 'list of mounts',
+    description:
+      'In these engines, the leader watches the leases of `MOUNT/creds/NAMESPACE.*` for each namespace, without a grant.',
+    example: '[database]',
+  }),
 });
 
 const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or files.', {

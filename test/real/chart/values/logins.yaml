@@ -18,7 +18,7 @@ namespaceRoles:
   loginMount: prod-accounts
   audience: pods
 healing: { enabled: true }
-rollouts: { enabled: true, interval: 30s, minLifetime: 30m, paths: [{ namespaces: [shop], prefixes: [secret/shop] }] }
+rollouts: { enabled: true, interval: 30s, minLifetime: 30m, paths: [{ namespaces: [shop], prefixes: [secret/shop] }], leaseMounts: [database] }
 injection:
   enabled: true
   fromVault: true

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { grantedVersions } from '../../../../src/controller/rollouts/granted-paths.ts';
+import {
+  grantedLeases,
+  grantedVersions,
+} from '../../../../src/controller/rollouts/granted-paths.ts';
 import { atTheEnd } from '../../../support/config/config-text.ts';
 import { settingsOf } from '../../../support/config/load.ts';
 
@@ -12,18 +15,20 @@ const settings = settingsOf(
   grants: [{namespaces: [shop, unlisted], read: [secret/shared/mail, 'secret/payments/*']}]
 rollouts:
   enabled: true
+  leaseMounts: [database, eu/database]
   paths: [{namespaces: [billing], prefixes: [secret/invoices]}]`),
 );
 
+const EMPTY = {
+  versions: [],
+  vaultNamespace: undefined,
+  replaceAfterSeconds: undefined,
+  unfollowed: [],
+};
+
 function isFollowed(namespace: string, name: string): boolean {
   const versions = [{ mount: 'secret/', name, version: 1, createdAt: 1, isOptional: false }];
-  const report = {
-    versions,
-    vaultNamespace: undefined,
-    replaceAfterSeconds: undefined,
-    unfollowed: [],
-  };
-  return grantedVersions(settings, namespace, report).length > 0;
+  return grantedVersions(settings, namespace, { ...EMPTY, versions }).length > 0;
 }
 
 for (const [namespace, name, expected] of [
@@ -45,3 +50,45 @@ for (const [namespace, name, expected] of [
     assert.equal(isFollowed(namespace, name), expected);
   });
 }
+
+for (const [path, expected] of [
+  ['database/creds/shop.web', true],
+  ['database/creds/shop.web-eu.read_only', true],
+  ['eu/database/creds/shop.web', true],
+  ['database/creds/shop', false],
+  ['database/creds/shop.', false],
+  ['database/creds/shop-eu.web', false],
+  ['database/creds/myshop.web', false],
+  ['database/creds/billing.shop.web', false],
+  ['database/creds/shop.*', false],
+  ['database/creds/shop..', false],
+  ['database/creds/shop.web/', false],
+  ['database/creds/shop.web/more', false],
+  ['database/creds/shop.web/../billing.web', false],
+  ['database/creds/shop.web%2Fmore', false],
+  ['database/creds/billing.web/creds/shop.web', false],
+  ['database/static-creds/shop.web', false],
+  ['us/database/creds/shop.web', false],
+] as const) {
+  test(`with leaseMounts, shop ${expected ? 'follows' : 'does not follow'} the leases of ${path}`, () => {
+    const versionReport = { ...EMPTY, leaseMarks: [{ path, digest: 'd' }] };
+    assert.deepEqual(
+      grantedLeases(settings, 'shop', { versionReport, ownVaultUrl: undefined }),
+      expected ? [{ listPath: `sys/leases/lookup/${path}/`, digest: 'd' }] : [],
+    );
+  });
+}
+
+test('leaseMounts opens neither KV secrets nor the same mount in a child Vault namespace', () => {
+  const secret = {
+    mount: 'database/',
+    name: 'creds/shop.web',
+    version: 1,
+    createdAt: 1,
+    isOptional: false,
+  };
+  const leaseMarks = [{ path: 'database/creds/shop.web', digest: 'd' }];
+  const versionReport = { ...EMPTY, vaultNamespace: 'team', leaseMarks };
+  assert.deepEqual(grantedVersions(settings, 'shop', { ...EMPTY, versions: [secret] }), []);
+  assert.deepEqual(grantedLeases(settings, 'shop', { versionReport, ownVaultUrl: undefined }), []);
+});

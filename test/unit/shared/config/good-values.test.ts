@@ -40,7 +40,13 @@ test('the smallest configuration gets the defaults of everything else', () => {
   assert.deepEqual(rest, {
     authorization: undefined,
     namespaceRoles: undefined,
-    rollouts: { enabled: false, intervalMs: 60_000, minLifetimeMs: 3_540_000, paths: [] },
+    rollouts: {
+      enabled: false,
+      intervalMs: 60_000,
+      minLifetimeMs: 3_540_000,
+      paths: [],
+      leaseMounts: [],
+    },
     healing: { enabled: false },
     tokens: { keepAlive: false },
     prometheus: {

@@ -61,6 +61,7 @@ for (const [lines, problem] of [
   ['namespaceRoles: {mount: p, managedBy: hand}', /is not one of script, terraform/],
   ['rollouts: {interval: 4s}', /rollouts.interval: "4s" is shorter than 5 seconds/],
   ['rollouts: {paths: [{namespaces: a, prefixes: a/../b}]}', /prefixes: "a\/..\/b" is not a path/],
+  ["rollouts: {leaseMounts: ['database/*']}", /leaseMounts\[0\]: "database\/\*" is not a path/],
 ] as const) {
   test(`refuses ${lines}`, () => assert.match(problemsOf(atTheEnd(lines)).join('\n'), problem));
 }
