@@ -19,6 +19,8 @@ export interface KnownToVault {
   readonly dataPrefix: string;
   /** `read` in KV 2. `deny` in KV 1, where a path with `metadata/` would be an ordinary secret. */
   readonly onMetadata: string;
+  /** Whether a granted path may begin with a child Vault namespace. The script refuses such a path, but Terraform can't tell. */
+  readonly mayHaveChildNamespaces?: boolean;
 }
 
 export type PolicyPlan = Pick<
@@ -125,15 +127,31 @@ function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
 }
 
 /** The rules with which the controllers see that a pod's lease was revoked. Vault demands `sudo` for these lists. */
-function leaseRules(plan: PolicyPlan): string[] {
+function leaseRules(plan: PolicyPlan, known: KnownToVault): string[] {
   const paths = (plan.grants ?? [])
     .flatMap(({ read, write }) => [...read, ...write])
     .filter((path) => splitKvPath(plan, path) === undefined);
   if (paths.length === 0) return [];
+  const lists = paths.flatMap((path) => [
+    leaseListPath(path),
+    ...(known.mayHaveChildNamespaces ? leaseListsInChildNamespaces(path) : []),
+  ]);
   return [
     '# See that a lease was revoked, for rollouts. A list of leases holds no values.',
-    ...new Set(paths.map((path) => rule(leaseListPath(path), 'list', 'sudo'))),
+    ...new Set(lists.map((path) => rule(path, 'list', 'sudo'))),
   ];
+}
+
+/**
+ * A child namespace lists its own leases, as in `team/sys/leases/lookup/ssh/creds/shop/`. Whatever precedes the last three
+ * segments, `MOUNT/creds/ROLE`, could be a namespace. If it is part of a mount's name instead, the rule opens nothing.
+ */
+function leaseListsInChildNamespaces(path: string): string[] {
+  const segments = path.split('/');
+  return segments.slice(0, -3).map((_, at) => {
+    const [namespace, rest] = [segments.slice(0, at + 1), segments.slice(at + 1)];
+    return `${namespace.join('/')}/${leaseListPath(rest.join('/'))}`;
+  });
 }
 
 /**
@@ -181,7 +199,7 @@ path "auth/token/lookup-accessor" { capabilities = ["update"] }
 path "auth/token/renew-accessor" { capabilities = ["update"] }
 path "auth/token/revoke-accessor" { capabilities = ["update"] }
 # See that a secret has a new version, for rollouts. Metadata holds no values.
-${[...metadataRules(plan, known), ...leaseRules(plan)].join('\n')}
+${[...metadataRules(plan, known), ...leaseRules(plan, known)].join('\n')}
 # Let the doctor check what setup has created. The list of engines tells it which rules can match.
 path "sys/mounts" { capabilities = ["read"] }
 path "sys/mounts/auth/${accounts}" { capabilities = ["read"] }

@@ -113,6 +113,7 @@ function policies(plan: SetupPlan): string[] {
     podsAccessor: interpolated(`${mountAddress(plan, 'pods')}.accessor`),
     dataPrefix: dataPrefix(plan),
     onMetadata: hasVersions(plan) ? 'read' : 'deny',
+    mayHaveChildNamespaces: true,
   });
   return Object.entries(texts).map(([name, text]) =>
     block(
