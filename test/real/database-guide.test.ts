@@ -11,6 +11,10 @@ import { findBinary } from '../support/real/process/binaries.ts';
 import { until } from '../support/until.ts';
 
 const PAGE = readFileSync(new URL('../../docs/how-to/database.md', import.meta.url), 'utf8');
+const REFERENCE = readFileSync(
+  new URL('../../docs/reference/revocation.md', import.meta.url),
+  'utf8',
+);
 
 type User = Login & { readonly lease_id: string };
 
@@ -18,7 +22,11 @@ const [database, vault] = await Promise.all([shared(startPostgres()), shared(sta
 await database.run(CREATE_SHOP);
 await follow('Connect Vault to the database');
 
-async function follow(heading: string): Promise<void> {
+function follow(heading: string): Promise<void> {
+  return type(commandsIn(sectionOf(PAGE, heading)));
+}
+
+async function type(commands: string): Promise<void> {
   const env = {
     PATH: process.env['PATH'],
     VAULT_ADDR: vault.addr,
@@ -30,7 +38,7 @@ async function follow(heading: string): Promise<void> {
     PGPASSWORD: database.admin.password,
   };
   const alias = `vault() { '${findBinary('openbao')}' "$@"; }`;
-  await execute('sh', ['-euc', `${alias}\n${commandsIn(sectionOf(PAGE, heading))}`], { env });
+  await execute('sh', ['-euc', `${alias}\n${commands}`], { env });
 }
 
 async function newUser(role = 'shop.web'): Promise<User> {
@@ -89,6 +97,35 @@ test('a user that cannot be dropped is locked out all the same', async () => {
   await database.run(`DROP OWNED BY "${user.username}";`);
   await revoke(user);
 });
+
+for (const way of ['a superuser', '-force']) {
+  test(`a right in another database stops a revocation, and the reference's advice with ${way} completes it`, async () => {
+    const advice = sectionOf(REFERENCE, 'If a revocation fails');
+    const revoking = () => follow('If you restore the database');
+    const users = [await newUser(), await newUser()];
+    // Vault revokes the leases in the order of their IDs.
+    const [stuck, later] = users.toSorted((a, b) => (a.lease_id < b.lease_id ? -1 : 1));
+    assert.ok(stuck && later);
+    await database.run(`GRANT CREATE ON SCHEMA public TO "${stuck.username}";`, 'template1');
+
+    await assert.rejects(revoking(), { stderr: /cannot be dropped/ });
+    await assert.rejects(writeAs(stuck), { stderr: /not permitted to log in/ });
+    await lookUp(stuck);
+    await writeAs(later);
+
+    if (way === '-force') {
+      await type(commandsIn(advice).replace('creds/shop', 'creds/shop.web'));
+    } else {
+      const sql = /```sql\n(.*)/.exec(advice)?.[1] ?? assert.fail();
+      await database.run(sql.replaceAll('v-…', stuck.username), 'template1');
+      await revoking();
+    }
+    for (const user of users) {
+      await assert.rejects(lookUp(user), /invalid lease/);
+      await assert.rejects(writeAs(user), { stderr: /FATAL/ });
+    }
+  });
+}
 
 test('the command for a restored database ends the leases of lost users, and none of a role with a longer name', async () => {
   const { data } = await vault.request<{ data: object }>('GET', 'database/roles/shop.web');

@@ -25,8 +25,8 @@ export interface Postgres extends AsyncDisposable {
   readonly superuser: Login;
   /** Has only CREATEROLE, because a managed service gives its customers no superuser. */
   readonly admin: Login;
-  /** Runs statements as the superuser. */
-  run(sql: string): Promise<void>;
+  /** Runs statements as the superuser, by default in the database `postgres`. */
+  run(sql: string, database?: string): Promise<void>;
   /** Runs this query repeatedly over two connections that live for `seconds`. Throws if one of them fails. */
   query(login: Login, sql: string, seconds: number): Promise<void>;
 }
@@ -42,14 +42,19 @@ export async function startPostgres(address = '127.0.0.1'): Promise<Postgres> {
   await execute('unshare', [...AS_USER, ...initdb]);
   writeFileSync(`${data}/pg_hba.conf`, 'host all all all scram-sha-256\n');
   const port = await freePort(address);
-  const benchmark = async ({ username, password }: Login, sql: string, how: readonly string[]) => {
+  const benchmark = async (
+    { username, password }: Login,
+    sql: string,
+    how: readonly string[],
+    database = 'postgres',
+  ) => {
     const file = folder.file(`${createHash('sha256').update(sql).digest('hex')}.sql`);
     writeFileSync(file, sql);
-    const at = ['-h', address, '-p', String(port), '-U', username, 'postgres'];
+    const at = ['-h', address, '-p', String(port), '-U', username, database];
     const env = { PATH: process.env['PATH'], PGPASSWORD: password };
     await execute(findBinary('pgbench'), ['-n', '-f', file, ...how, ...at], { env });
   };
-  const run = (sql: string) => benchmark(superuser, sql, ['-t', '1']);
+  const run = (sql: string, database?: string) => benchmark(superuser, sql, ['-t', '1'], database);
   const settings = [`listen_addresses=${address}`, 'fsync=off', `unix_socket_directories=`];
   const server = new ServerProcess({
     name: 'postgres',
