@@ -180,13 +180,15 @@ test("a revoked lease shows with setup's policy, though the report has no lease 
           .build(),
       );
       const pod = decodePodWithTokenClaim(json) ?? assert.fail();
-      findings.push(...(await examinePodLeases(leader, settings, { pod, json })));
+      findings.push(
+        ...(await examinePodLeases({ settings, connect: async () => leader }, { pod, json })),
+      );
     }
     for (const { result, reason } of findings.slice(1))
       if (result === 'ok') assert.match(reason, /the database .* is not checked/);
     return findings.map(({ result }) => result).join(' ');
   };
-  assert.equal(await resultsWith(), 'warning skipped skipped');
+  assert.equal(await resultsWith(), 'warning warning warning');
   assert.equal(await resultsWith('pki/issue/*'), 'ok ok ok');
   await post('sys/leases/revoke', { lease_id: `${path}/${key}`, sync: true });
   assert.equal(await resultsWith(path), 'ok failed ok');

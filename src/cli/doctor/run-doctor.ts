@@ -36,6 +36,7 @@ import { examineTokens } from './pod/tokens.ts';
 import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
 import { examineRefusedPods } from './pod/variables.ts';
 import { type ExaminedPods, examinePods } from './pod/waiting-pods.ts';
+import { examineLeaseMounts } from './vault/metadata-rights.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
 import { examineVault } from './vault/vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault/vault-policy.ts';
@@ -143,6 +144,7 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
     ...raftDir,
     ...vault.findings,
     ...(await examineNamespaceRoles(vault.client, client, settings)),
+    ...(await examineLeaseMounts(vault.client, settings.rollouts)),
     ...(await Promise.all(roles)),
     ...(settings.tokens.keepAlive
       ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]

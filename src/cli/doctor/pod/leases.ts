@@ -1,43 +1,132 @@
+/** Whether Vault still has the leases of a pod with rollouts, and whether the leader would notice their revocation. */
 import {
   type GrantSettings,
   grantedLeases,
+  mountOfOwnRole,
   ownVaultUrlOf,
+  vaultNamespaceOfLeases,
 } from '../../../controller/rollouts/granted-paths.ts';
 import { listLeases } from '../../../controller/rollouts/lease-list.ts';
 import { terminationMessageOf } from '../../../controller/tokens/claim.ts';
-import { advise, runnable } from '../../../shared/base/advice.ts';
+import { type Advice, advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { OWN_TOKEN_PATH, parseVersions } from '../../../shared/wire/versions.ts';
+import { fitNames } from '../../../shared/wire/secret-problem.ts';
+import {
+  type LeaseMark,
+  leaseListPath,
+  OWN_TOKEN_PATH,
+  parseVersions,
+  type VersionReport,
+} from '../../../shared/wire/versions.ts';
 import { about, type Finding } from '../finding.ts';
+import { allowLeaseList } from '../vault/metadata-rights.ts';
 import type { FoundPod } from './pod-steps.ts';
 
-const it = about('pod.leases');
+const CHECK = 'pod.leases';
 
-/** Checks that Vault still has the leases of a pod with rollouts. There is no finding for any other pod. */
-export async function examinePodLeases(
-  vault: VaultClient,
-  settings: GrantSettings,
-  { pod, json }: Pick<FoundPod, 'pod' | 'json'>,
-): Promise<Finding[]> {
+/** A pod can report anything, and an administrator will paste the advice. So only such a path gets into a rule. */
+const PLAIN_PATH = /^[\w@-][\w@.-]*(?:\/[\w@-][\w@.-]*)*$/;
+
+interface Deps {
+  readonly settings: GrantSettings;
+  /** Is called only for a lease that the leader would list. */
+  readonly connect: () => Promise<VaultClient | undefined>;
+}
+
+type Pod = Pick<FoundPod, 'pod' | 'json'>;
+
+/** Has a finding for each lease that has ended or isn't watched, and none for a pod without rollouts or leases. */
+export async function examinePodLeases(deps: Deps, found: Pod): Promise<Finding[]> {
+  const { pod, json } = found;
   const report = parseVersions(terminationMessageOf(pod, json.status));
-  if (!report?.leases?.paths.some((path) => path !== OWN_TOKEN_PATH)) return [];
-  const ownVaultUrl = ownVaultUrlOf(pod, json.spec);
-  const leases = grantedLeases(settings, pod.namespace, { versionReport: report, ownVaultUrl });
-  const unseen = 'a revoked lease would go unnoticed';
-  for (const { listPath, digest } of leases) {
-    const listed = await listLeases(vault, listPath).catch(vaultFailure);
-    if (isVaultError(listed)) return [it.skipped(`${unseen}: ${listed.message}`)];
-    if (listed.has(digest)) continue;
-    const deletion = runnable(`kubectl -n ${pod.namespace} delete pod ${pod.name}`);
-    const remedy = advise`wait for the controllers to replace the pod, or run: ${deletion}`;
-    return [it.failed('one of its leases has expired or was revoked', remedy)];
+  if (hasEnded(pod) || !report?.leases?.paths.some((path) => path !== OWN_TOKEN_PATH)) return [];
+  const cause =
+    "the pod doesn't say where Vault lists it, as with a token, a path in a child Vault namespace, or an init image before 1.0.0-rc.4";
+  const findings = unmarkedPaths(report).map((path) => unwatched(path, cause, byHand(found)));
+  for (const mark of report.leaseMarks ?? []) {
+    const problem = await examineLease(deps, found, report, mark);
+    if (problem) findings.push(problem);
   }
-  if (leases.length !== report.leaseMarks?.length)
-    return [it.skipped(`${unseen}: docs/reference/revocation.md#revoke-only-leases`)];
+  if (findings.length > 0) return findings;
   return [
-    it.ok(
+    about(CHECK).ok(
       'Vault still has its leases; whether the database or service accepts them is not checked',
     ),
   ];
+}
+
+/** The paths of the leases without a mark. The report shortens its list of paths, and then ends it with a count. */
+function unmarkedPaths({ leases, leaseMarks = [] }: VersionReport): string[] {
+  const marked = leaseMarks.flatMap(({ path }) => fitNames([path], Infinity));
+  const paths = (leases?.paths ?? []).filter((path) => path !== OWN_TOKEN_PATH);
+  const unmarked = paths.filter((path) => path.includes('/') && !marked.includes(path));
+  return marked.length === 0 ? paths : unmarked;
+}
+
+/** Returns undefined if the leader watches the lease, and Vault still has it. */
+async function examineLease(
+  { settings, connect }: Deps,
+  found: Pod,
+  report: VersionReport,
+  mark: LeaseMark,
+): Promise<Finding | undefined> {
+  const { pod, json } = found;
+  const { path } = mark;
+  if (!settings.rollouts.enabled)
+    return unwatched(path, 'rollouts are off', "set rollouts.enabled in the chart's values");
+  const holder = {
+    versionReport: { ...report, leaseMarks: [mark] },
+    ownVaultUrl: ownVaultUrlOf(pod, json.spec),
+  };
+  const prefix = vaultNamespaceOfLeases(settings, holder);
+  if (prefix === undefined) {
+    const cause = 'the pod uses another Vault address or Vault namespace than the controllers';
+    return unwatched(path, cause, byHand(found));
+  }
+  const ifPlain = (remedy: string) => (PLAIN_PATH.test(prefix + path) ? remedy : byHand(found));
+  const [lease] = grantedLeases(settings, pod.namespace, holder);
+  if (lease === undefined) {
+    const cause = 'no grant or setting names its path for this namespace';
+    return unwatched(path, cause, ifPlain(howToWatch(pod.namespace, prefix, path)));
+  }
+
+  const it = about(CHECK, sanitize(path));
+  const vault = await connect();
+  if (vault === undefined) return it.skipped('cannot query Vault');
+  const listed = await listLeases(vault, lease.listPath).catch(vaultFailure);
+  if (isVaultError(listed)) {
+    const remedy =
+      listed.kind === 'denied'
+        ? ifPlain(allowLeaseList(lease.listPath))
+        : 'check that Vault is healthy, and that the role has at most 30,000 leases';
+    return unwatched(path, `the controllers can't list it (${listed.detail})`, remedy);
+  }
+  if (listed.has(lease.digest)) return undefined;
+  const remedy = advise`wait for the controllers to replace the pod, or run: ${deletion(found)}`;
+  return it.failed('this lease has expired or was revoked', remedy);
+}
+
+/** @param prefix the pod's Vault namespace, relative to that of the controllers */
+function howToWatch(namespace: string, prefix: string, path: string): string {
+  const mount = prefix === '' ? mountOfOwnRole(namespace, path) : undefined;
+  if (mount !== undefined)
+    return `add ${mount} to rollouts.leaseMounts in the chart's values, and ${allowLeaseList(leaseListPath(`${mount}/creds/*`))}`;
+  const entry = `{namespaces: [${namespace}], prefixes: [${prefix}${path}]}`;
+  return `add ${entry} to rollouts.paths in the chart's values, and ${allowLeaseList(prefix + leaseListPath(path))}`;
+}
+
+function unwatched(path: string, cause: string, remedy: Remedy): Finding {
+  const reason = `the leader would not notice if this lease were revoked, because ${cause}`;
+  return about(CHECK, sanitize(path)).warning(reason, remedy);
+}
+
+function byHand(found: Pod): Advice {
+  return advise`whenever you revoke the lease, also run: ${deletion(found)}`;
+}
+
+function deletion({ pod }: Pod): Advice {
+  return runnable(`kubectl -n ${pod.namespace} delete pod ${pod.name}`);
 }

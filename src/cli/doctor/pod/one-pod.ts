@@ -42,7 +42,7 @@ import {
   nativeSidecar,
 } from './pod-steps.ts';
 import { examinePodSecrets } from './secrets.ts';
-import { examinePodToken } from './tokens.ts';
+import { examineTokenAndLeases } from './tokens.ts';
 
 type PodName = Pick<PodFacts, 'namespace' | 'name'>;
 
@@ -80,7 +80,7 @@ async function examineSteps(
     ...(await examineKubelet(deps, client, pod)),
     ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
-      ? await examinePodToken(deps, found)
+      ? await examineTokenAndLeases(deps, found)
       : [
           ...(await examineDelivery(deps, client, found)),
           ...(await examineConnections(deps, own, found)),

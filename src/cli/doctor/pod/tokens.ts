@@ -89,10 +89,23 @@ async function findDead<T extends { readonly accessor: string }>(
   return await unknownOf(doubtful);
 }
 
-/** Checks that the token of a served pod will last as long as the pod, without renewing it. */
-export async function examinePodToken(
+/** Checks the token and the leases of a served pod. It logs in to Vault at most once, and only if a check needs Vault. */
+export async function examineTokenAndLeases(deps: DoctorDeps, found: FoundPod): Promise<Finding[]> {
+  let vault: Awaited<ReturnType<typeof examineVault>> | undefined;
+  const connect = async () => {
+    vault ??= await examineVault(deps);
+    return vault.client;
+  };
+  const ofToken = await examinePodToken(deps, found, connect);
+  const ofLeases = await examinePodLeases({ settings: deps.settings, connect }, found);
+  return [...(vault?.findings ?? []), ...ofToken, ...ofLeases];
+}
+
+/** Checks that the token will last as long as the pod, without renewing it. */
+async function examinePodToken(
   deps: DoctorDeps,
   { pod, json }: FoundPod,
+  connect: () => Promise<VaultClient | undefined>,
 ): Promise<Finding[]> {
   if (!deps.settings.tokens.keepAlive || hasEnded(pod)) return [];
   const it = about('pod.token');
@@ -102,17 +115,13 @@ export async function examinePodToken(
   if (claim === undefined && accessor === '') {
     return [it.skipped('its sidecar or its app looks after the token')];
   }
-  const { client, findings } = await examineVault(deps);
-  const before = [...findings, await examineKeepAlive(client, deps.settings.namespaceRoles)];
-  if (client === undefined) return [...before, it.skipped('cannot query Vault')];
+  const client = await connect();
+  const rights = await examineKeepAlive(client, deps.settings.namespaceRoles);
+  if (client === undefined) return [rights, it.skipped('cannot query Vault')];
   const vault = accessorsOf(deps, client);
   const examining = claim ? examineKept(vault, claim) : examineLeftAlone(vault, pod, accessor);
   const found = await examining.catch(vaultFailure);
-  return [
-    ...before,
-    isVaultError(found) ? it.skipped(`its lookup failed: ${found.detail}`) : found,
-    ...(await examinePodLeases(client, deps.settings, { pod, json })),
-  ];
+  return [rights, isVaultError(found) ? it.skipped(`its lookup failed: ${found.detail}`) : found];
 }
 
 async function examineKept(vault: Accessors, claim: TokenClaim): Promise<Finding> {

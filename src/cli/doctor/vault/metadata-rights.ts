@@ -2,7 +2,7 @@
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
-import { allows, readCapabilities } from '../../../shared/vault/token.ts';
+import { allows, type Capabilities, readCapabilities } from '../../../shared/vault/token.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../setup/policies.ts';
@@ -59,10 +59,39 @@ export async function examineLeaseRights(
   );
   if (isVaultError(granted))
     return [leases.skipped(`cannot check what the token may do: ${granted.detail}`)];
-  const denied = paths.filter(
-    (_, at) => !['list', 'sudo'].every((one) => allows(granted[at] ?? [], one)),
-  );
+  const denied = paths.filter((_, at) => !mayListLeases(granted[at]));
   if (denied.length === 0) return [leases.ok('the token sees when a lease of a grant is revoked')];
   const reason = `the controller's token may not list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
   return [leases.warning(reason, setUpAgain(roles))];
+}
+
+/** Has a finding for each of `rollouts.leaseMounts`. `setup` doesn't know that setting, so the rule is the user's own. */
+export async function examineLeaseMounts(
+  vault: VaultClient | undefined,
+  { enabled, leaseMounts }: ControllerSettings['rollouts'],
+): Promise<Finding[]> {
+  if (!enabled) return [];
+  const examine = async (mount: string) => {
+    const leases = about('rollouts.leases', mount);
+    if (vault === undefined) return leases.skipped('cannot query Vault');
+    const roles = `${mount}/creds/*`;
+    const anyList = leaseListPath(example(roles));
+    const granted = await readCapabilities(vault, [anyList]).catch(vaultFailure);
+    if (isVaultError(granted))
+      return leases.skipped(`cannot check what the token may do: ${granted.detail}`);
+    if (mayListLeases(granted[0]))
+      return leases.ok(`the token sees when a lease of ${roles} is revoked`);
+    const reason = `the controller's token may not list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
+    return leases.warning(reason, allowLeaseList(leaseListPath(roles)));
+  };
+  return await Promise.all(leaseMounts.map(examine));
+}
+
+function mayListLeases(granted: Capabilities = []): boolean {
+  return allows(granted, 'list') && allows(granted, 'sudo');
+}
+
+/** The remedy for a list of leases that Vault denies. The script of `setup` keeps a rule at the end of its policy. */
+export function allowLeaseList(listPath: string): string {
+  return `add this to the end of the controllers' Vault policy: path "${listPath}" { capabilities = ["list", "sudo"] }`;
 }
