@@ -30,13 +30,19 @@ noticedBy('simulation/healing', {}, [
 ]);
 
 noticedBy('simulation/expiry-storm', { SEEDS: '10' }, [
-  fault('waits for the end of a lease', 'expiring', 'deadline.replaceAt <= now', 'false'),
-  fault('leaves a revoked lease to rollouts', 'expiring', 'deadline.isRevoked ||', ''),
+  fault('waits for the end of a lease', 'expiring', 'return now < at ?', 'return true ?'),
+  fault('leaves a revoked lease to rollouts', 'expiring', 'isRevoked || Math.min', 'Math.min'),
+  fault('overlooks a revocation', '../rollouts/vault-view', 'list.revoked.has(digest)', 'false'),
+]);
+
+noticedBy('simulation/revoked-leases', {}, [
+  fault('stops the last pod', 'expiring', 'isLast && now < deadline.lastCallAt', 'false'),
+  fault('overlooks a pod without secrets', 'expiring', 'if (withoutSecrets)', 'if (false)'),
+  fault('overrides a budget', 'healing', 'serves && now <', 'serves && !deadline && now <'),
   fault(
-    'waits for a broken release',
-    'expiring',
-    'deadline.equalRevisions.includes(pod.revision)',
-    'true',
+    'trusts a standby',
+    '../rollouts/version-poller',
+    'await upToDateClient(vault, clock, signal)',
+    'await Promise.resolve(vault)',
   ),
-  fault('overlooks a revocation', '../rollouts/vault-view', '!list.digests.has(digest)', 'false'),
 ]);

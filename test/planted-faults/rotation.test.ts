@@ -13,7 +13,7 @@ noticedBy('unit/controller/rollouts/leases', {}, [
   {
     title: 'leaves a pod whose token is gone',
     file: UNVERSIONED,
-    from: ' || known.isRevoked(pod)',
+    from: ' || isRevoked(pod, known)',
     to: '',
   },
   {

@@ -165,7 +165,7 @@ test("a bare pod, an operator's pod and a Job at work are left alone, but a stuc
   });
   await world.clock.advanceAsync(10 * MINUTE);
   assert.deepEqual(deletedNames(world), ['stuck-0']);
-  assert.match(world.remedyOf(bare), holdsBack('not-recreated', 'delete pod bare-0'));
+  assert.match(world.remedyOf(bare), holdsBack('not-recreated'));
   assert.match(world.remedyOf(operated), holdsBack('not-recreated'));
   assert.match(world.remedyOf(working), holdsBack('job-started'));
 });

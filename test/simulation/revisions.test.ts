@@ -322,7 +322,9 @@ const cannotRoll: Record<string, (running: Awaited<ReturnType<typeof aRunningWor
   {
     'is paused': ({ web }) => Object.assign(web.spec, { spec: { paused: true } }),
     'has the strategy OnDelete': ({ web }) =>
-      Object.assign(web.spec, { spec: { updateStrategy: { type: 'OnDelete' } } }),
+      Object.assign(web.spec, {
+        spec: { strategy: undefined, updateStrategy: { type: 'OnDelete' } },
+      }),
     'has no guard': ({ world }) => Object.assign(world, { hasGuard: false }),
     'has a secret whose metadata is denied': ({ kv }) => kv.denied.add(`secret/metadata/${API}`),
   };

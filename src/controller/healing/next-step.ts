@@ -65,6 +65,11 @@ export type Hold =
   | { readonly kind: 'later' | 'last-call'; readonly at: number }
   | { readonly kind: 'refused'; readonly error: string };
 
+/** The name of the pod, budget or quota that is in the way, or ''. */
+export function subjectOf(hold: Hold): string {
+  return 'subject' in hold ? hold.subject : '';
+}
+
 /** An app that has run for this long without its secrets may well work without them. */
 export const ESTABLISHED_MS = 3_600_000;
 /** An app without a readiness probe is ready until it crashes, so being ready for a moment proves nothing. */

@@ -5,7 +5,7 @@ import type { Replacement } from '../freshness/problems.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import type { RolloutController } from '../rollouts/rollout-controller.ts';
 import type { Healer } from './healer.ts';
-import type { Hold } from './next-step.ts';
+import { type Hold, subjectOf } from './next-step.ts';
 import { remedyForExpiring } from './report.ts';
 
 const EXPECTED: readonly Hold['kind'][] = ['in-progress', 'changed', 'later', 'last-call'];
@@ -37,7 +37,7 @@ export function describeReplacement(
     const obstacle = {
       workload,
       reason: hold.kind,
-      subject: 'subject' in hold ? hold.subject : '',
+      subject: subjectOf(hold),
     };
     const remedy = remedyForExpiring(deadline, hold);
     return { ...known, remedy, ...(!EXPECTED.includes(hold.kind) && { obstacle }) };

@@ -12,7 +12,7 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { OWN_TOKEN_PATH } from '../../shared/wire/versions.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import { PLAIN_PATH } from '../rollouts/report/vault-commands.ts';
-import type { Hold } from './next-step.ts';
+import { type Hold, subjectOf } from './next-step.ts';
 import type { Replica } from './replica.ts';
 
 export function reportDeletion(
@@ -72,7 +72,7 @@ export function remedyFor(
   if (pod.missed === undefined || exempt === 'not-helped') return undefined;
   const when = canSurge ? '' : 'choose a time when this replica can be down, and ';
   const byHand = advise`${when}run: ${replaceCommand(pod, canSurge)}`;
-  return explainHold(pod, exempt ? { kind: exempt } : hold, byHand);
+  return explainHold(pod, exempt ? { kind: exempt } : (hold ?? { kind: 'in-progress' }), byHand);
 }
 
 /** With each of these, a deleted pod might not come back. */
@@ -115,87 +115,94 @@ function replaceCommand({ name, owner }: NamedPod, restarts: boolean): Remedy {
   return runnable(`kubectl -n ${owner.namespace} ${words}`);
 }
 
-/** Only a reason that says nothing against the replacement ends with `byHand`, the way to replace the pod oneself. */
-function explainHold({ owner }: NamedPod, hold: Hold | undefined, byHand: Remedy): Remedy {
+function explainHold({ owner }: NamedPod, hold: Hold, byHand: Remedy): Remedy {
   const kubectl = (words: string) => runnable(`kubectl -n ${owner.namespace} ${words}`);
   const holdsBack = (why: string) =>
     advise`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
-  const waitsUntil = (when: Remedy) => advise`the controllers will replace it once ${when}`;
-
-  switch (hold?.kind) {
-    case 'not-recreated':
-      return "the controllers replace only the pods of Kubernetes' own workloads, because nothing may recreate this one; replace it in the way that you or its operator created it";
-    case 'job-started':
-      return "the controllers don't interrupt a Job, because its work would be lost; let it end, or run the Job again";
-    case 'tainted-node':
-      return 'the controllers will replace it once its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node';
-    case 'too-short':
-      return advise`the controllers won't replace it, because its secret lasts less than a minute; raise the secret's TTL, ${byHand}`;
-    case 'same-end':
-      return advise`the controllers won't replace it, because a newer pod's secret ends at the same time, as when the CA expires; renew the CA, ${byHand}`;
-    case 'exempt':
-      return advise`the controllers won't replace it, because its workload has the annotation ${ANNOTATION.keepPods}; to let them, remove that annotation`;
-    case 'recreate':
-      return advise`the controllers won't delete it, because its replacement would start while it still runs, despite the strategy Recreate; resume the Deployment if it is paused, ${byHand}`;
-    case 'last-pod':
-      return advise`the controllers keep it, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`;
-    case 'later':
-      return `the controllers will replace it at about ${formatTime(hold.at)}; to avoid that, repair the rollout, as the workload's Events advise`;
-    case 'other-release':
-      return `the controllers won't replace it, because it might come back with another release; keep the pod, and either finish the update of the ${owner.kind}, or roll that back to this pod's release`;
-    case 'bad-version':
-      return "the controllers won't replace it, because the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise";
-    case 'last-call':
-      return `the controllers will replace it at ${formatTime(hold.at)}, with a short outage, because it is the app's only running replica; to avoid that, repair the rollout, as the workload's Events advise`;
-    case 'too-often':
-      return "the controllers will replace it once it is 10 minutes old, because the leases of new pods keep ending early; find the cause in Vault's audit log";
-    case 'no-policy':
-      return waitsUntil(
-        'the admission policy is in effect again (an upgrade of the chart restores it)',
-      );
-    case undefined:
-    case 'changed':
-    case 'in-progress':
-      return "wait for the controllers to replace it; if they can't, this warning will say why";
-    case 'not-ready':
-      return waitsUntil(
-        advise`the pod ${hold.subject} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${hold.subject}`)}`,
-      );
-    case 'no-secrets':
-      return waitsUntil(
-        advise`the new pod ${hold.subject} has got its secrets; to see why it can't, run: ${kubectl(`describe pod ${hold.subject}`)}`,
-      );
-    case 'pod-refused':
-      return waitsUntil(
-        advise`the API server admits the workload's new pods; ${findRefusal(owner.namespace)}`,
-      );
-    case 'over-quota':
-      return waitsUntil(
-        `the namespace is within its ResourceQuota ${hold.subject}; raise the quota, or use less of it`,
-      );
-    case 'no-replacement':
-      return waitsUntil(advise`the workload has all its replicas; ${findRefusal(owner.namespace)}`);
-    case 'no-vault':
-      return waitsUntil(
-        advise`they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
-      );
-    case 'missed-again':
-      return advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`;
-    case 'last-replica':
-      return holdsBack("it is the app's last running replica");
-    case 'last-attempt':
-      return advise`the controllers won't replace it, because the Job has no attempt left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`;
-    case 'budget':
-      return holdsBack(`the PodDisruptionBudget ${hold.subject} allows no disruption now`);
-    case 'unguarded':
-      return holdsBack(
-        'the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)',
-      );
-    case 'refused':
-      return holdsBack(
-        isRbacRefusal(hold.error)
-          ? 'they lack an RBAC rule for healing (docs/reference/healing.md#the-guard)'
-          : `their request has failed with ${quoted(hold.error)}`,
-      );
-  }
+  const detail =
+    'at' in hold ? formatTime(hold.at) : 'error' in hold ? hold.error : subjectOf(hold);
+  return REMEDIES[hold.kind]({ detail, owner, kubectl, byHand, holdsBack });
 }
+
+interface Parts {
+  /** The name, time or error that the hold has. */
+  readonly detail: string;
+  readonly owner: Replica['owner'];
+  readonly kubectl: (words: string) => Remedy;
+  /** How to replace the pod oneself. A remedy has this only if nothing speaks against the replacement. */
+  readonly byHand: Remedy;
+  readonly holdsBack: (why: string) => Remedy;
+}
+
+const WAIT = "wait for the controllers to replace it; if they can't, this warning will say why";
+const ONCE = 'the controllers will replace it once';
+const WONT = "the controllers won't replace it, because";
+const REPAIR = "to avoid that, repair the rollout, as the workload's Events advise";
+
+const REMEDIES: Readonly<Record<Hold['kind'], (parts: Parts) => Remedy>> = {
+  // The pod will be replaced.
+  'in-progress': () => WAIT,
+  changed: () => WAIT,
+  later: ({ detail }) => `the controllers will replace it at about ${detail}; ${REPAIR}`,
+  'last-call': ({ detail }) =>
+    `the controllers will replace it at ${detail}, with a short outage, because it is the app's only running replica; ${REPAIR}`,
+  'too-often': () =>
+    `${ONCE} it is 10 minutes old, because the leases of new pods keep ending early; find the cause in Vault's audit log`,
+
+  // Its replacement might fail.
+  'not-ready': ({ detail, kubectl }) =>
+    advise`${ONCE} the pod ${detail} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${detail}`)}`,
+  'no-secrets': ({ detail, kubectl }) =>
+    advise`${ONCE} the new pod ${detail} has got its secrets; to see why it can't, run: ${kubectl(`describe pod ${detail}`)}`,
+  'pod-refused': ({ owner }) =>
+    advise`${ONCE} the API server admits the workload's new pods; ${findRefusal(owner.namespace)}`,
+  'no-replacement': ({ owner }) =>
+    advise`${ONCE} the workload has all its replicas; ${findRefusal(owner.namespace)}`,
+  'over-quota': ({ detail }) =>
+    `${ONCE} the namespace is within its ResourceQuota ${detail}; raise the quota, or use less of it`,
+  'no-vault': () =>
+    advise`${ONCE} they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
+  'no-policy': () =>
+    `${ONCE} the admission policy is in effect again (an upgrade of the chart restores it)`,
+  'tainted-node': () =>
+    `${ONCE} its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node`,
+  'other-release': ({ owner }) =>
+    `${WONT} it might come back with another release; keep the pod, and either finish the update of the ${owner.kind}, or roll that back to this pod's release`,
+  'bad-version': () =>
+    `${WONT} the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise`,
+  'not-recreated': () =>
+    "the controllers replace only the pods of Kubernetes' own workloads, because nothing may recreate this one; replace it in the way that you or its operator created it",
+  'job-started': () =>
+    "the controllers don't interrupt a Job, because its work would be lost; let it end, or run the Job again",
+  'last-attempt': ({ owner, kubectl }) =>
+    advise`${WONT} the Job has no attempt left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`,
+
+  // A replacement would not help.
+  'too-short': ({ byHand }) =>
+    advise`${WONT} its secret lasts less than a minute; raise the secret's TTL, ${byHand}`,
+  'same-end': ({ byHand }) =>
+    advise`${WONT} a newer pod's secret ends at the same time, as when the CA expires; renew the CA, ${byHand}`,
+  'missed-again': ({ byHand }) =>
+    advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`,
+
+  // A person has to decide.
+  exempt: () =>
+    `${WONT} its workload has the annotation ${ANNOTATION.keepPods}; to let them, remove that annotation`,
+  recreate: ({ byHand }) =>
+    advise`the controllers won't delete it, because its replacement would start while it still runs, despite the strategy Recreate; resume the Deployment if it is paused, ${byHand}`,
+  'last-pod': ({ byHand }) =>
+    advise`the controllers keep it, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`,
+  'last-replica': ({ holdsBack }) => holdsBack("it is the app's last running replica"),
+  budget: ({ detail, holdsBack }) =>
+    holdsBack(`the PodDisruptionBudget ${detail} allows no disruption now`),
+  unguarded: ({ holdsBack }) =>
+    holdsBack(
+      'the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)',
+    ),
+  refused: ({ detail, holdsBack }) =>
+    holdsBack(
+      isRbacRefusal(detail)
+        ? 'they lack an RBAC rule for healing (docs/reference/healing.md#the-guard)'
+        : `their request has failed with ${quoted(detail)}`,
+    ),
+};

@@ -105,7 +105,7 @@ async function examineLease(
     return unwatched(path, `the controllers can't list it (${listed.detail})`, remedy);
   }
   if (listed.has(lease.digest)) return undefined;
-  const remedy = advise`wait for the controllers to replace the pod, or run: ${deletion(found)}`;
+  const remedy = 'keep the pod, which may still work, and follow its Event VaultSecretStale';
   return it.failed('this lease has expired or was revoked', remedy);
 }
 
@@ -123,10 +123,7 @@ function unwatched(path: string, cause: string, remedy: Remedy): Finding {
   return about(CHECK, sanitize(path)).warning(reason, remedy);
 }
 
-function byHand(found: Pod): Advice {
-  return advise`whenever you revoke the lease, also run: ${deletion(found)}`;
-}
-
-function deletion({ pod }: Pod): Advice {
-  return runnable(`kubectl -n ${pod.namespace} delete pod ${pod.name}`);
+function byHand({ pod }: Pod): Advice {
+  const deletion = runnable(`kubectl -n ${pod.namespace} delete pod ${pod.name}`);
+  return advise`whenever you revoke the lease, check that Vault can issue a new one, and then run: ${deletion}`;
 }

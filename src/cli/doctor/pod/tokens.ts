@@ -147,7 +147,7 @@ async function examineLeftAlone(
   }
   return it.warning(
     `the controllers' Vault does not know the token that the pod got at its start, and they do not watch it, because ${why}`,
-    'recreate the pod if the app still needs that token or its leases',
+    'if the app has lost its access, check that a new pod gets its secrets, and only then recreate this one',
   );
 }
 

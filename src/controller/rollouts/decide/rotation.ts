@@ -3,14 +3,22 @@
  * or certificate asks for it, it follows the rule of docs/reference/healing.md. Everything here is a pure function.
  */
 import { formatTime } from '../../../shared/base/duration.ts';
+import type { DisruptionLimits } from '../disruption-limits.ts';
 import { isReady, lifeOf, type RolloutPod } from '../rollout-pod.ts';
-import type { ObservedWorkload } from './evaluate.ts';
+import type { WorkloadFacts } from '../workloads-api.ts';
 import { hasAllPods } from './revisions.ts';
 import { isRevoked, type Unversioned } from './unversioned.ts';
-import type { Progress } from './workload-status.ts';
+import type { Blocker, Progress } from './workload-status.ts';
+
+interface Rotating {
+  readonly pods: readonly RolloutPod[];
+  readonly facts: WorkloadFacts | undefined;
+  readonly blocker: Blocker | undefined;
+  readonly limits: DisruptionLimits | undefined;
+}
 
 /** Whether it is a Deployment of one replica that must never run twice, and nothing else blocks its rollouts. */
-export function recreatesOnePod({ blocker, facts, pods }: ObservedWorkload): boolean {
+export function recreatesOnePod({ blocker, facts, pods }: Rotating): boolean {
   const isDeployment = pods[0]?.owner.kind === 'Deployment';
   return isDeployment && blocker?.reason === 'recreate' && facts?.desiredPods === 1;
 }
@@ -21,7 +29,7 @@ export function recreatesOnePod({ blocker, facts, pods }: ObservedWorkload): boo
  * @param now milliseconds since the Unix epoch
  */
 export function whyRotationWaits(
-  { pods, facts, limits }: ObservedWorkload,
+  { pods, facts, limits }: Rotating,
   known: Unversioned,
   now: number,
 ): Progress | undefined {

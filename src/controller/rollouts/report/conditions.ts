@@ -47,7 +47,7 @@ type MessageTemplate = (
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
 const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
-const LEASES_PAGE = 'docs/reference/revocation.md';
+const LEASES_PAGE = 'docs/reference/revocation.md#which-leases-the-leader-watches';
 const UNNOTICED = 'a revoked lease would go unnoticed';
 const NOT_PINNED = 'a replaced pod would read the latest version of each secret, even a wrong one';
 
