@@ -8,13 +8,11 @@ import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
 import { RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { pick, seededRandom } from '../support/seeded-random.ts';
 import { LIFE } from './expiry/leased-workload.ts';
-import { HarmMeter, needsPerson, type Side, wouldStart } from './expiry/rules.ts';
+import { HarmMeter, LeaseWatch, type Side } from './expiry/rules.ts';
 import { EVERYDAY_TROUBLES, repair, TREACHEROUS_TROUBLES } from './expiry/troubles.ts';
 import { forEachSeed } from './seeds.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 40);
-/** How long after a revocation or an outage the pods may take to be replaced, and the leader to report a dead lease. */
-const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
 
 for (const [kind, share] of Object.entries({ Deployment: 1, StatefulSet: 0.5, DaemonSet: 0.25 })) {
   test(`in a storm, a ${kind} is no worse off than its twin, no pod that could be replaced outlives its lease, and no dead lease goes unreported`, () =>
@@ -72,41 +70,4 @@ function podsOf({ web }: Side): string {
   return web.pods
     .map((one) => `${one.name} ${one.state} ${web.hashOf(one.template)} ${one.init?.values}`)
     .join(', ');
-}
-
-/** Finds a pod that has a dead lease for too long, or without a report. */
-class LeaseWatch {
-  readonly #side: Side;
-  #excusedAt = -Infinity;
-  #blindAt = -Infinity;
-
-  constructor(side: Side) {
-    this.#side = side;
-  }
-
-  note(trouble: string, second: number): void {
-    if (/revocation/.test(trouble)) this.#excusedAt = second;
-    if (/revocation|leader|term/.test(trouble)) this.#blindAt = second;
-  }
-
-  check(second: number): string | undefined {
-    const { world, web } = this.#side;
-    const { kv } = world;
-    const leased = web.pods.filter(({ init }) => init);
-    const dead = leased.filter(({ name }) => !kv.hasLease(name));
-    if (kv.isDown || kv.isStalled) this.#blindAt = second;
-    const isKept = leased.some((pod) => needsPerson(this.#side, pod));
-    const isUnseen = kv.isStalled && dead.length > 0;
-    const isExcused = isUnseen || (isKept && (dead.length > 0 || web.disruptionsAllowed() === 0));
-    if (isExcused || !wouldStart(this.#side)) this.#excusedAt = second;
-    if (second % 10 !== 0) return undefined;
-
-    for (const pod of dead) {
-      const problem = world.problemOf(web, pod);
-      const says = `${pod.name} has a dead lease, and its warning says: ${String(problem?.remedy)}`;
-      if (pod.state !== 'crashing' && second > this.#excusedAt + RECOVERY_SECONDS) return says;
-      if (problem?.impact !== 'broken' && second > this.#blindAt + REPORT_SECONDS) return says;
-    }
-    return undefined;
-  }
 }

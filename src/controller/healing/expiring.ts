@@ -89,9 +89,8 @@ export function findExpiryHold(
     isEnding(pod, now) ? { kind: 'in-progress' } : awaitPod(pod, now, deadline.patienceMs);
 
   // A revocation may mean that Vault is broken, and a pod of any release can show that.
-  const withoutSecrets = trials.find(
-    (pod) => pod.hasNode && !pod.hasSecrets && (isEqual(pod) || deadline.isRevoked),
-  );
+  const witnesses = trials.filter((pod) => pod.hasNode && (isEqual(pod) || deadline.isRevoked));
+  const withoutSecrets = witnesses.find((pod) => !pod.hasSecrets);
   if (withoutSecrets) {
     const hold = awaiting(withoutSecrets);
     return hold.kind === 'not-ready' ? { ...hold, kind: 'no-secrets' } : hold;
@@ -102,7 +101,8 @@ export function findExpiryHold(
   // A pod beyond the replicas that has no node may only need the room of the next one.
   const isComplete = pods.filter(isSteady).length >= (state?.desiredPods ?? 0);
   const awaited =
-    trials.find((pod) => isEqual(pod) && (pod.hasNode || !isComplete)) ??
+    witnesses.find((pod) => isEqual(pod) || now < pod.createdAt + deadline.patienceMs) ??
+    trials.find((pod) => isEqual(pod) && !isComplete) ??
     // A StatefulSet may need its quorum.
     pods.find((pod) => next.owner.kind === 'StatefulSet' && pod !== next && !isSteady(pod));
   if (awaited) return awaiting(awaited);

@@ -154,7 +154,7 @@ export function awaitPod(
   now: number,
   patienceMs = PATIENCE_MS,
 ): Hold {
-  const isLate = !(isReady && !endsAt) && now - createdAt >= patienceMs;
+  const isLate = !(isReady && !endsAt) && now - createdAt >= Math.min(patienceMs, PATIENCE_MS);
   return isLate ? { kind: 'not-ready', subject: name } : { kind: 'in-progress' };
 }
 

@@ -7,16 +7,18 @@ import { LIFE } from './leased-workload.ts';
 const LAST_CALL_MS = 300_000;
 /** The same release or value reaches the two worlds up to an interval apart, so their leases end that far apart too. */
 const SKEW_MS = 90_000;
+/** How long after a revocation or an outage the pods may take to be replaced, and the leader to report a dead lease. */
+const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
 
 export interface Side {
   readonly world: RolloutWorld;
   readonly web: ModelWorkload;
 }
 
-export type Pod = ModelWorkload['pods'][number];
+type Pod = ModelWorkload['pods'][number];
 
 /** A pod works if it is ready, and the database accepts its login. */
-export function workingPods({ world, web }: Side): Pod[] {
+function workingPods({ world, web }: Side): Pod[] {
   return web.pods.filter(({ name, state }) => state === 'ready' && world.kv.hasLease(name));
 }
 
@@ -60,17 +62,75 @@ function isRotating({ template }: ModelWorkload): boolean {
   return /^lease due at [^\n]*(\nsome pods.*)?$/.test(template.versionsAnnotation ?? '');
 }
 
+/** Finds a pod that has a dead lease for too long, or without a report. */
+export class LeaseWatch {
+  readonly #side: Side;
+  /** The last second at which a pod could not be replaced, the leader could not see, and no dead lease was unexplained. */
+  #excusedAt = -Infinity;
+  #blindAt = -Infinity;
+  #explainedAt = 0;
+  #unreported = new Set<Pod>();
+
+  constructor(side: Side) {
+    this.#side = side;
+  }
+
+  note(trouble: string, second: number): void {
+    if (/revocation/.test(trouble)) this.#excusedAt = second;
+    if (/revocation|leader|term/.test(trouble)) this.#blindAt = second;
+  }
+
+  /** Call this once a second. Returns what is wrong, if anything is. */
+  check(second: number): string | undefined {
+    const { world, web } = this.#side;
+    const { kv } = world;
+    const leased = web.pods.filter(({ init }) => init);
+    const dead = leased.filter(({ name }) => !kv.hasLease(name));
+    if (kv.isDown || kv.isStalled) this.#blindAt = second;
+    const isKept = leased.some((pod) => needsPerson(this.#side, pod));
+    const isUnseen = kv.isStalled && dead.length > 0;
+    const isExcused = isUnseen || (isKept && (dead.length > 0 || web.disruptionsAllowed() === 0));
+    if (isExcused || !wouldStart(this.#side)) this.#excusedAt = second;
+    return second % 10 === 0 ? this.#checkPods(dead, second) : undefined;
+  }
+
+  #checkPods(dead: readonly Pod[], second: number): string | undefined {
+    const { world, web } = this.#side;
+    const problems = new Map(dead.map((pod) => [pod, world.problemOf(web, pod)]));
+    const running = dead.filter(({ state }) => state !== 'crashing');
+    if (running.length === 0 || running.some((pod) => problems.get(pod)?.obstacle))
+      this.#explainedAt = second;
+    // The leader keeps a pod's last warning for the moment in which it fetches the workload again.
+    const earlier = this.#unreported;
+    this.#unreported = new Set(dead.filter((pod) => problems.get(pod)?.impact !== 'broken'));
+    const [unreported] = this.#unreported.intersection(earlier);
+
+    const describe = (pod: Pod, what: string) =>
+      `${pod.name} has a dead lease, and ${what}. Its warning: ${String(problems.get(pod)?.remedy)}`;
+    if (unreported && second > this.#blindAt + REPORT_SECONDS)
+      return describe(unreported, 'is not reported');
+    if (running[0] && second > this.#excusedAt + RECOVERY_SECONDS)
+      return describe(running[0], 'could be replaced');
+    if (running[0] && second > Math.max(this.#explainedAt, this.#blindAt) + RECOVERY_SECONDS)
+      return describe(running[0], 'no alert says why it stays');
+    return undefined;
+  }
+}
+
 /** Whether a pod that was deleted now would get a working replacement. */
-export function wouldStart({ world: { kv }, web }: Side): boolean {
+function wouldStart({ world: { kv }, web }: Side): boolean {
   const has = (state: Pod['state']) => web.pods.some((pod) => pod.state === state);
   const lacksSecrets =
     kv.isDown || kv.isDatabaseDown || (web.spec.hasSpareLease && !kv.spareLeases);
   // A failing pod may take the node of the deleted one.
   const isCrowdedOut = has('pending') && has('crashing');
   // Only a Deployment recreates a pod with its own template, rather than one that differs or fails.
-  const wouldDiffer =
-    web.spec.kind !== 'Deployment' &&
-    (has('crashing') || web.pods.some(({ template }) => template.release !== web.template.release));
+  // Under OnDelete, nothing shows whether another template is another release.
+  const differs = ({ template }: Pod) =>
+    web.spec.spec
+      ? web.hashOf(template) !== web.hashOf(web.template)
+      : template.release !== web.template.release;
+  const wouldDiffer = web.spec.kind !== 'Deployment' && (has('crashing') || web.pods.some(differs));
   const isKeptOut = web.isRefused || web.isOverQuota || web.hasBrokenConfig;
   return !(lacksSecrets || isCrowdedOut || wouldDiffer || isKeptOut);
 }
@@ -79,7 +139,7 @@ export function wouldStart({ world: { kv }, web }: Side): boolean {
  * From outside, a ready pod with a revoked lease looks like one that has lost it in a restore, and still works. So it
  * may not be stopped against its budget, or if it is the last one. A person has to decide that.
  */
-export function needsPerson({ world, web }: Side, pod: Pod): boolean {
+function needsPerson({ world, web }: Side, pod: Pod): boolean {
   const left = endOf(pod) - world.clock.wallClock();
   if (pod.state !== 'ready' || left <= 0) return false;
   return web.disruptionsAllowed() === 0 || (web.serving().length === 1 && left > LAST_CALL_MS);
