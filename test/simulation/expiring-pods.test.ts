@@ -221,13 +221,27 @@ test('a pod is deleted as late as is safe, because nothing shows a ConfigMap tha
   assert.equal(web.serving().length, 1);
 });
 
+test("a pod that is down doesn't hold up an older one that serves", async () => {
+  const { world, web, servesFor } = await aLeasedWorkload({
+    ...PAUSED,
+    replicas: 3,
+    leaseSeconds: 4 * LIFE,
+  });
+  await world.advanceSeconds(1_200);
+  web.evict();
+  await world.advanceSeconds(10);
+  const newer = web.pods.at(-1) ?? assert.fail();
+  newer.state = 'crashing';
+  await servesFor(4 * LIFE - 1_200, 1);
+});
+
 test('a pod that a failing release has taken the place of still counts as lost', async () => {
   const { world, web } = await aLeasedWorkload({ replicas: 3 });
   Object.assign(web, { hasBrokenConfig: true }).deploy('broken');
   while (world.deleted.length === 0) await world.advanceSeconds(10);
   await world.advanceSeconds(10);
   web.deploy('broken-again');
-  await world.advanceSeconds(LIFE);
+  await world.advanceSeconds(LIFE - 5 - world.clock.now() / 1_000);
   assert.equal(web.serving().length, 2);
 });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
+import type { Replacement } from '../../src/controller/freshness/problems.ts';
 import { listWriters } from '../../src/controller/freshness/writers/deployments.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { eventType } from '../../src/shared/kube/events/reasons.ts';
@@ -60,12 +61,15 @@ export class FreshnessRig {
   readonly reports: string[] = [];
   /** What the sidecar at an address answers. Undefined: nothing, until the deadline. */
   answer: (ip: string) => string | undefined = () => '{}';
+  /** What rollouts and healing say about each pod with rollouts. */
+  replacement: Replacement | 'unknown' | undefined;
   readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #onWarning = (_uid: string) => {};
   readonly monitor = new FreshnessMonitor({
     clock: this.clock,
     logger: this.log.logger,
     tokens: undefined,
+    replacementOf: () => this.replacement,
     write: (notice) => void this.notices.push(notice),
     onSecrets: ({ namespace, serviceAccount }, secrets) =>
       void this.reports.push(`${namespace}/${serviceAccount} ${[...secrets.keys()].join()}`),
@@ -126,7 +130,7 @@ export class FreshnessRig {
   async samples(): Promise<string[]> {
     const lines = (await this.#metrics.expose()).split('\n');
     return lines.flatMap(
-      (line) => /^kubernetesvault_(?:pods_)?((?:with_|unch|writers_).*)/.exec(line)?.[1] ?? [],
+      (line) => /^kubernetesvault_(?:pods_)?((?:with_|not_|unch|writers_).*)/.exec(line)?.[1] ?? [],
     );
   }
 }

@@ -1,5 +1,6 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
+import { NOT_CHECKED } from '../../src/controller/freshness/problems.ts';
 import type { Hold } from '../../src/controller/healing/next-step.ts';
 import { describeReplacement } from '../../src/controller/healing/replacement.ts';
 import type { Miss, Replica } from '../../src/controller/healing/replica.ts';
@@ -129,6 +130,7 @@ export const HEALING: Section = {
     ...(['planned', 'under-way', 'none'] as const).flatMap((rollout) =>
       leaseWarning(`rollout ${rollout}`, { rollout }),
     ),
+    ...expiringPod('not checked', NOT_CHECKED),
     ...leaseWarning('revoked lease', { ...REVOKED, rollout: 'under-way' }),
   ],
 };

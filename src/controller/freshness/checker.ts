@@ -10,6 +10,7 @@ import { type EventReporter, eventReporter } from './event-reporter.ts';
 import { PollSchedule } from './poll-schedule.ts';
 import {
   canExpire,
+  NOT_CHECKED,
   needsAction,
   type PodProblem,
   problemsWithoutSidecar,
@@ -18,7 +19,7 @@ import {
   type SidecarAnswer,
   type TokenKeepAlive,
 } from './problems.ts';
-import type { PodIdentity, PodWithSidecar, RunningPod } from './running-pod.ts';
+import type { PodIdentity, PodWithoutSidecar, PodWithSidecar, RunningPod } from './running-pod.ts';
 import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers/writer-checker.ts';
 
 export interface CheckerDeps extends WriterCheckerDeps {
@@ -65,6 +66,8 @@ export interface Findings {
 
 /** Pods without a sidecar are evaluated this often, because their secrets expire without any event. */
 const RESYNC_MS = 15_000;
+/** A new leader needs a few seconds to check a workload. After this long, a pod's warning no longer waits for that. */
+const MAX_UNKNOWN_MS = 60_000;
 /** The limits for polls and Events are per second. */
 const TICK_MS = 1_000;
 /** A writer needs up to 5 s to follow `vault-refresh-at`. The second poll is for one that is slow. */
@@ -93,6 +96,8 @@ export class Checker implements Disposable {
   readonly #writerPods = new Map<string, PodWithSidecar>();
   /** Holds only the latest poll of each sidecar. The answer to an earlier poll is ignored. */
   readonly #pollsInFlight = new Map<string, Promise<unknown>>();
+  /** Since when rollouts and healing have not said what becomes of a pod (ms, monotonic). */
+  readonly #unknownSince = new Map<string, number>();
   /** True until every sidecar has been polled once. */
   #isFirstPass: boolean;
 
@@ -147,6 +152,7 @@ export class Checker implements Disposable {
     this.#silent.delete(pod.uid);
     this.#writerPods.delete(pod.uid);
     this.#pollsInFlight.delete(pod.uid);
+    this.#unknownSince.delete(pod.uid);
   }
 
   findings(): Findings {
@@ -235,13 +241,13 @@ export class Checker implements Disposable {
 
   /** Determines the pod's problems from what is already known, without contacting the pod. */
   #evaluate(pod: RunningPod): void {
-    const { tokens, replacementOf, clock } = this.#deps;
+    const { tokens, clock } = this.#deps;
     let problems: PodProblem[] = [];
     if (pod.kind === 'sidecar') {
       const answer = this.#lastAnswers.get(pod.uid);
       if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
     } else {
-      const replacement = pod.usesRollouts ? replacementOf?.(pod.uid) : undefined;
+      const replacement = this.#replacementOf(pod);
       // A guess would replace the pod's last warning, which is more likely to be right.
       if (replacement === 'unknown') return;
       const result = problemsWithoutSidecar(pod, tokens, clock.wallClock(), replacement);
@@ -259,6 +265,18 @@ export class Checker implements Disposable {
     const reported = problems.filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
     this.#events.update(pod, reported, clock.now());
     this.#planTick();
+  }
+
+  #replacementOf(pod: PodWithoutSidecar): Replacement | 'unknown' | undefined {
+    const { replacementOf, clock } = this.#deps;
+    const replacement = pod.usesRollouts && canExpire(pod) ? replacementOf?.(pod.uid) : undefined;
+    if (replacement !== 'unknown') {
+      this.#unknownSince.delete(pod.uid);
+      return replacement;
+    }
+    const since = this.#unknownSince.get(pod.uid) ?? clock.now();
+    this.#unknownSince.set(pod.uid, since);
+    return clock.now() < since + MAX_UNKNOWN_MS ? replacement : NOT_CHECKED;
   }
 
   #asWriterPod(pod: PodWithSidecar): WriterPod {

@@ -129,6 +129,14 @@ const NO_ROLLOUT_REMEDY =
 
 const NO_ROLLOUTS: Obstacle = { workload: '', reason: 'no-rollout', subject: '' };
 
+export const NOT_CHECKED: Replacement = {
+  revokedPaths: [],
+  noticedAt: 0,
+  obstacle: { workload: '', reason: 'not-checked', subject: '' },
+  remedy:
+    "keep the pod, and read the controllers' log, because the leader has not been able to check its workload",
+};
+
 export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer): PodProblem[] {
   const {
     problems = [],

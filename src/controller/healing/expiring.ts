@@ -38,22 +38,28 @@ export function findObstacle({ pod, deadline }: ExpiringPod): Hold | undefined {
   return deadline.obstacle && { kind: deadline.obstacle };
 }
 
+/** Healing looks at a pod from the start of its warning, so that the warning names what is in the way. */
+export function isNear({ isRevoked, replaceAt, warnAt }: Deadline, now: number): boolean {
+  return isRevoked || Math.min(replaceAt, warnAt) <= now;
+}
+
 /**
  * Returns the most urgent pod of each revision, the most urgent first. There is one for each, so that the pods of a broken
- * release can't hold up those that work. A pod counts from the start of its warning, which names what is in its way.
+ * release can't hold up those that work.
  */
 export function nextToExpire(all: readonly ExpiringPod[], now: number): ExpiringPod[] {
-  const isNear = ({ isRevoked, replaceAt, warnAt }: Deadline) =>
-    isRevoked || Math.min(replaceAt, warnAt) <= now;
-  // An ordered StatefulSet recreates no pod until those before it are ready, so pods that are down go by their names.
-  const rankOf = (one: ExpiringPod) =>
-    isServing(one, now) ? 2 - Number(isLost(one.deadline, now)) : 0;
-  const endOf = (one: ExpiringPod) =>
-    rankOf(one) === 0 && isLost(one.deadline, now) ? 0 : one.deadline.endsAt;
+  // Pods that are down go first, and by name, because a StatefulSet recreates no pod until those before it are ready.
+  const endOf = (one: ExpiringPod) => (isServing(one, now) ? one.deadline.endsAt : 0);
+  const isIntact = (one: ExpiringPod) => isServing(one, now) && !isLost(one.deadline, now);
   const due = all
     .filter((one) => !findObstacle(one) && !one.pod.endsAt)
-    .filter(({ deadline }) => deadline.rollout === 'none' && isNear(deadline))
-    .sort((a, b) => rankOf(a) - rankOf(b) || endOf(a) - endOf(b) || byName(a.pod.name, b.pod.name));
+    .filter(({ deadline }) => deadline.rollout === 'none' && isNear(deadline, now))
+    .sort(
+      (a, b) =>
+        Number(isIntact(a)) - Number(isIntact(b)) ||
+        endOf(a) - endOf(b) ||
+        byName(a.pod.name, b.pod.name),
+    );
   return [...Map.groupBy(due, ({ pod }) => pod.revision).values()].flatMap(
     ([first]) => first ?? [],
   );
@@ -108,12 +114,22 @@ export function findExpiryHold(
   if (awaited) return awaiting(awaited);
   if (state?.isRefused) return { kind: 'pod-refused' };
   const usable = pods.filter((pod) => !pod.endsAt && (pod.isReady || isEqual(pod)));
-  return state && lacksPods(next, usable, state) ? { kind: 'no-replacement' } : undefined;
+  const isShort = state?.lacksPods || hidesLoss(expiring, usable.length, state, now);
+  return isShort ? { kind: 'no-replacement' } : undefined;
 }
 
-/** A Deployment can give the place of a failed replacement to a failing release, and then only the count shows the loss. */
-function lacksPods({ daemon }: Replica, usable: readonly Replica[], state: WorkloadState): boolean {
-  return state.lacksPods || (!daemon && usable.length < state.desiredPods - state.maxUnavailable);
+/**
+ * A Deployment can give the place of a failed replacement to a failing release, and then only the count shows the loss.
+ * That is a mere suspicion, so it doesn't keep a pod that has expired, or that `findTimeLeft` protects as the last one.
+ */
+function hidesLoss(
+  { pod, deadline }: ExpiringPod,
+  usablePods: number,
+  state: WorkloadState | undefined,
+  now: number,
+): boolean {
+  if (state === undefined || pod.daemon || deadline.endsAt <= now) return false;
+  return usablePods > 1 && usablePods < state.desiredPods - state.maxUnavailable;
 }
 
 /**
@@ -126,8 +142,9 @@ export function findTimeLeft(
   now: number,
 ): Hold | undefined {
   const { pod: next, deadline } = expiring;
+  if (!isServing(expiring, now)) return undefined;
   const isSteady = steadyTest(undefined, now);
-  const isLast = isServing(expiring, now) && !pods.some((pod) => pod !== next && isSteady(pod));
+  const isLast = !pods.some((pod) => pod !== next && isSteady(pod));
   if (deadline.isRevoked)
     return isLast && now < deadline.lastCallAt
       ? { kind: 'last-pod', subject: next.name }

@@ -6,7 +6,7 @@ import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
-import { findObstacle } from './expiring.ts';
+import { findObstacle, isNear } from './expiring.ts';
 import { Healing, type HealingDeps } from './healing.ts';
 import { type Hold, isReplaceable } from './next-step.ts';
 import type { Replica } from './replica.ts';
@@ -47,7 +47,10 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   holdOf(uid: string, deadline: Deadline): Hold | undefined {
     const pod = this.pods.get(uid);
     if (pod === undefined) return undefined;
-    return findObstacle({ pod, deadline }) ?? this.#workloads.get(keyOf(pod))?.healing?.holdOf(pod);
+    const hold = isNear(deadline, this.#deps.clock.wallClock())
+      ? this.#workloads.get(keyOf(pod))?.healing?.holdOf(pod)
+      : ({ kind: 'later', at: deadline.replaceAt } as const);
+    return findObstacle({ pod, deadline }) ?? hold;
   }
 
   protected see({ uid, replica: pod }: PodFacts & { replica?: Replica }): void {

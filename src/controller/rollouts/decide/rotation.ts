@@ -47,18 +47,21 @@ export function whyRotationWaits(
   if (isParallel && !(hasAllPods(pods, facts) && pods.every(isReady)))
     return { state: 'outdated', reason: 'member-down' };
 
-  const lives = pods.flatMap((pod) => lifeOf(pod) ?? []);
-  const lastCallAt = lives.reduce((first, one) => Math.min(first, one.lastCallAt), Infinity);
   // The rollout may begin with any pod. If only some have lost their leases, the others may be all that works.
   const ready = pods.filter(isReady);
-  const mayStopAll = (ready.filter(isIntact).length || ready.length) <= stops;
-  if (mayStopAll && now < lastCallAt)
+  const working = [ready.filter(isIntact), ready].find((some) => some.length > 0) ?? pods;
+  const lastCallAt = working.reduce(
+    (first, pod) => Math.min(first, lifeOf(pod)?.lastCallAt ?? Infinity),
+    Infinity,
+  );
+  const mayStopAll = working.length <= stops || ready.length === 0;
+  if (mayStopAll && now < lastCallAt && lastCallAt < Infinity)
     return { state: 'waiting', reason: 'last-call', detail: formatTime(lastCallAt) };
 
   // A rotation on schedule is planned like a release, which ignores budgets. A revocation may mean that Vault is broken.
-  const isOnSchedule = lives.some(({ rotateAt }) => rotateAt <= now) && ready.every(isIntact);
+  const isForRevocation = ready.some((pod) => isRevoked(pod, known));
   const budget = limits?.budgets.find(({ disruptionsAllowed }) => disruptionsAllowed < stops);
-  if (budget && !isOnSchedule && now < lastCallAt)
+  if (budget && isForRevocation && now < lastCallAt)
     return { state: 'outdated', reason: 'budget', detail: budget.name };
   return undefined;
 }

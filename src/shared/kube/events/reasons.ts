@@ -99,7 +99,8 @@ const TABLE = {
   VaultSecretNotFollowed: {
     type: 'Warning',
     object: 'workload',
-    meaning: "A change of one of the workload's secrets would start no rollout",
+    meaning:
+      "A change of one of the workload's secrets, or the revocation of a lease, would start no rollout",
   },
   VaultVersionsNotRecorded: {
     type: 'Warning',

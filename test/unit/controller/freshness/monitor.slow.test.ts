@@ -268,3 +268,63 @@ test('a sidecar that would open a reverse connection for a problem may be silent
   await rig.advanceSeconds(10);
   assert.deepEqual([rig.questions.length, await rig.samples()], [1, ['unchecked 0']]);
 });
+
+function aPodWithRollouts(name: string): PodBuilder {
+  const token = { accessor: 'a', ttlSeconds: 3_600, secretTtlSeconds: 900, use: 'none' } as const;
+  const report = {
+    vaultNamespace: undefined,
+    replaceAfterSeconds: undefined,
+    unfollowed: [],
+    versions: [],
+  };
+  const pod = aPod({ name, namespace: 'shop' }).annotated('web').withInitRunning();
+  return pod.withInitEnded(0, encodeToken(token, report)).running();
+}
+
+function keptFor(reason: string, revokedPaths: string[] = []) {
+  const obstacle = { workload: 'deployment/web', reason, subject: 'web' };
+  return { revokedPaths, noticedAt: 0, obstacle, remedy: `mend the ${reason}` };
+}
+
+test("a kept pod's warning follows what is in its way, and a new term doesn't guess at that", async () => {
+  const rig = new FreshnessRig([aPodWithRollouts('web-0')]);
+  rig.replacement = keptFor('budget');
+  const term = rig.leads();
+  await rig.advanceSeconds(800);
+  rig.replacement = keptFor('quota');
+  await rig.advanceSeconds(20);
+  assert.match(rig.events().join('\n'), /^.*Mend the budget.*\n.*Mend the quota.*$/);
+  const labels = 'app_namespace="shop",workload="deployment/web",secret="expiring"';
+  assert.ok(
+    (await rig.samples()).includes(`not_replaced{${labels},reason="quota",subject="web"} 1`),
+  );
+
+  term.abort();
+  rig.replacement = 'unknown';
+  rig.leads();
+  await rig.advanceSeconds(40);
+  assert.deepEqual(rig.events(), []);
+  await rig.advanceSeconds(40);
+  assert.match(rig.events().join(), messageFor('VaultSecretStale', 'not checked'));
+});
+
+test('only 50 workloads with kept pods are named in the metric', async () => {
+  const rig = new FreshnessRig(
+    Array.from({ length: 60 }, (_, at) => aPodWithRollouts(`web-${at}`)),
+  );
+  let made = 0;
+  Object.defineProperty(rig, 'replacement', {
+    get() {
+      const kept = keptFor('budget', ['database/creds/web']);
+      return { ...kept, obstacle: { ...kept.obstacle, workload: `deployment/web-${made++}` } };
+    },
+  });
+  rig.leads();
+  const samples = (await rig.samples()).filter((line) => line.startsWith('not_replaced'));
+  assert.equal(samples.length, 51);
+  assert.ok(
+    samples.includes(
+      'not_replaced{app_namespace="",workload="",secret="revoked",reason="budget",subject=""} 10',
+    ),
+  );
+});
