@@ -37,7 +37,7 @@ const ROLLING = POD.withAnnotation(ANNOTATION.onChange, 'rollout').running();
 const MISSED = POD.withAnnotation(ANNOTATION.secrets, 'db = kv/db');
 
 /** Creates the Deployment `web` with this one pod, whose app also uses the real Secret `db`. */
-async function deploy(builder: PodBuilder): Promise<void> {
+async function deploy(builder: PodBuilder, ready = 'True'): Promise<void> {
   const pod: KubeObject = builder.labelled({ 'pod-template-hash': '7d4b9c6f5' }).build();
   const apiVersion = 'apps/v1';
   pod.metadata.ownerReferences = [
@@ -46,7 +46,7 @@ async function deploy(builder: PodBuilder): Promise<void> {
   pod.spec.containers[0].envFrom = [{ secretRef: { name: 'db' } }];
   const initEnd = pod.status.initContainerStatuses?.[0]?.state.terminated;
   if (initEnd) initEnd.finishedAt = new Date();
-  if (pod.status.phase === 'Running') pod.status.conditions = [{ type: 'Ready', status: 'True' }];
+  if (pod.status.phase === 'Running') pod.status.conditions = [{ type: 'Ready', status: ready }];
   await create({
     apiVersion,
     kind: 'Deployment',
@@ -228,9 +228,17 @@ test('a revoked lease that no rollout rotates is reported with the reason, and i
     fault: { kind: 'answer', status: 403 },
   });
   const leaseMarks = [{ path, digest: 'unlisted' }];
-  await deploy(reporting({ leases: { paths: [path], seconds: 1_800 }, leaseMarks }, 0));
+  await deploy(reporting({ leases: { paths: [path], seconds: 1_800 }, leaseMarks }, 0), 'False');
   await untilEvent('web-1', 'VaultSecretStale', /was revoked.*their request has failed/);
   assert.equal((await leader.status()).rotations?.count, 1);
+  const labels = {
+    app_namespace: 'shop',
+    workload: 'deployment/web',
+    secret: 'revoked',
+    reason: 'refused',
+    subject: '',
+  };
+  assert.equal(await leader.metric('pods_not_replaced', labels), 1);
   allow();
   await untilEvent('web', 'VaultPodReplaced');
   assert.equal(await leader.metric('expiring_pods_replaced_total'), 1);
@@ -269,8 +277,6 @@ test('a bare pod whose lease is about to end counts for the critical alert', asy
   await create(pod);
   await untilEvent('web-1', 'VaultSecretStale');
   assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
-  const labels = 'workload="pod/web-1",secret="expiring",reason="not-recreated",subject=""';
-  assert.equal(await leader.metric(`pods_not_replaced{app_namespace="default",${labels}}`), 1);
 });
 
 // Proves: monitorFreshness
