@@ -101,6 +101,7 @@ export function findExpiryHold(
     const hold = awaiting(withoutSecrets);
     return hold.kind === 'not-ready' ? { ...hold, kind: 'no-secrets' } : hold;
   }
+  if (state?.isRefused) return { kind: 'pod-refused' };
   // A pod that is down costs nothing, and the members of a cluster may become ready only together.
   if (!isServing(expiring, now)) return undefined;
 
@@ -112,7 +113,6 @@ export function findExpiryHold(
     // A StatefulSet may need its quorum.
     pods.find((pod) => next.owner.kind === 'StatefulSet' && pod !== next && !isSteady(pod));
   if (awaited) return awaiting(awaited);
-  if (state?.isRefused) return { kind: 'pod-refused' };
   const usable = pods.filter((pod) => !pod.endsAt && (pod.isReady || isEqual(pod)));
   const isShort = state?.lacksPods || hidesLoss(expiring, usable.length, state, now);
   return isShort ? { kind: 'no-replacement' } : undefined;

@@ -200,10 +200,10 @@ export class Healing implements History {
       return undefined;
     }
 
+    const quota = deadline && (await findExceededQuota(kube, namespace, signal));
+    if (quota) return { kind: 'over-quota', subject: quota };
     const now = clock.wallClock();
     const serves = next.deadline ? isServing(next, now) : isUp(pod, now);
-    const quota = serves && deadline && (await findExceededQuota(kube, namespace, signal));
-    if (quota) return { kind: 'over-quota', subject: quota };
     // A budget that allows no disruption would make the outage of an expired secret permanent.
     const isProtected = serves && now < (deadline?.endsAt ?? Infinity);
     const budgets = isProtected ? await budgetsOf(kube, namespace, pod.labels ?? [], signal) : [];

@@ -66,6 +66,13 @@ export const KINDS = {
     plural: 'endpointslices',
     kind: 'EndpointSlice',
   },
+  resourcequotas: {
+    ...usual,
+    group: '',
+    plural: 'resourcequotas',
+    kind: 'ResourceQuota',
+    status: true,
+  },
   deployments: { ...usual, group: 'apps', plural: 'deployments', kind: 'Deployment', status: true },
   services: { ...usual, group: '', plural: 'services', kind: 'Service' },
   serviceaccounts: { ...usual, group: '', plural: 'serviceaccounts', kind: 'ServiceAccount' },

@@ -49,7 +49,9 @@ export class HarmMeter {
     this.#hasLostLastPod =
       working.length === 0 && (this.#hasLostLastPod || (isOurDoing && stopped.some(isEarly)));
     if (this.#hasLostLastPod && ofTwin > 0) return 'its last working pod was stopped';
-    if (working.length < ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0))
+    // A release can give the twin later leases than ours. A pod that was left to expire is a case for `LeaseWatch`.
+    const leftAlone = web.pods.filter((pod) => endOf(pod) <= now && pod.state !== 'crashing');
+    if (working.length + leftAlone.length < ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0))
       return `${working.length} pods work, and ${ofTwin} of its twin`;
 
     const isProtected = (pod: Pod) => pod.state === 'ready' && now < endOf(pod);
