@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Any code point but the surrogates. fast-check's unit `binary` is the same, but first builds a table of them all. */
 export const anyCharacter: fc.Arbitrary<string> = fc.nat(0x10ffff - 0x800).map(

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PushOutcome } from '../../../src/controller/delivery/pusher.ts';
 import { type Result, STATUS_OF } from '../../../src/shared/wire/push-answer.ts';
 import { fewerIfBrief } from '../brief.ts';

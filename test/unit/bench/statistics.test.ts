@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { median, percentile, ratiosByPair } from '../../../bench/report/statistics.ts';
 
 const values = fc.array(fc.double({ noNaN: true, noDefaultInfinity: true }), { minLength: 1 });
@@ -16,8 +16,8 @@ test('a percentile is the nearest rank, in any order of the values', () => {
   assert.equal(percentile([7], 99), 7);
 });
 
-test('a percentile is one of the values, and at least p percent of them do not exceed it', () => {
-  fc.assert(
+test('a percentile is one of the values, and at least p percent of them do not exceed it', async () => {
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 100 }), (all, p) => {
       const found = percentile(all, p);
       const notAbove = all.filter((value) => value <= found).length;

@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { globalAgent } from 'node:https';
 import { test } from 'node:test';
 import { createSecureContext } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyCharacter } from '../../../support/any-character.ts';
 import { InitContainer } from '../../../support/init/init-container.ts';
 import { goodPush, scriptedVault } from '../../../support/init/scripted-vault.ts';
@@ -63,7 +63,7 @@ test(`S20 the process answers each of ${BODIES} random push bodies, and survives
   await using container = await InitContainer.listening({
     environment: { ...environment, TIMEOUT: '15m' },
   });
-  const rest = fc.sample(bodies, { numRuns: BODIES, seed }).values();
+  const rest = (await fc.sample(bodies, { numRuns: BODIES, seed })).values();
   const answered = new Map<unknown, number>();
   const worker = async () => {
     for (const body of rest) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { report } from '../../../../src/cli/check/report.ts';
 import { checkSecrets } from '../../../../src/pod/secrets/plan/check.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
@@ -97,5 +97,5 @@ test('it refuses exactly the lines that the pod refuses, before and after inject
       assert.match(check([isInjected ? deployment : web]), isGood ? /^0/ : /^1/);
     },
   );
-  fc.assert(agrees, { numRuns: 150 });
+  await fc.assert(agrees, { numRuns: 150 });
 });

@@ -1,7 +1,7 @@
 /** The real writer makes each Secret from the converted entry. What is expected follows from the operators' sources. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fewerIfBrief } from '../../../support/brief.ts';
 import { converted, externalSecret, ofVso, staticSecret, store } from '../../../support/convert.ts';
 import { WriterWorld } from '../../../support/writer/writer-world.ts';
@@ -337,10 +337,9 @@ test("any constant stays the same text in the values, as Helm's parser reads the
     fc.string({ unit: 'binary' }),
     fc.array(tricky, { maxLength: 4 }).map((parts) => parts.join('')),
   );
+  const samples = await fc.sample(texts, { numRuns: fewerIfBrief(2_000), seed: 1 });
   const constants = Object.fromEntries(
-    fc
-      .sample(texts, { numRuns: fewerIfBrief(2_000), seed: 1 })
-      .flatMap((text, n) => (text.includes('{{') ? [] : [[`${n}`, text]])),
+    samples.flatMap((text, n) => (text.includes('{{') ? [] : [[`${n}`, text]])),
   );
   const { valuesIn } = await converted([store(), externalSecret(templated(constants))]);
   assert.deepEqual(valuesIn('shop.yaml').secrets.app.constants, constants);

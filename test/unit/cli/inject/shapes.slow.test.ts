@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { report } from '../../../../src/cli/check/report.ts';
 import { InputError } from '../../../../src/cli/inject/input-error.ts';
 import { parseManifest } from '../../../../src/cli/inject/manifests.ts';

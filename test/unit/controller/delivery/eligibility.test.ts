@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   checkEligibility,
   type IneligibleReason,
@@ -101,13 +101,13 @@ test('S9 a role name in capitals is checked and minted for in lower case, as in 
   assert.equal(eligibility.kind === 'eligible' && eligibility.pod.role.name, 'web');
 });
 
-test('S16 any annotation text leads to a result with a readable detail', () => {
+test('S16 any annotation text leads to a result with a readable detail', async () => {
   const anyText = fc.oneof(
     fc.string({ unit: anyCharacter, maxLength: 700 }),
     fc.constantFrom('__proto__', 'constructor', '%s%n', '$&'),
   );
   const optional = fc.option(anyText, { nil: undefined });
-  fc.assert(
+  await fc.assert(
     fc.property(optional, optional, optional, (approle, initContainer, initPort) => {
       const facts = { ...POD.facts(), approle, initContainer, initPort };
       const eligibility = checkEligibility(facts, OPTIONS);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { explainInitFailure } from '../../../../src/controller/delivery/explain/pod-failures.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/kube/events/events-api.ts';
@@ -56,7 +56,7 @@ test("we advise no rule for a wildcard, for Vault's own paths, or for the policy
   );
 });
 
-test('any number of mistakes with long names fits into an answer and an Event, without a cut', () => {
+test('any number of mistakes with long names fits into an answer and an Event, without a cut', async () => {
   const word = fc.integer({ min: 1, max: 190 }).map((length) => `secret/${'a'.repeat(length)}`);
   const kind = fc.constantFrom('missing-secret', 'missing-field', 'no-grant', 'value-binary');
   const errors = fc.record({ kind, name: word, path: word, suggestion: word }).map((mistake) => {
@@ -66,7 +66,7 @@ test('any number of mistakes with long names fits into an answer and an Event, w
       ...(mistake.kind === 'no-grant' && { grant }),
     });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(errors, fc.array(errors, { maxLength: 100, size: 'max' }), (first, others) => {
       const error = mergeErrors(first, ...others);
       const answer = encodeAnswer({

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type KeyAndCertificate,
   selfSignedCertificate,
@@ -69,9 +69,9 @@ test('openssl reads it, verifies its signature, and accepts it as a TLS server f
   }
 });
 
-test('S29 it contains any IPv4 and IPv6 address, and its own key', () => {
+test('S29 it contains any IPv4 and IPv6 address, and its own key', async () => {
   const address = fc.oneof(fc.ipV4(), fc.ipV6());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(address, { minLength: 1, maxLength: 4 }), (addresses) => {
       const made = certificateFor(addresses);
       const certificate = new X509Certificate(made.certificate);

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { bounded, shortened } from '../../../../src/shared/base/bounded.ts';
 import { sanitize } from '../../../../src/shared/base/sanitize.ts';
 import { anyCharacter } from '../../../support/any-character.ts';
 import { bytesHeldBy } from '../../../support/live-bytes.ts';
 
-test('data of a usual size stays as it is', () => {
+test('data of a usual size stays as it is', async () => {
   const usual = fc.jsonValue({ maxDepth: 2 });
-  fc.assert(fc.property(usual, (data) => assert.deepEqual(bounded(data), data)));
+  await fc.assert(fc.property(usual, (data) => assert.deepEqual(bounded(data), data)));
   const beyondJson = {
     never: Infinity,
     none: undefined,
@@ -18,9 +18,9 @@ test('data of a usual size stays as it is', () => {
   assert.deepEqual(bounded(beyondJson), beyondJson);
 });
 
-test('a text is either whole, or a marked beginning of whole characters', () => {
+test('a text is either whole, or a marked beginning of whole characters', async () => {
   const texts = fc.string({ unit: anyCharacter, maxLength: 40, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.integer({ min: 1, max: 40 }), (text, longest) => {
       const short = shortened(text, longest);
       if (text.length <= longest) return assert.equal(short, text);

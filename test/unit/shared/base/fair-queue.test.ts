@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { FairQueue, type Ticket } from '../../../../src/shared/base/fair-queue.ts';
 
 function queueOf(...places: readonly string[]): FairQueue {
@@ -135,12 +135,12 @@ const MOVES: readonly [weight: number, Move][] = [
   [2, (queue, { role }) => new Set(queue.drain(role))],
 ];
 
-test('S17 the queue behaves like a simple list of lists', () => {
+test('S17 the queue behaves like a simple list of lists', async () => {
   const anyMove = fc.constantFrom(
     ...MOVES.flatMap(([weight, move]) => Array<Move>(weight).fill(move)),
   );
   const anyPod = fc.stringMatching(/^[abc]\/[rst]\/[1-4]$/).map(ticket);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(anyMove, anyPod), { maxLength: 60 }), (moves) => {
       const [queue, naive] = [new FairQueue(), new NaiveQueue()];
       for (const [move, pod] of moves) assert.deepEqual(move(queue, pod), move(naive, pod));

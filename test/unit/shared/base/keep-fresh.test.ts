@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { renewalDelay } from '../../../../src/shared/base/backoff.ts';
 import { type FreshDeps, followFile, keepFresh } from '../../../../src/shared/base/keep-fresh.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
@@ -53,8 +53,8 @@ for (const lifeMs of [0, -5, 1, 2_000]) {
   });
 }
 
-test('S33 a renewal follows after half of the lifetime, and never within 5 s', () => {
-  fc.assert(
+test('S33 a renewal follows after half of the lifetime, and never within 5 s', async () => {
+  await fc.assert(
     fc.property(fc.double({ min: -1e15, max: 1e15, noNaN: true }), (lifeMs) => {
       const delay = renewalDelay(lifeMs);
       assert.ok(delay >= 5_000);

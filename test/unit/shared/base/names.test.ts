@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { nearestName } from '../../../../src/shared/base/nearest-name.ts';
 import { compileGlob } from '../../../../src/shared/base/pattern.ts';
 import { anyCharacter } from '../../../support/any-character.ts';
@@ -30,9 +30,9 @@ for (const [written, name] of NEAR) {
   });
 }
 
-test('a name is nearest to itself, also with one wrong letter', () => {
+test('a name is nearest to itself, also with one wrong letter', async () => {
   const anyName = fc.constantFrom(...NAMES);
-  fc.assert(
+  await fc.assert(
     fc.property(anyName, fc.nat(), fc.constantFrom('z', ''), (name, position, letter) => {
       const at = position % name.length;
       const written = name.slice(0, at) + letter + name.slice(at + 1);
@@ -73,9 +73,9 @@ for (const [glob, name, matches] of GLOBS) {
   });
 }
 
-test('S9 any text compiles and keeps its source; without * and ? it matches only itself', () => {
+test('S9 any text compiles and keeps its source; without * and ? it matches only itself', async () => {
   const anyText = fc.string({ unit: anyCharacter });
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, anyText, (glob, name) => {
       const { source, matches } = compileGlob(glob);
       assert.equal(source, glob);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readText } from '../../../../src/shared/base/keep-fresh.ts';
 import { sanitize } from '../../../../src/shared/base/sanitize.ts';
 import { Secret } from '../../../../src/shared/base/secret.ts';
@@ -107,12 +107,12 @@ for (const [how, of] of FORMS) {
   });
 }
 
-test('S18 any text becomes one short line of whole characters', () => {
+test('S18 any text becomes one short line of whole characters', async () => {
   const anyText = fc.oneof(
     fc.string({ unit: anyCharacter, size: 'max', maxLength: 400 }),
     fc.integer({ min: 150, max: 250 }).map((length) => `${'a'.repeat(length)}😀😀`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anyText, (text) => {
       const clean = sanitize(text, [SECRET]);
       assert.ok(clean.length <= 200);

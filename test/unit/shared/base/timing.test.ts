@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { every, systemClock } from '../../../../src/shared/base/clock.ts';
 import { drive, type PureCore, type Wake, wakeTimer } from '../../../../src/shared/base/driver.ts';
 import { TokenBucket } from '../../../../src/shared/base/token-bucket.ts';
@@ -157,9 +157,9 @@ test('S14 unused tokens are saved, up to the burst', () => {
   assert.equal(rate.allowsAt(3_600_000), 3_600_020);
 });
 
-test('S14 no caller can take more than the burst and the rate', () => {
+test('S14 no caller can take more than the burst and the rate', async () => {
   const anyPauses = fc.array(fc.double({ min: 0, max: 500, noNaN: true }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyPauses, fc.integer({ min: 1, max: 20 }), (pauses, burst) => {
       const rate = new TokenBucket(50, burst);
       const start = 1_000;

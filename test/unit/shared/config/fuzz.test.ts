@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatProblems } from '../../../../src/shared/config/problem.ts';
 import { documentedKeys } from '../../../../tools/docs/configuration.ts';
 import { anyCharacter } from '../../../support/any-character.ts';
@@ -39,21 +39,21 @@ function check(text: string): void {
   assert.doesNotMatch(report.replaceAll('\n', ''), /\p{Cc}/u);
 }
 
-test('any text is read, or the error is explained', () => {
-  fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), check), RUNS);
+test('any text is read, or the error is explained', async () => {
+  await fc.assert(fc.property(fc.string({ unit: anyCharacter, maxLength: 200 }), check), RUNS);
 });
 
-test('any mix of parts of configurations is read, or the error is explained', () => {
+test('any mix of parts of configurations is read, or the error is explained', async () => {
   const pile = fc.array(fc.constantFrom(...SCRAPS), { maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(pile, (scraps) => check(scraps.join(''))),
     RUNS,
   );
 });
 
-test('a configuration with one part replaced by another is read, or the error is explained', () => {
+test('a configuration with one part replaced by another is read, or the error is explained', async () => {
   const cut = fc.nat({ max: SMALLEST_CONFIG.length });
-  fc.assert(
+  await fc.assert(
     fc.property(cut, fc.nat({ max: 20 }), fc.constantFrom(...SCRAPS), (start, length, scrap) => {
       check(SMALLEST_CONFIG.slice(0, start) + scrap + SMALLEST_CONFIG.slice(start + length));
     }),
@@ -61,11 +61,11 @@ test('a configuration with one part replaced by another is read, or the error is
   );
 });
 
-test('any value of any key is read, or the error is explained', () => {
+test('any value of any key is read, or the error is explained', async () => {
   const scrap = fc.constantFrom(...SCRAPS.filter((text) => !text.includes('\n')));
   const value = fc.oneof(fc.string({ maxLength: 30 }), scrap).map((text) => JSON.stringify(text));
   const key = fc.constantFrom(...documentedKeys().map(({ path }) => path));
-  fc.assert(
+  await fc.assert(
     fc.property(key, fc.oneof(value, scrap), (path, text) => {
       const nested = path.reduceRight<string>(
         (inner, step) => (typeof step === 'number' ? `[${inner}]` : `{"${step}": ${inner}}`),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { fields } from '../../../../src/shared/base/json.ts';
 import { RecentMap } from '../../../../src/shared/kube/events/event-queue.ts';
 import type { PodNotice } from '../../../../src/shared/kube/events/events-api.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   lineSplitter,
   listScanner,
@@ -46,11 +46,11 @@ test('a list is split into its elements and the rest, wherever its bytes are spl
   }
 });
 
-test('any list is split, with its fields in any order', () => {
+test('any list is split, with its fields in any order', async () => {
   const items = fc.array(
     fc.oneof(fc.dictionary(fc.string(), fc.jsonValue()), fc.array(fc.jsonValue())),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(items, fc.boolean(), fc.array(fc.nat(400)), (items, itemsFirst, cuts) => {
       const list = itemsFirst ? { items, metadata: { v: '1' } } : { metadata: { v: '1' }, items };
       const bytes = Buffer.from(JSON.stringify(list));
@@ -79,8 +79,8 @@ test('an element above the limit is refused before it is complete', () => {
   assert.throws(() => scanner.push(Buffer.from('y'.repeat(10))), MalformedJsonError);
 });
 
-test('any bytes are read, or cause a malformed error', () => {
-  fc.assert(
+test('any bytes are read, or cause a malformed error', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.constantFrom('{', '}', '[', ']', ',', '"', ':', '\\', ' ', 'a', '0'), {
         maxLength: 60,

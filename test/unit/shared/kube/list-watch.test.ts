@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { elements, fields } from '../../../../src/shared/base/json.ts';
 import type { KubeErrorKind } from '../../../../src/shared/kube/api/kube-error.ts';
 import { collectionAt } from '../../../../src/shared/kube/collections.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sanitize } from '../../../../src/shared/base/sanitize.ts';
 import {
   encodeExpiry,
@@ -63,8 +63,8 @@ function encode(all: ReadonlyMap<string, readonly Revision[]>): string {
 const revisionsIn = (record: string) =>
   [...(parseRecord(record, NOW)?.workloads.values() ?? [])].flat();
 
-test('a record is read as it was written, and gives the versions of pinned revisions until it expires', () => {
-  fc.assert(
+test('a record is read as it was written, and gives the versions of pinned revisions until it expires', async () => {
+  await fc.assert(
     fc.property(workloads, (all) => {
       const record = encode(all);
       assert.deepEqual(parseRecord(record, NOW), { expiresAt: EXPIRES_AT, workloads: all });
@@ -77,8 +77,8 @@ test('a record is read as it was written, and gives the versions of pinned revis
   );
 });
 
-test('a record that is cut gives its complete revisions, and no part of another', () => {
-  fc.assert(
+test('a record that is cut gives its complete revisions, and no part of another', async () => {
+  await fc.assert(
     fc.property(workloads, fc.nat(), (all, position) => {
       const record = encode(all);
       const length = position % record.length;
@@ -90,13 +90,13 @@ test('a record that is cut gives its complete revisions, and no part of another'
   );
 });
 
-test('a damaged line yields only valid values, and leaves the other revisions as they are', () => {
+test('a damaged line yields only valid values, and leaves the other revisions as they are', async () => {
   const field = fc.constantFrom('workload', 'revision', 'versions', 'read', 'mounts', 'completed');
   const value = fc.oneof(
     fc.jsonValue(),
     fc.array(fc.tuple(fc.string({ unit: 'binary' }), fc.integer(), fc.double())),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       workloads,
       field,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseExpiry } from '../../../../src/shared/wire/expiry.ts';
 import { MAX_ANSWER_BYTES } from '../../../../src/shared/wire/push-answer.ts';
 import {
@@ -48,7 +48,7 @@ test('every problem of a pod with many long names fits into one answer, which co
   for (const { names: shown } of problems) assert.equal(shown.at(-1), `${301 - shown.length} more`);
 });
 
-test('whatever a pod answers can be described, on one line', () => {
+test('whatever a pod answers can be described, on one line', async () => {
   const field = fc.jsonValue({ maxDepth: 1 });
   const problem = fc.record({
     reason: fc.oneof(fc.constantFrom(...PROBLEM_REASONS), field),
@@ -57,5 +57,5 @@ test('whatever a pod answers can be described, on one line', () => {
   });
   const isOneLine = (json: unknown) =>
     parseProblems(json).every((one) => !/[\n\r]/.test(describeProblem(one).message));
-  fc.assert(fc.property(fc.oneof(field, fc.array(problem)), isOneLine), { seed: 1 });
+  await fc.assert(fc.property(fc.oneof(field, fc.array(problem)), isOneLine), { seed: 1 });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { strippedElf } from '../../../../tools/images/runtime/strip-elf.ts';
 import { Failure } from '../../../../tools/servers/failure.ts';
 
@@ -44,8 +44,8 @@ const anyElf = fc.record({
   rest: fc.uint8Array({ maxLength: 200 }),
 });
 
-test('stripping removes what follows the last segment, and changes nothing that is loaded', () => {
-  fc.assert(
+test('stripping removes what follows the last segment, and changes nothing that is loaded', async () => {
+  await fc.assert(
     fc.property(anyElf, (parts) => {
       const stripped = strippedElf(elf(parts));
       const loaded = elf({ ...parts, rest: new Uint8Array() });
@@ -56,8 +56,8 @@ test('stripping removes what follows the last segment, and changes nothing that 
   );
 });
 
-test('stripping does not change its input, and changes nothing the second time', () => {
-  fc.assert(
+test('stripping does not change its input, and changes nothing the second time', async () => {
+  await fc.assert(
     fc.property(anyElf, (parts) => {
       const file = elf(parts);
       const stripped = strippedElf(file);

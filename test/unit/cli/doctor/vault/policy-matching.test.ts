@@ -1,7 +1,7 @@
 /** test/integration/long/claims/doctor-access.test.ts compares the same decisions with those of real servers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   capabilitiesOn,
   covers,
@@ -63,8 +63,8 @@ const anyPattern = fc
   )
   .map(([folders, last]) => folders.join('') + last);
 
-test('a pattern covers its example, and the order of rules changes nothing', () => {
-  fc.assert(
+test('a pattern covers its example, and the order of rules changes nothing', async () => {
+  await fc.assert(
     fc.property(anyPattern, fc.array(anyPattern), (first, others) => {
       const path = example(first);
       const rules = [first, ...others].map((pattern, at) => rule(pattern, `right ${at}`));

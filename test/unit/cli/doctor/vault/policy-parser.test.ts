@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parsePolicy } from '../../../../../src/cli/doctor/vault/policy-parser.ts';
 
 const accessIn = (policy: string) =>
@@ -65,7 +65,7 @@ const SYNTAX = [
 ];
 const syntax = fc.string({ unit: fc.constantFrom(...SYNTAX), maxLength: 30 });
 
-test('rules read the same from HCL and from JSON, whatever their paths contain', () => {
+test('rules read the same from HCL and from JSON, whatever their paths contain', async () => {
   const rule = fc.record(
     {
       path: syntax.map((rest) => `a${rest}`),
@@ -74,7 +74,7 @@ test('rules read the same from HCL and from JSON, whatever their paths contain',
     { noNullPrototype: true },
   );
   const { stringify } = JSON;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(rule), (rules) => {
       const hcl = rules.map(
         ({ path, capabilities }) =>
@@ -87,6 +87,6 @@ test('rules read the same from HCL and from JSON, whatever their paths contain',
   );
 });
 
-test('text that is no policy does not make the parser throw', () => {
-  fc.assert(fc.property(syntax, (text) => void parsePolicy(`path "a" ${text}`)));
+test('text that is no policy does not make the parser throw', async () => {
+  await fc.assert(fc.property(syntax, (text) => void parsePolicy(`path "a" ${text}`)));
 });

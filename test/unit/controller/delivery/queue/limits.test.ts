@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   FairSemaphore,
   PodMintLimit,
@@ -24,8 +24,8 @@ test('S17 one busy namespace gets three quarters of the slots, two get three sev
   assert.ok(Math.abs(shared.held - 600) <= 2, `${shared.held} of 700 are held`);
 });
 
-test('S17 with four slots or more, another namespace always finds a free one', () => {
-  fc.assert(
+test('S17 with four slots or more, another namespace always finds a free one', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 4, max: 2_000 }), (limit) => {
       const semaphore = new FairSemaphore(limit);
       takeAllBy(semaphore, 'greedy');
@@ -34,10 +34,10 @@ test('S17 with four slots or more, another namespace always finds a free one', (
   );
 });
 
-test('S17 the limit is never exceeded, and released slots can be acquired again', () => {
+test('S17 the limit is never exceeded, and released slots can be acquired again', async () => {
   const namespaces = ['a', 'b', 'c', 'd', 'e'];
   const anyMove = fc.tuple(fc.boolean(), fc.constantFrom(...namespaces));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.array(anyMove), (limit, moves) => {
       const semaphore = new FairSemaphore(limit);
       const held: string[] = [];
@@ -68,9 +68,9 @@ test('S17 releasing a slot that is not held throws an error', () => {
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-test('S11 a pod gets at most six mints within any minute, and thirty within any hour', () => {
+test('S11 a pod gets at most six mints within any minute, and thirty within any hour', async () => {
   const anyPauses = fc.array(fc.integer({ min: 0, max: 200_000 }), { maxLength: 120 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyPauses, (pauses) => {
       const limit = new PodMintLimit();
       const mints: number[] = [];

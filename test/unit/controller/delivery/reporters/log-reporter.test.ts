@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { IneligibleReason } from '../../../../../src/controller/delivery/eligibility.ts';
 import { explainIneligible } from '../../../../../src/controller/delivery/explain/ineligible.ts';
 import type { DeliveryReport } from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
@@ -65,8 +65,8 @@ const OBSTACLES: readonly IneligibleReason[] = [
   'not-authorized',
 ];
 
-test('S5 each reason why a pod is not eligible is explained with its detail, which cannot close the quotes', () => {
-  fc.assert(
+test('S5 each reason why a pod is not eligible is explained with its detail, which cannot close the quotes', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...OBSTACLES), fc.string(), (by, detail) => {
       const { message, remedy } = explainIneligible({ reason: by, detail });
       const plain = explainIneligible({ reason: by, detail: '%' }).message;

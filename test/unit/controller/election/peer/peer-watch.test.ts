@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ConnectionEnd } from '../../../../../src/controller/election/peer-port.ts';
 import { readHello } from '../../../../../src/controller/election/peer-port.ts';
 import {
@@ -216,7 +216,7 @@ const anyHappening: fc.Arbitrary<Happening> = fc.oneof(
   fc.integer({ min: 0, max: 2_000 }),
 );
 
-test('S43 only a refusal or another process means gone, and at most one connection is open', () => {
+test('S43 only a refusal or another process means gone, and at most one connection is open', async () => {
   const history = (happenings: readonly Happening[]) => {
     const watch = new PeerWatch(HOLDER);
     let now = 0;
@@ -261,5 +261,7 @@ test('S43 only a refusal or another process means gone, and at most one connecti
     assert.ok(told <= 1 + now / 1_000, 'at most once a second');
     assert.ok(open !== undefined || watch.nextWake() !== undefined, 'it never gives up');
   };
-  fc.assert(fc.property(fc.array(anyHappening, { maxLength: 60 }), history), { numRuns: 500 });
+  await fc.assert(fc.property(fc.array(anyHappening, { maxLength: 60 }), history), {
+    numRuns: 500,
+  });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   clusterMember,
   describedBy,
@@ -43,8 +43,8 @@ const aDescription = fc.record<SelfDescription>(
   PLAIN,
 );
 
-test('S46 a description of a controller fits into 512 bytes, and is decoded without a change', () => {
-  fc.assert(
+test('S46 a description of a controller fits into 512 bytes, and is decoded without a change', async () => {
+  await fc.assert(
     fc.property(aDescription, (description) => {
       const meta = encodeDescription(description);
       assert.ok(meta.length <= 512, `${meta.length} bytes`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MsgpackError, MsgpackReader } from '../../../../../src/controller/raft/msgpack/reader.ts';
 import {
   arrayOf,
@@ -41,7 +41,7 @@ function fromHex<T>(field: Field<T>, hex: string): T {
   return field.read(new MsgpackReader(Buffer.from(hex, 'hex')));
 }
 
-test('a struct is decoded without a change', () => {
+test('a struct is decoded without a change', async () => {
   const asObjects = { noNullPrototype: true };
   const shapes = fc.record(
     {
@@ -58,7 +58,7 @@ test('a struct is decoded without a change', () => {
     },
     asObjects,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(shapes, (value) => {
       const reader = new MsgpackReader(toBytes(shape, value));
       assert.deepEqual(shape.read(reader), value);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MsgpackError, MsgpackReader } from '../../../../../src/controller/raft/msgpack/reader.ts';
 import { MsgpackWriter } from '../../../../../src/controller/raft/msgpack/writer.ts';
 import recorded from './values.json' with { type: 'json' };
@@ -125,8 +125,8 @@ test('millions of nested arrays are skipped without a stack overflow', () => {
   assert.equal(reader.position, nested.length);
 });
 
-test('reading any bytes ends, or throws a MsgpackError', () => {
-  fc.assert(
+test('reading any bytes ends, or throws a MsgpackError', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
       const reader = new MsgpackReader(bytes);
       try {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { LookUpOutcome } from '../../../../../src/pod/login/push/push-selector.ts';
 import type { Answer, Result } from '../../../../../src/shared/wire/push-answer.ts';
 import { aPush, aPushSelector } from '../../../../support/init/parts.ts';

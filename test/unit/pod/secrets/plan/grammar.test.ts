@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseSecrets, type SecretFile } from '../../../../../src/pod/secrets/plan/grammar.ts';
 import { requestKey } from '../../../../../src/pod/secrets/read/request.ts';
 
@@ -175,10 +175,10 @@ test('refuses more than 100 lines', () => {
   assert.deepEqual(problems, ['line 101: there are more than 100 files']);
 });
 
-test('any line has a result, and no file is outside of its folder', () => {
+test('any line has a result, and no file is outside of its folder', async () => {
   const unit = fc.constantFrom(...'a./ =[]#?\t'.split(''), '..', 'x/y', '0400');
   const line = fc.string({ unit, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(line, (text) => {
       const { files, problems } = parseSecrets(text, '{{');
       const isEmpty = text.trim() === '' || text.trim().startsWith('#');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { parseEnv } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parse } from 'yaml';
 import { parseSecrets } from '../../../../../src/pod/secrets/plan/grammar.ts';
 import { renderSecret, UnusableSecretError } from '../../../../../src/pod/secrets/write/render.ts';
@@ -79,9 +79,9 @@ function shellReads(text: string, count: number): string[] {
   return execFileSync('sh', ['-c', script]).toString().split('\0').slice(0, -1);
 }
 
-test('a shell and Node read the same values from an .env file as Vault has', () => {
+test('a shell and Node read the same values from an .env file as Vault has', async () => {
   const written: string[] = [];
-  fc.assert(
+  await fc.assert(
     fc.property(VALUE, (value) => {
       try {
         const text = String(render('f.env = a/b', { A: value })['f.env']);
@@ -100,12 +100,12 @@ test('a shell and Node read the same values from an .env file as Vault has', () 
   assert.deepEqual(shellReads(text, written.length), written);
 });
 
-test('a .yaml file contains the same values for a YAML parser', () => {
+test('a .yaml file contains the same values for a YAML parser', async () => {
   const anything = fc.dictionary(
     fc.string({ unit: anyCharacter }),
     fc.jsonValue({ stringUnit: anyCharacter }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(anything, (data) => {
       const text = String(render('f.yaml = a/b', data)['f.yaml']);
       assert.deepEqual(parse(text) ?? {}, JSON.parse(JSON.stringify(data)));

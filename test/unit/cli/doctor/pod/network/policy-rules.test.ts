@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { allowingPolicy } from '../../../../../../src/cli/doctor/pod/network/allowing-policy.ts';
 import {
   type Answer,
@@ -162,10 +162,10 @@ const connections = fc.record({
 });
 const DIRECTIONS = ['Ingress', 'Egress'] as const;
 
-test('the doctor’s policy allows the connection, isolates no other pod, and opens no other port', () => {
+test('the doctor’s policy allows the connection, isolates no other pod, and opens no other port', async () => {
   const others = fc.array(connections, { minLength: 20, maxLength: 20 });
   const directions = fc.constantFrom(...DIRECTIONS);
-  fc.assert(
+  await fc.assert(
     fc.property(policyLists, directions, connections, others, (before, direction, needed, rest) => {
       const [model] = judge(before, direction, needed).isolating;
       fc.pre(model !== undefined);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ipFromBytes,
   ipToBytes,
@@ -31,12 +31,12 @@ test('an IPv4 address within IPv6 is encoded in 16 bytes, and decoded as IPv4', 
   assert.equal(ipFromBytes(bytes), '10.0.0.7');
 });
 
-test('the text of any 16 bytes is encoded as the same bytes', () => {
+test('the text of any 16 bytes is encoded as the same bytes', async () => {
   const groups = fc.array(fc.oneof(fc.constant(0), fc.nat(65_535)), {
     minLength: 8,
     maxLength: 8,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(groups, (numbers) => {
       const bytes = new Uint8Array(16);
       for (const [index, number] of numbers.entries()) {

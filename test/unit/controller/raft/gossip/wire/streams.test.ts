@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type {
   NodeState,
   RemoteNode,
@@ -102,10 +102,10 @@ for (const name of namesOf(taken)) {
   });
 }
 
-test('a stream can arrive in any pieces', () => {
+test('a stream can arrive in any pieces', async () => {
   const stream = recorded.streams['push/pull'];
   const cuts = fc.array(fc.nat(stream.length), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(cuts, (unordered) => {
       const ends = [...unordered.sort((a, b) => a - b), stream.length];
       const decoder = streamDecoder(PLAIN, 'dialler');
