@@ -263,6 +263,25 @@ for (const [title, spec] of Object.entries({
   });
 }
 
+test('a lone pod whose workload has just been resumed gets a rollout, and is not deleted', async () => {
+  const { world, web, servesFor } = await aLeasedWorkload({ replicas: 1, ...PAUSED });
+  await servesFor(LIFE - 100 - 304, 1);
+  web.spec = { ...web.spec, spec: {} };
+  web.resourceVersion += 1;
+  await servesFor(400, 1);
+  assert.deepEqual([world.deleted, world.patches.length], [[], 1]);
+});
+
+test('a refused release keeps the pods only until one of them has been recreated', async () => {
+  const { world, web, servesFor, assertStranded } = await aLeasedWorkload({ replicas: 3 });
+  web.deploy('privileged');
+  await servesFor(LIFE - 100 - 200, 3);
+  assertStranded(ofExpiring('pod-refused'));
+  web.delete(web.pods[0] ?? assert.fail());
+  await servesFor(400);
+  assert.equal(world.deleted.length, 2);
+});
+
 test('if the CA cuts each certificate off at the same time, only one pod is deleted', async () => {
   for (const replicas of [1, 3]) {
     const world = new RolloutWorld(60, { heals: true });
@@ -298,6 +317,9 @@ test('below a partition, a pod is replaced only if it comes back with its releas
     world.deleted.map(({ name }) => name),
     ['web-1', 'web-2'],
   );
+  web.spec = { ...web.spec, spec: partition(2) };
+  await world.advanceSeconds(70);
+  assert.equal(world.deleted.at(-1), updated);
 });
 
 test('with ordinals.start, a partition covers the last pod too', async () => {

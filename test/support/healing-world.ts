@@ -90,6 +90,7 @@ export class HealingWorld {
       write: (notice) => this.notices.push(notice),
       hasVault: () => this.hasVault,
       deadlines: () => new Map(),
+      onOutdated() {},
       onReplace: () => void this.counted++,
     });
     this.healer.take({ kind: 'sync-started' });

@@ -21,6 +21,7 @@ export function startHealing(
     write,
     hasVault: () => contact.unfitness() === undefined,
     deadlines: () => rollouts?.deadlines() ?? new Map(),
+    onOutdated: (workload) => rollouts?.refetch(workload),
     onReplace: (cause) => (cause === 'missed' ? replacedPods : replacedExpiringPods).inc(),
   });
 }

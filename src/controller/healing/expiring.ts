@@ -101,7 +101,10 @@ export function findExpiryHold(
     const hold = awaiting(withoutSecrets);
     return hold.kind === 'not-ready' ? { ...hold, kind: 'no-secrets' } : hold;
   }
-  if (state?.isRefused) return { kind: 'pod-refused' };
+  // If such a pod has been admitted since, the refusal is about another release.
+  const refusedAt = state?.refusedAt;
+  if (refusedAt && !pods.some((pod) => isEqual(pod) && pod.createdAt > refusedAt))
+    return { kind: 'pod-refused' };
   // A pod that is down costs nothing, and the members of a cluster may become ready only together.
   if (!isServing(expiring, now)) return undefined;
 

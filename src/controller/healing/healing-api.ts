@@ -3,6 +3,7 @@
  * lets the controllers delete only pods that lack our init container, or that ask for rollouts and hold a secret that
  * expires. An eviction would not show it the pod.
  */
+import { time } from '../../shared/base/json.ts';
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isDeniedByGuard } from '../../shared/kube/guard.ts';
@@ -93,19 +94,20 @@ export async function readWorkload(
   const { metadata, spec = {}, status = {} } = workload;
   const desired = kind === 'Job' ? 0 : desiredPodsOf(workload);
   const retries = spec.backoffLimitPerIndex ?? spec.backoffLimit ?? Infinity;
+  // A quota that is only full has room again once a pod is gone. One that is exceeded is found in the quota itself.
+  const refusal = status.conditions?.find(
+    (one) =>
+      one.type === 'ReplicaFailure' &&
+      one.status === 'True' &&
+      !one.message?.includes('exceeded quota: '),
+  );
   return {
     object: { namespace, kind, name, uid: metadata?.uid ?? '' },
     generation: metadata?.generation,
     desiredPods: desired,
     lacksPods: (status.replicas ?? status.currentNumberScheduled ?? 0) < desired,
     maxUnavailable: maxUnavailableOf(kind, workload),
-    // A quota that is only full has room again once a pod is gone. One that is exceeded is found in the quota itself.
-    isRefused: (status.conditions ?? []).some(
-      (one) =>
-        one.type === 'ReplicaFailure' &&
-        one.status === 'True' &&
-        !one.message?.includes('exceeded quota: '),
-    ),
+    refusedAt: refusal && (time(refusal.lastTransitionTime) ?? Infinity),
     isExempt: isExempt(workload),
     neverRunsTwice: kind === 'Deployment' && spec.strategy?.type === 'Recreate' && desired === 1,
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,

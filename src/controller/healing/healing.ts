@@ -39,6 +39,8 @@ export interface HealingDeps extends EventReporterDeps {
   readonly hasVault: () => boolean;
   /** The pods whose lease or certificate is due for rotation, by UID. */
   readonly deadlines: () => ReadonlyMap<string, Deadline>;
+  /** Is called if those deadlines come from an old copy of the workload. */
+  readonly onOutdated: (workload: Owner) => void;
   readonly onReplace: (cause: 'missed' | 'expiring') => void;
   /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
   readonly spentBudgets: RecentMap<true>;
@@ -50,6 +52,8 @@ type Candidate = ExpiringPod | { readonly pod: Replica; readonly deadline?: unde
 /** Each API server loads a policy by itself, so the one that gets the new pod may be later than the one that we ask. */
 const SETTLE_MS = 10_000;
 const RETRY_MS = 10_000;
+/** Rollouts fetch an outdated workload again within this time. */
+const REFETCH_MS = 2_000;
 /** While a pod only waits for its time, this is how often the leader looks for anything else in its way. */
 const RECHECK_MS = 60_000;
 /** For what is likely to last, such as a node's taint. */
@@ -191,8 +195,10 @@ export class Healing implements History {
     const { kube, clock, policy, spentBudgets } = this.#deps;
     const { pod, deadline } = next;
     const { namespace } = pod.owner;
-    if (deadline?.generation !== undefined && deadline.generation !== this.state?.generation)
+    if (deadline?.generation !== undefined && deadline.generation !== this.state?.generation) {
+      this.#deps.onOutdated(pod.workload);
       return { kind: 'changed' };
+    }
     if (deadline && (await policy.stateFor(namespace, [ANNOTATION.approle])) === 'not-in-effect')
       return { kind: 'no-policy' };
     if (await isOnTaintedNode(kube, pod)) {
@@ -293,6 +299,7 @@ function isAboutTime({ kind }: Hold): boolean {
 
 function retryDelay(hold: Hold): number {
   if (hold.kind === 'in-progress') return 0;
+  if (hold.kind === 'changed') return REFETCH_MS;
   return isAboutTime(hold) ? RECHECK_MS : RETRY_MS;
 }
 

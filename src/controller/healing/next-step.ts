@@ -16,8 +16,8 @@ export interface WorkloadState {
   readonly lacksPods: boolean;
   /** How many ready pods its rollouts stop before a new one is ready. */
   readonly maxUnavailable: number;
-  /** The API server refuses its new pods, as Pod Security can. */
-  readonly isRefused: boolean;
+  /** Since when the API server has been refusing some of its new pods, as Pod Security can (ms since the Unix epoch). */
+  readonly refusedAt: number | undefined;
   /** It has the annotation `vault-keep-pods`. */
   readonly isExempt: boolean;
   /** It is a Deployment of one with the strategy Recreate, whose ReplicaSet would replace a deleted pod at once. */

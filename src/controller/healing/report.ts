@@ -27,7 +27,8 @@ export function reportDeletion(
   write({
     pod: workload,
     reason: 'VaultPodReplaced',
-    topic: '',
+    // Each deletion for an expiry has its own time and pod, which one shared Event would overwrite.
+    topic: deadline ? name : '',
     message: asHeadline(message),
     urgency: 'urgent',
   });
@@ -155,7 +156,7 @@ const REMEDIES: Readonly<Record<Hold['kind'], (parts: Parts) => Remedy>> = {
   'no-secrets': ({ detail, kubectl }) =>
     advise`${ONCE} the new pod ${detail} has got its secrets; to see why it can't, run: ${kubectl(`describe pod ${detail}`)}`,
   'pod-refused': ({ owner }) =>
-    advise`${ONCE} the API server admits the workload's new pods; ${findRefusal(owner.namespace)}`,
+    advise`${ONCE} the API server admits the workload's new pods, so undo the release if that is what it refuses; ${findRefusal(owner.namespace)}`,
   'no-replacement': ({ owner }) =>
     advise`${ONCE} the workload has all its replicas; ${findRefusal(owner.namespace)}`,
   'over-quota': ({ detail }) =>
@@ -167,7 +168,7 @@ const REMEDIES: Readonly<Record<Hold['kind'], (parts: Parts) => Remedy>> = {
   'tainted-node': () =>
     `${ONCE} its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node`,
   'other-release': ({ owner }) =>
-    `${WONT} it might come back with another release; keep the pod, and either finish the update of the ${owner.kind}, or roll that back to this pod's release`,
+    `${WONT} it might come back with another release; keep the pod, and roll the ${owner.kind} back to this pod's release, or lower a partition that was raised above the pod`,
   'bad-version': () =>
     `${WONT} the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise`,
   'not-recreated': () =>
@@ -181,7 +182,7 @@ const REMEDIES: Readonly<Record<Hold['kind'], (parts: Parts) => Remedy>> = {
   'too-short': ({ byHand }) =>
     advise`${WONT} its secret lasts less than a minute; raise the secret's TTL, ${byHand}`,
   'same-end': ({ byHand }) =>
-    advise`${WONT} a newer pod's secret ends at the same time, as when the CA expires; renew the CA, ${byHand}`,
+    advise`${WONT} the secrets of new pods last no longer than those of old ones, as when the CA is about to expire; renew the CA, ${byHand}`,
   'missed-again': ({ byHand }) =>
     advise`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`,
 
@@ -191,7 +192,7 @@ const REMEDIES: Readonly<Record<Hold['kind'], (parts: Parts) => Remedy>> = {
   recreate: ({ byHand }) =>
     advise`the controllers won't delete it, because its replacement would start while it still runs, despite the strategy Recreate; resume the Deployment if it is paused, ${byHand}`,
   'last-pod': ({ byHand }) =>
-    advise`the controllers keep it, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`,
+    advise`the controllers keep it until shortly before its lease would have ended, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`,
   'last-replica': ({ holdsBack }) => holdsBack("it is the app's last running replica"),
   budget: ({ detail, holdsBack }) =>
     holdsBack(`the PodDisruptionBudget ${detail} allows no disruption now`),

@@ -20,7 +20,9 @@ export interface ArgoRollout {
     readonly stableRS?: string;
     readonly abort?: boolean;
     readonly phase?: string;
-    readonly conditions?: readonly Partial<Record<'type' | 'status' | 'message', string>>[];
+    readonly conditions?: readonly Partial<
+      Record<'type' | 'status' | 'message' | 'lastTransitionTime', string>
+    >[];
   };
 }
 

@@ -3,6 +3,7 @@ import { pause } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
@@ -111,6 +112,11 @@ export class Reconciler implements Disposable {
 
   requestCheck(uid: string): void {
     this.#requestingPods.add(uid);
+  }
+
+  refetch(owner: Owner): void {
+    const workload = this.#workloads.get(owner);
+    if (workload) workload.fetchedAt = undefined;
   }
 
   workloads(): TrackedWorkload[] {

@@ -1,4 +1,5 @@
 import type { Term } from '../../shared/base/term.ts';
+import type { Owner } from '../../shared/kube/owner.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
@@ -34,6 +35,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   /** The pods whose lease or certificate is due for rotation, by UID. Undefined on a standby, and at the start of a term. */
   deadlines(): ReadonlyMap<string, Deadline> | undefined {
     return this.work?.deadlines;
+  }
+
+  /** Workloads are not watched, so this is how the leader learns of a change before its next interval. */
+  refetch(workload: Owner): void {
+    this.work?.refetch(workload);
   }
 
   /** Takes what a writer has said about its real Secrets. */

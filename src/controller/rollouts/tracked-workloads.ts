@@ -23,6 +23,10 @@ export class TrackedWorkloads {
     return [...this.#workloads.values()];
   }
 
+  get(owner: Owner): TrackedWorkload | undefined {
+    return this.#workloads.get(keyOf(owner));
+  }
+
   /** Takes over the revisions that earlier leaders have recorded. */
   restore(records: ReadonlyMap<string, RevisionRecord>, now: number): void {
     for (const [namespace, { workloads }] of records) {

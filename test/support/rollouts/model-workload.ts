@@ -44,7 +44,7 @@ export interface WorkloadSpec {
 }
 
 interface Template {
-  /** The app of a release whose name begins with `broken` crashes. */
+  /** The app of a release whose name begins with `broken` crashes, and the pods of `privileged` are refused. */
   readonly release: string;
   readonly versionsAnnotation?: string | undefined;
   readonly restartedAt?: string;
@@ -127,6 +127,8 @@ export class ModelWorkload {
   #made = 0;
   /** The templates of deleted pods that their ReplicaSets have yet to replace. */
   #owed: Template[] = [];
+  /** Since when the workload has been unable to create a pod that it wants. */
+  #failingSince: number | undefined;
   #hasFailedCreate = false;
 
   constructor(deps: ModelDeps, spec: WorkloadSpec) {
@@ -278,6 +280,7 @@ export class ModelWorkload {
     const remove = (some: ModelledPod[]) => {
       this.pods = this.pods.filter((pod) => !some.includes(pod));
     };
+    if (!this.#hasFailedCreate) this.#failingSince = undefined;
     this.#hasFailedCreate = false;
     this.#owed = this.#owed.filter((one) => this.pods.length <= replicas && !this.#create(one));
     if (kind === 'Deployment' && /Recreate/.test(JSON.stringify(spec ?? {}))) remove(old);
@@ -298,9 +301,11 @@ export class ModelWorkload {
 
   /** Returns whether the API server has admitted the pod. */
   #create(template: Template): boolean {
-    this.#hasFailedCreate = this.isOverQuota || this.isRefused;
-    if (!this.#hasFailedCreate) this.addPod(template);
-    return !this.#hasFailedCreate;
+    const isRefused = this.isOverQuota || this.isRefused || template.release === 'privileged';
+    if (isRefused)
+      [this.#hasFailedCreate, this.#failingSince] = [true, this.#failingSince ?? this.#now()];
+    else this.addPod(template);
+    return !isRefused;
   }
 
   json(): object {
@@ -314,8 +319,13 @@ export class ModelWorkload {
     };
     const rollingUpdate = { maxSurge: 1, maxUnavailable: this.spec.maxUnavailable ?? 0 };
     const strategy = kind === 'Deployment' ? { type: 'RollingUpdate', rollingUpdate } : undefined;
-    const message = this.isRefused ? 'violates PodSecurity' : 'exceeded quota: pods';
-    const failure = { type: 'ReplicaFailure', status: 'True', message };
+    const message = this.isOverQuota ? 'exceeded quota: pods' : 'violates PodSecurity';
+    const failure = {
+      type: 'ReplicaFailure',
+      status: 'True',
+      message,
+      lastTransitionTime: iso(this.#failingSince ?? 0),
+    };
     return {
       kind,
       metadata: {

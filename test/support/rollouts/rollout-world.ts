@@ -151,6 +151,7 @@ export class RolloutWorld {
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
         policy: { stateFor: async () => (this.hasPolicy ? 'serves' : 'not-in-effect') },
         hasVault: () => !kv.isDown,
+        onOutdated: (workload) => this.#rollouts?.refetch(workload),
         deadlines: () => this.#rollouts?.deadlines() ?? new Map(),
       });
     }

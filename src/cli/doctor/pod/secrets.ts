@@ -3,6 +3,7 @@ import {
   type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
+  type Replacement,
 } from '../../../controller/freshness/problems.ts';
 import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
 import { decodeRolloutPod, lifeOf } from '../../../controller/rollouts/rollout-pod.ts';
@@ -13,12 +14,21 @@ import { about, type Finding } from '../finding.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 'clock'> {
-  readonly settings: { readonly tokens: { readonly keepAlive: boolean } };
+  readonly settings: {
+    readonly tokens: { readonly keepAlive: boolean };
+    readonly rollouts: { readonly enabled: boolean };
+  };
 }
 
 const CHECK = 'pod.secrets';
 /** The leader's view of the token is not known here. The check `pod.token` asks Vault instead. */
 const KEPT_ALIVE = { outlook: () => undefined };
+/** Only the leader knows whether it will replace a pod. */
+const ASK_THE_LEADER: Replacement = {
+  revokedPaths: [],
+  noticedAt: 0,
+  remedy: advise`keep the pod; its Event VaultSecretStale says when it will be replaced or what is in the way, and so does: ${runnable('kubernetes-vault status')}`,
+};
 
 /** Checks that the secrets of a running pod are current, by the leader's rules. No finding while it has none. */
 export async function examinePodSecrets(
@@ -35,7 +45,8 @@ export async function examinePodSecrets(
   }
   if (pod.kind === 'no-sidecar') {
     const tokens = settings.tokens.keepAlive ? KEPT_ALIVE : undefined;
-    const problems = problemsWithoutSidecar(pod, tokens, clock.wallClock());
+    const replacement = settings.rollouts.enabled ? ASK_THE_LEADER : undefined;
+    const problems = problemsWithoutSidecar(pod, tokens, clock.wallClock(), replacement);
     const withRollouts = decodeRolloutPod(facts, json, settings.tokens.keepAlive);
     const life = withRollouts && lifeOf(withRollouts);
     const outlook = life

@@ -35,7 +35,7 @@ export interface Deadline extends Life {
   readonly equalRevisions: readonly string[];
   /** Why deleting the pod would not help. */
   readonly obstacle: 'too-short' | 'same-end' | 'other-release' | 'bad-version' | undefined;
-  /** If the replacement gets the workload's template, all this holds only for this generation of the workload. */
+  /** All this holds only for this generation of the workload. A later one may have another template, or allow a rollout. */
   readonly generation: number | undefined;
 }
 
@@ -124,7 +124,7 @@ export function findDeadlines(
       patienceMs: Math.min(startMs, life.lifetimeMs / 6),
       equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
       obstacle: hasFixedEnd ? 'same-end' : (ofSecret ?? findDifference(pod, own, next, workload)),
-      generation: next.isOwn ? undefined : facts?.generation,
+      generation: facts?.generation,
     });
   }
   return deadlines;

@@ -21,7 +21,7 @@ import { listed } from '../listed.ts';
 import { REVIEW_RBAC_RULE } from '../real-secrets.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { MAX_PATHS_PER_NAMESPACE } from '../version-poller.ts';
-import { type Change, realSecretsIn } from '../versions-annotation.ts';
+import { type Change, isRotation, realSecretsIn } from '../versions-annotation.ts';
 import { type Commands, commandsFor } from './commands.ts';
 import { describeRefusal, remedyForRefusedRecord } from './refusal-remedies.ts';
 
@@ -43,6 +43,7 @@ type Reason =
 type MessageTemplate = (
   detail: string,
   commands: Commands,
+  changes: readonly Change[],
 ) => readonly [message: string, remedy: Remedy];
 
 const USE_RESTART_REMEDY = 'use vault-on-change: restart';
@@ -118,7 +119,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the strategy OnDelete does not replace pods',
     'use the strategy RollingUpdate',
   ],
-  partition: () => ["the StatefulSet's partition would leave pods out", 'set the partition to 0'],
+  partition: () => [
+    "the StatefulSet's partition would leave pods out",
+    'set the partition to 0 once its release may reach all pods',
+  ],
   'not-asked': () => [
     'the pod template does not have the annotation vault-on-change: rollout',
     'add it to the template, or wait until the pods with the annotation are replaced',
@@ -151,10 +155,16 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'its rollout was aborted, so the old pods stay',
     advise`${fixSecret}; to try the latest version again, run ${retry}`,
   ],
-  'failing-release': (_, { goBack, restart }) => [
-    `the latest release is failing, so no rollout starts, even if the old value has leaked (${LEAK_PAGE})`,
-    advise`if the release needs the new version, run ${restart}; otherwise fix the release${goBack ? advise` or, to go back, ${goBack}` : ''}`,
-  ],
+  'failing-release': (_, { goBack, restart }, changes) => {
+    const cause = 'the latest release is failing, so no rollout starts';
+    const repair = advise`fix the release${goBack ? advise` or, to go back, ${goBack}` : ''}`;
+    return changes.every(isRotation)
+      ? [cause, repair]
+      : [
+          `${cause}, even if the old value has leaked (${LEAK_PAGE})`,
+          advise`if the release needs the new version, run ${restart}; otherwise ${repair}`,
+        ];
+  },
   undone: (_, { fixSecret }) => [
     'its rollout was reverted by an undo or by kubectl replace before any pod had failed, so it starts again within 10 minutes',
     advise`${fixSecret}; to undo a release instead, use the command shown by ${runnable('kubernetes-vault status')}`,
@@ -233,7 +243,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'short-lived': (paths) => [
     `${paths} lasts less than an hour, which is too short for rollouts`,
-    `ask for a longer ttl, or ${USE_RESTART_REMEDY}`,
+    `ask for a longer ttl, and check that the CA isn't about to expire; or ${USE_RESTART_REMEDY}`,
   ],
   unversioned: (paths) => [
     `a change of ${paths} starts no rollout, because only KV version 2 has versions`,
@@ -288,7 +298,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   const commands = commandsFor(workload);
   const toCondition = (state: Condition['state'], cause: Cause<Reason>, prefix = '') => {
     const { reason, detail = '' } = cause;
-    const [message, remedy] = MESSAGES[reason](detail, commands);
+    const [message, remedy] = MESSAGES[reason](detail, commands, status.changes);
     // An Event must not go on advising a command that no longer works.
     return { state, reason, message: prefix + message, remedy, subject: String(remedy) };
   };

@@ -18,7 +18,12 @@ async function examined(
   const [json, clock] = [asPod(builder.build()), virtualClock()];
   clock.advance(minutes * 60_000);
   const eligibility = { authorization: undefined, allowLoopback: true };
-  const deps = { eligibility, inPod, clock, settings: { tokens: { keepAlive } } };
+  const deps = {
+    eligibility,
+    inPod,
+    clock,
+    settings: { rollouts: { enabled: true }, tokens: { keepAlive } },
+  };
   const pod = decodePodWithTokenClaim(json) ?? assert.fail();
   return (await examinePodSecrets(deps, { pod, json })).map(inShort).join('\n');
 }
@@ -81,5 +86,23 @@ test('a pod with rollouts gets the end of its lease, and the time of its next ro
   assert.match(
     await examined(pod.withInitRunning().withInitEnded(0, message).running(), { keepAlive: true }),
     /^ok .* expires at \S+-02T00:00:30Z, .* rotation at \S+-01T16:00:30Z/,
+  );
+});
+
+test("for a pod that rollouts haven't replaced, it points to the leader's verdict", async () => {
+  const token = { accessor: 'a', ttlSeconds: 3_600, secretTtlSeconds: 600, use: 'none' } as const;
+  const report = {
+    vaultNamespace: undefined,
+    replaceAfterSeconds: undefined,
+    unfollowed: [],
+    versions: [],
+  };
+  const pod = aPod()
+    .annotated('web')
+    .withInitRunning()
+    .withInitEnded(0, encodeToken(token, report));
+  assert.match(
+    await examined(pod.running(), { minutes: 10 }),
+    /→ keep the pod; its Event VaultSecretStale/,
   );
 });
