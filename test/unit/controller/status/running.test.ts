@@ -88,3 +88,10 @@ test('pods that cannot be replaced share a group only if the same thing is in th
     [2, 1],
   );
 });
+
+test('until a new leader has checked all workloads, the status says that it is incomplete', () => {
+  const findings = { podsWithProblems: [], unchecked: 0, notYetPolled: 0, checkedAt: 0 };
+  const gapOf = (hasChecked: boolean) => listRunning(findings, true, hasChecked).survey.gap;
+  assert.match(String(gapOf(false)), /incomplete/);
+  assert.equal(gapOf(true), null);
+});
