@@ -113,7 +113,11 @@ test('a standby that lags makes neither a new lease look revoked, nor a new vers
     else web.deploy('next');
     await world.advanceSeconds(900);
     assert.deepEqual([world.patches, world.deleted, world.problemOf(web)], [[], [], undefined]);
-    assert.match(JSON.stringify(world.log.lines), /lag behind the active node/);
+    const lags = messageFor('VaultSecretNotFollowed', 'lease-unreadable', 'check its replication');
+    assert.match(world.events().join('\n'), lags);
+    kv.isStalled = false;
+    await world.advanceSeconds(30);
+    assert.doesNotMatch(world.conditions().join(), /lease-unreadable/);
   }
 });
 

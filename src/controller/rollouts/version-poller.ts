@@ -60,8 +60,8 @@ interface PolledSecret {
   nextPollAt: number;
   /** When the current burst of writes was first noticed. Undefined once the latest version has settled. */
   unsettledSince?: number | undefined;
-  /** The last poll failed with a temporary error. */
-  hasFailed?: boolean;
+  /** Since when its polls have been failing with temporary errors. */
+  failingSince?: number | undefined;
 }
 
 /** What one namespace has asked for with the annotation `vault-refresh-at`. */
@@ -87,6 +87,7 @@ const SETTLE_MS = 10_000;
 /** A secret that is written continuously is treated as settled after this long, or it would never be rolled out. */
 const MAX_UNSETTLED_MS = 600_000;
 const RETRY_MS = 5_000;
+const MAX_UNCONFIRMED_MS = 120_000;
 
 const NO_MARKS: ReadonlySet<Mark> = new Set();
 
@@ -219,15 +220,19 @@ export class VersionPoller {
   async #confirm(secrets: readonly PolledSecret[], signal: AbortSignal): Promise<void> {
     const { vault, clock } = this.#deps;
     // Vault's answers cover only what the pods have got before this moment.
-    const [polledAt, asked] = [
-      clock.now(),
-      secrets.map((secret) => [secret, secret.marks] as const),
-    ];
+    const asked = secrets.map((secret) => [secret, secret.marks] as const);
+    const polledAt = clock.now();
     const upToDate = await upToDateClient(vault, clock, signal).catch(vaultFailure);
     for (const [secret, marks] of asked) {
       const answer = isVaultError(upToDate) ? upToDate : await this.#ask(upToDate, secret, signal);
       if (!isVaultError(answer)) secret.lost = lackedBy(answer, marks);
       this.#take(secret, answer, polledAt);
+      // If only the confirmations keep failing, nothing else shows that these leases are no longer watched.
+      const isLasting = (secret.failingSince ?? Infinity) + MAX_UNCONFIRMED_MS <= polledAt;
+      if (isVaultError(answer) && isLasting && isLeaseListPath(secret.path)) {
+        this.#hasNews ||= secret.result?.kind !== 'unreadable';
+        secret.result = { kind: 'unreadable', detail: answer.detail };
+      }
     }
   }
 
@@ -247,7 +252,7 @@ export class VersionPoller {
     if (isVaultError(answer)) this.#handleError(secret, answer);
     else {
       this.#isVaultFailing = false;
-      secret.hasFailed = false;
+      secret.failingSince = undefined;
       if (answer instanceof Set) secret.result = { kind: 'leases', revoked: secret.lost };
       else this.#takeMetadata(secret, answer, polledAt);
     }
@@ -277,11 +282,11 @@ export class VersionPoller {
     }
     secret.nextPollAt = Math.min(secret.nextPollAt, clock.now() + RETRY_MS);
     // An outage is logged once, and so is a single secret that keeps failing while the others work.
-    if (!this.#isVaultFailing && !secret.hasFailed) {
+    if (!this.#isVaultFailing && secret.failingSince === undefined) {
       logger.warn({ error }, `cannot ask Vault for new versions of secrets: ${error.detail}`);
     }
     this.#isVaultFailing = true;
-    secret.hasFailed = true;
+    secret.failingSince ??= clock.now();
   }
 }
 
