@@ -1,13 +1,15 @@
 /** What must hold when an app's database users end, and no timely rollout replaces them. */
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { readSamples } from '../../../test/support/telemetry/read-metrics.ts';
+import { scrapeControllers } from '../controllers.ts';
 import { eventsIn } from '../events.ts';
 import { eventually } from '../eventually.ts';
 import { kubectl } from '../kubectl.ts';
 import { isReady, type PodSeen, podsOf } from '../pods.ts';
 import { SHOP } from '../shop.ts';
 import type { Load } from './load.ts';
-import { type App, appWithLease, type RotationRig } from './rig.ts';
+import { type App, appWithLease, type RotationRig, replicasOf, workloadOf } from './rig.ts';
 import { REPLICAS } from './settings.ts';
 import { generationOf } from './under-load.ts';
 
@@ -82,20 +84,36 @@ export async function recovers(
   // No rotation may come to the rescue.
   await rig.setLifetime(app, 86_400);
   await rig.deploy(app);
-  const old = (await untilPods(app, 'all log in', allLogIn)).map(({ metadata }) => metadata.uid);
+  const old = (await untilPods(app, 'all log in', allLogIn(app))).map(
+    ({ metadata }) => metadata.uid,
+  );
   await harm();
   await untilPods(app, 'there is a new pod', (pods) =>
     pods.some(({ metadata }) => !old.includes(metadata.uid)),
   );
-  await untilPods(app, 'all log in again', allLogIn);
+  await untilPods(app, 'all log in again', allLogIn(app));
   await rig.remove(app);
 }
 
-async function allLogIn(pods: readonly PodSeen[]): Promise<boolean> {
-  if (pods.length !== REPLICAS || !pods.every(isReady)) return false;
-  const request = { method: 'HEAD', signal: AbortSignal.timeout(10_000) };
-  const answers = pods.map(({ status }) => fetch(`http://${status.podIP}:8080`, request));
-  return (await Promise.all(answers)).every(({ ok }) => ok);
+/** A condition for `untilPods`: the app has all of its replicas, and each can log in. */
+export function allLogIn(app: App) {
+  return async (pods: readonly PodSeen[]): Promise<boolean> => {
+    if (pods.length !== replicasOf(app) || !pods.every(isReady)) return false;
+    const request = { method: 'HEAD', signal: AbortSignal.timeout(10_000) };
+    const answers = pods.map(({ status }) => fetch(`http://${status.podIP}:8080`, request));
+    return (await Promise.all(answers)).every(({ ok }) => ok);
+  };
+}
+
+/** What the leader's gauge says about the app's pods that it keeps, as `SECRET REASON`, such as `revoked last-pod`. */
+export async function whyKept(app: App): Promise<string[]> {
+  return (await scrapeControllers())
+    .flatMap(readSamples)
+    .filter(({ name, value }) => name === 'kubernetesvault_pods_not_replaced' && value > 0)
+    .filter(
+      ({ labels }) => labels['app_namespace'] === 'shop' && labels['workload'] === workloadOf(app),
+    )
+    .map(({ labels }) => `${labels['secret']} ${labels['reason']}`);
 }
 
 export function hasCrashed({ status }: PodSeen): boolean {

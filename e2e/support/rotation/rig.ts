@@ -24,13 +24,22 @@ export interface App {
   readonly env?: readonly object[];
   readonly envFrom?: readonly object[];
   /** A Deployment by default. */
-  readonly kind?: 'StatefulSet';
+  readonly kind?: 'StatefulSet' | 'DaemonSet';
+  /** `REPLICAS` by default. For a DaemonSet, the number of nodes. */
+  readonly replicas?: number;
+  /** The `minAvailable` of its PodDisruptionBudget, if it has one. */
+  readonly minAvailable?: number;
+  /** How long a pod keeps running after its deletion. */
+  readonly stopSeconds?: number;
   /** More of the workload's `spec`. */
   readonly spec?: object;
   /** With `/`, it is ready only while it can log in. */
   readonly readinessPath?: string;
 }
 
+export const replicasOf = ({ replicas = REPLICAS }: App) => replicas;
+/** The app's workload as kubectl and the metrics name it, such as `deployment/web`. */
+export const workloadOf = ({ kind, name }: App) => `${kind?.toLowerCase() ?? 'deployment'}/${name}`;
 export const leasePath = (name: string) => `database/creds/shop.${name}`;
 export const kvPath = (name: string) => `secret/data/apps/shop/${name}`;
 
@@ -99,11 +108,20 @@ export class RotationRig implements AsyncDisposable {
     return await RotationRig.attach(reader, vault, leased, pace);
   }
 
-  /** Like `start`, for an installation that has the namespace `shop`, the database engine and the grants. */
-  static async attach(reader: Reader, vault: OpenBao, leased: readonly string[], pace: Pace) {
+  /**
+   * Like `start`, for an installation that has the namespace `shop`, the database engine and the grants.
+   * @param connection Vault's name for this rig's PostgreSQL. Rigs that share a Vault need different names.
+   */
+  static async attach(
+    reader: Reader,
+    vault: OpenBao,
+    leased: readonly string[],
+    pace: Pace,
+    connection = 'shop',
+  ) {
     await using undo = new AsyncDisposableStack();
     const rig = undo.use(new RotationRig(reader, vault, await startPostgres(ADDRESSES.node), pace));
-    await rig.#connectVault(leased);
+    await rig.#connectVault(leased, connection);
     const data = Object.fromEntries(
       ['app.ts', 'query.ts'].map((file) => [
         file,
@@ -138,6 +156,15 @@ export class RotationRig implements AsyncDisposable {
     await this.#reader.typed(`vault lease revoke -sync ${path}/${data.keys[0]}`);
   }
 
+  /**
+   * Changes the password of Vault's administrator in PostgreSQL alone, and ends its sessions, which Vault would keep using.
+   * By default, the administrator gets its first password back.
+   */
+  setAdminPassword(password = this.#postgres.admin.password): Promise<void> {
+    return this.#postgres.run(`ALTER USER admin PASSWORD '${password}';
+      SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = 'admin';`);
+  }
+
   dropUser(username: string): Promise<void> {
     return this.#postgres.run(`DROP USER "${username}";`);
   }
@@ -157,7 +184,7 @@ export class RotationRig implements AsyncDisposable {
 
   async deploy(app: App): Promise<void> {
     await applyObjects(...objectsOf(app, this.#postgres.port, this.pace));
-    await readyPods('shop', `app=${app.name}`, REPLICAS);
+    await readyPods('shop', `app=${app.name}`, replicasOf(app));
   }
 
   /** Deploys the app, and returns a load that all of its replicas have answered. */
@@ -166,33 +193,28 @@ export class RotationRig implements AsyncDisposable {
     const address = await kubectl('get', SHOP, `svc/${app.name}`, '-o=jsonpath={.spec.clusterIP}');
     // kube-proxy learns of ready pods a little later, and the requests until then must not count.
     await using trial = new Load(address);
-    await allAnswer(trial);
+    await allAnswer(app, trial);
     const load = new Load(address);
-    await allAnswer(load);
+    await allAnswer(app, load);
     return load;
   }
 
   /** Waits until the app's pods are gone. */
-  async remove({ name, kind }: App): Promise<void> {
-    await kubectl(
-      'delete',
-      SHOP,
-      `${kind ?? 'deployment'}/${name}`,
-      `service/${name}`,
-      '--cascade=foreground',
-    );
+  async remove(app: App): Promise<void> {
+    await kubectl('delete', SHOP, workloadOf(app), `service/${app.name}`, '--cascade=foreground');
   }
 
   [Symbol.asyncDispose]() {
     return this.#postgres[Symbol.asyncDispose]();
   }
 
-  async #connectVault(leased: readonly string[]): Promise<void> {
+  async #connectVault(leased: readonly string[], connection: string): Promise<void> {
     const { port, admin } = this.#postgres;
     const { leaseSeconds } = this.pace;
     await this.#postgres.run(CREATE_SHOP);
     const commands = commandsIn(passage(guide('how-to/database', 'Connect Vault to the database')))
       .replace('vault secrets enable database', '')
+      .replace(/(config\/|db_name=)shop/g, `$1${connection}`)
       // A lease that is not extended ends before its rollout is due.
       .replace('=1h max_ttl=24h', `=${leaseSeconds / 2} max_ttl=${leaseSeconds}`)
       .replace(/^vault write database\/roles.*/ms, (role) =>
@@ -203,18 +225,16 @@ export class RotationRig implements AsyncDisposable {
   }
 }
 
-function allAnswer({ answers }: Load) {
+function allAnswer(app: App, { answers }: Load) {
   return eventually(
     'all replicas have answered',
-    async () => new Set(answers.map(({ pod }) => pod)).size === REPLICAS,
+    async () => new Set(answers.map(({ pod }) => pod)).size === replicasOf(app),
   );
 }
 
-function objectsOf(
-  { name, annotations, labels, env = [], envFrom, kind, spec, readinessPath = '/ready' }: App,
-  port: number,
-  pace: Pace,
-): object[] {
+function objectsOf(app: App, port: number, pace: Pace): object[] {
+  const { name, annotations, labels, env = [], envFrom, kind, spec } = app;
+  const { minAvailable, readinessPath = '/ready', stopSeconds = 5 } = app;
   const variables = { PGHOST: ADDRESSES.node, PGPORT: port, START_SECONDS: pace.startSeconds };
   const probe = { httpGet: { path: '/ready', port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 };
   const container = {
@@ -231,16 +251,24 @@ function objectsOf(
     startupProbe: { ...probe, failureThreshold: 15 },
     readinessProbe: { ...probe, httpGet: { ...probe.httpGet, path: readinessPath } },
     // A pod that is being deleted gets requests until kube-proxy has heard of it.
-    lifecycle: { preStop: { sleep: { seconds: 5 } } },
+    lifecycle: { preStop: { sleep: { seconds: stopSeconds } } },
   };
   const [metadata, selector] = [{ name, namespace: 'shop' }, { app: name }];
   const template = {
     metadata: { labels: { ...selector, ...labels }, annotations },
     spec: { containers: [container], volumes: [{ name: 'code', configMap: { name: 'app' } }] },
   };
-  const workload = { replicas: REPLICAS, selector: { matchLabels: selector }, template, ...spec };
+  const replicas = kind === 'DaemonSet' ? undefined : replicasOf(app);
+  const workload = { replicas, selector: { matchLabels: selector }, template, ...spec };
   const service = { selector, ports: [{ port: 80, targetPort: 8080 }] };
+  const budget = {
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
+    metadata,
+    spec: { minAvailable, selector: { matchLabels: selector } },
+  };
   return [
+    ...(minAvailable ? [budget] : []),
     { apiVersion: 'apps/v1', kind: kind ?? 'Deployment', metadata, spec: workload },
     { apiVersion: 'v1', kind: 'Service', metadata, spec: service },
   ];
