@@ -22,6 +22,7 @@ import { CONTROLLERS } from '../support/controllers.ts';
 import { applyObjects } from '../support/kubectl.ts';
 import { type Passage, passage, Reader } from '../support/reader.ts';
 import { CRASHING, REVOKED } from '../support/rotation/ending-leases.ts';
+import { PAIR, SINGLE } from '../support/rotation/lost-leases.ts';
 import { leasePath } from '../support/rotation/rig.ts';
 import { LEASED } from '../support/rotation/under-load.ts';
 import { existingVault, guide, tagImages, uninstall } from '../support/shop.ts';
@@ -38,6 +39,8 @@ export const [ACCESS_FILE = '', FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn
 
 /** The apps in `shop` that are granted a database role. */
 export const DATABASE_APPS = [LEASED, CRASHING, REVOKED].map(({ name }) => name);
+/** These are granted one too, in a database that Vault gets locked out of. */
+export const LOCKED_OUT_APPS = [PAIR, SINGLE];
 
 export const DENY_ALL = {
   apiVersion: 'networking.k8s.io/v1',
@@ -91,7 +94,10 @@ export class Installation implements AsyncDisposable {
   async installPushedChart(): Promise<void> {
     const { admin } = this;
     const grants = [
-      { namespaces: ['shop'], read: DATABASE_APPS.map(leasePath) },
+      {
+        namespaces: ['shop'],
+        read: [...DATABASE_APPS, ...LOCKED_OUT_APPS.map(({ name }) => name)].map(leasePath),
+      },
       { namespaces: ['real'], write: ['pki/issue/real.web'] },
     ];
     admin.writes('access.yaml', stringify({ registry: this.registry, grants }));
