@@ -19,6 +19,13 @@ export interface LoadedRule {
   readonly lastError?: string;
 }
 
+/** An alert, with the texts that Prometheus has made from its templates. */
+export interface Alert {
+  readonly state: 'pending' | 'firing';
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string>>;
+}
+
 /** A real Prometheus. Disposing ends it and removes its files. */
 export interface Prometheus extends AsyncDisposable {
   /**
@@ -27,6 +34,7 @@ export interface Prometheus extends AsyncDisposable {
    */
   query(expr: string): Promise<Series[]>;
   rules(): Promise<LoadedRule[]>;
+  alerts(): Promise<Alert[]>;
 }
 
 /** Starts a Prometheus on 127.0.0.1 with this configuration. */
@@ -52,6 +60,10 @@ export async function startPrometheus(config: object): Promise<Prometheus> {
     async rules() {
       const { groups } = (await client.request<Rules>('GET', '/api/v1/rules')).data;
       return groups.flatMap(({ rules }) => rules);
+    },
+    async alerts() {
+      return (await client.request<{ data: { alerts: Alert[] } }>('GET', '/api/v1/alerts')).data
+        .alerts;
     },
     async [Symbol.asyncDispose]() {
       await process.kill();
