@@ -2,15 +2,17 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { list } from '../../cluster/api.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventsIn } from '../../support/events.ts';
 import { eventually } from '../../support/eventually.ts';
-import { applyObjects, kubectl } from '../../support/kubectl.ts';
+import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
-import { isReady, podsOf } from '../../support/pods.ts';
+import { isReady, type PodSeen, podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import { HELD_BACK, stuckOn } from '../../support/rollout-advice.ts';
 import {
+  allLogIn,
   CRASHING,
   eventOf,
   hasCrashed,
@@ -20,6 +22,7 @@ import {
   recovers,
   servesFor,
   untilPods,
+  whyKept,
 } from '../../support/rotation/ending-leases.ts';
 import {
   type App,
@@ -29,9 +32,18 @@ import {
   RotationRig,
 } from '../../support/rotation/rig.ts';
 import { REPLICAS } from '../../support/rotation/settings.ts';
+import { generationOf } from '../../support/rotation/under-load.ts';
 import { environmentOf, existingVault, guide, SHOP, uninstall } from '../../support/shop.ts';
 
-const BUDGETED = appWithLease('budgeted');
+const BUDGETED: App = { ...appWithLease('budgeted'), minAvailable: REPLICAS };
+const FROZEN = appWithLease('frozen');
+/** Stands for an app that holds a lock until it has stopped. */
+const LOCKING: App = {
+  ...appWithLease('locking'),
+  replicas: 1,
+  stopSeconds: 20,
+  spec: { strategy: { type: 'Recreate' } },
+};
 const PAUSED = appWithLease('paused');
 const RECREATED: App = { ...appWithLease('recreated'), spec: { strategy: { type: 'Recreate' } } };
 const STATEFUL: App = { ...appWithLease('stateful'), kind: 'StatefulSet', readinessPath: '/' };
@@ -43,13 +55,24 @@ afterEach(reportIfFailed);
 let vault: OpenBao;
 let rig: RotationRig;
 
-describe('two replicas with a database user each', {
+describe('replicas with a database user each', {
   concurrency: true,
   skip: !isOwnCluster() && 'runs programs on the node',
 }, () => {
   before(
     diagnosed(async () => {
-      const apps = [BUDGETED, CRASHING, PAUSED, RECREATED, REVOKED, STATEFUL, UNDONE, WEB];
+      const apps = [
+        BUDGETED,
+        CRASHING,
+        FROZEN,
+        LOCKING,
+        PAUSED,
+        RECREATED,
+        REVOKED,
+        STATEFUL,
+        UNDONE,
+        WEB,
+      ];
       vault = await existingVault(reader);
       rig = await RotationRig.start(
         reader,
@@ -89,15 +112,54 @@ describe('two replicas with a database user each', {
 
   test('fail no request with the strategy Recreate', (t) => outlivesUsers(t, rig, RECREATED, 1));
 
+  test('never run side by side if the strategy is Recreate and there is only one', async () => {
+    await rig.deploy(LOCKING);
+    const [first] = await podNames(LOCKING);
+    let mostAtOnce = 0;
+    const isReplaced = async () => {
+      // Unlike `podsOf`, this includes a pod that is being deleted.
+      const pods = await list<PodSeen>('/api/v1/namespaces/shop/pods', {
+        labelSelector: `app=${LOCKING.name}`,
+      });
+      const running = pods.filter(({ status }) => !['Succeeded', 'Failed'].includes(status.phase));
+      mostAtOnce = Math.max(mostAtOnce, running.length);
+      return running.some((pod) => pod.metadata.name !== first && isReady(pod));
+    };
+    await eventually('a new pod is ready', isReplaced, 2 * rig.pace.leaseSeconds * 1_000, 1_000);
+    assert.equal(mostAtOnce, 1);
+    assert.equal(await generationOf(LOCKING.name), 2);
+    await untilPods(LOCKING, 'the new pod logs in', allLogIn(LOCKING));
+    await rig.remove(LOCKING);
+  });
+
+  test('outlast their users if their paused Deployment is exempt, and the gauge says so beforehand', async () => {
+    const withinMs = 2 * rig.pace.leaseSeconds * 1_000;
+    const gaugeSays = (text: string) =>
+      eventually(
+        `the gauge says ${text}`,
+        async () => (await whyKept(FROZEN)).includes(text),
+        withinMs,
+        2_000,
+      );
+    await rig.deploy(FROZEN);
+    await kubectl('annotate', SHOP, 'deployment/frozen', 'pod.boostport.com/vault-keep-pods=true');
+    await pause(FROZEN);
+    const pods = await podNames(FROZEN);
+    await gaugeSays('expiring exempt');
+    assert.equal((await rig.usersOf(FROZEN)).length, REPLICAS);
+
+    await eventually(
+      'Vault has dropped the users',
+      async () => (await rig.usersOf(FROZEN)).length === 0,
+      withinMs,
+      2_000,
+    );
+    await gaugeSays('expired exempt');
+    assert.deepEqual(await podNames(FROZEN), pods);
+    await rig.remove(FROZEN);
+  });
+
   test("are left alone behind a disruption budget, and the warning's command replaces one", async () => {
-    const { name } = BUDGETED;
-    const spec = { minAvailable: REPLICAS, selector: { matchLabels: { app: name } } };
-    await applyObjects({
-      apiVersion: 'policy/v1',
-      kind: 'PodDisruptionBudget',
-      metadata: { name, namespace: 'shop' },
-      spec,
-    });
     const lifetime = 2 * rig.pace.leaseSeconds;
     await rig.setLifetime(BUDGETED, lifetime);
     await using load = await rig.serve(BUDGETED);
@@ -154,6 +216,10 @@ describe('two replicas with a database user each', {
 
 function pause({ name }: App): Promise<string> {
   return kubectl('rollout', 'pause', SHOP, `deployment/${name}`);
+}
+
+async function podNames({ name }: App): Promise<string[]> {
+  return (await podsOf('shop', `app=${name}`)).map(({ metadata }) => metadata.name);
 }
 
 async function dropUsers(app: App): Promise<void> {
