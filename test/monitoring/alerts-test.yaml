@@ -419,7 +419,7 @@ tests:
             exp_annotations:
               summary: 'Running pods of deployment/api in shop have a secret that is revoked, and are not replaced: 1 (no-secrets api-x2x8q)'
               description: >-
-                A new pod can't get its secrets. Keep the old pods until new ones start. To see Vault's answer, run
+                A new pod can't get its secrets. Keep the old pods until new ones start. To see why, run
                 `kubectl -n shop describe pod api-x2x8q`.
                 `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
                 in the way, and what to do.

@@ -233,7 +233,7 @@ groups:
             The app's last ready pod may still work, and might not come back. If the app has lost its access, check
             that Vault can issue a new lease, and only then run `{{ $kubectl }} delete pod {{ $labels.subject }}`.
             {{- else if eq $labels.reason "no-secrets" -}}
-            A new pod can't get its secrets. Keep the old pods until new ones start. To see Vault's answer, run
+            A new pod can't get its secrets. Keep the old pods until new ones start. To see why, run
             `{{ $kubectl }} describe pod {{ $labels.subject }}`.
             {{- else if eq $labels.reason "not-ready" -}}
             Another pod doesn't become ready. Keep the old pods until it does. To see why, run
