@@ -96,3 +96,51 @@ noticedBy('unit/controller/rollouts/granted-paths', {}, [
     to: '',
   },
 ]);
+
+noticedBy('unit/writer/restarts', {}, [
+  {
+    title: 'keeps a key that has a KV value in it',
+    file: 'src/writer/read-entry.ts',
+    from: 'isMixed ? [] :',
+    to: 'false ? [] :',
+  },
+]);
+
+noticedBy('unit/pod/secrets/waiting', {}, [
+  {
+    title: 'names a field that comes from a secret',
+    file: 'src/pod/secrets/template/template.ts',
+    from: ' && source.includes(name)',
+    to: '',
+  },
+]);
+
+noticedBy('unit/controller/delivery/pod-voice', {}, [
+  {
+    title: 'takes any text for a field',
+    file: 'src/shared/wire/mistakes.ts',
+    from: 'WORD.test(value)',
+    to: 'true',
+  },
+  {
+    title: 'advises any rule',
+    file: 'src/shared/wire/mistakes.ts',
+    from: "!isGrantable(sent['rule'])",
+    to: 'false',
+  },
+  {
+    title: 'lets a pod close the quotation marks',
+    file: 'src/shared/base/explanation.ts',
+    from: '[“”„‟″〞]',
+    to: '[“]',
+  },
+]);
+
+noticedBy('unit/controller/rollouts/real-secrets', {}, [
+  {
+    title: 'believes any writer',
+    file: 'src/controller/rollouts/real-secrets.ts',
+    from: 'status?.allowed === true',
+    to: 'true',
+  },
+]);

@@ -182,6 +182,18 @@ noticedBy('unit/writer/values', {}, [
     from: 'Object.keys(fieldsIn(json)).length === 0',
     to: 'false',
   },
+  {
+    title: 'overwrites a Secret with what it remembers',
+    file: 'src/writer/entry-keeper.ts',
+    from: 'before === undefined ? secret.remembered : undefined',
+    to: 'secret.remembered',
+  },
+  {
+    title: 'creates a Secret over one that has appeared',
+    file: 'src/writer/kept-secret.ts',
+    from: ' ?? ONLY_IF_ABSENT',
+    to: '',
+  },
 ]);
 
 noticedBy('unit/controller/rollouts/writes', {}, [
@@ -235,5 +247,29 @@ noticedBy('unit/controller/rollouts/decide/pins', {}, [
     file: 'src/controller/rollouts/decide/pins.ts',
     from: 'if (revision !== current) return kept;',
     to: '',
+  },
+]);
+
+noticedBy('simulation/writers', {}, [
+  {
+    title: 'overwrites a Secret that has changed since it got it',
+    file: 'src/writer/kept-secret.ts',
+    from: 'live?.resourceVersion ?? ONLY_IF_ABSENT',
+    to: 'undefined',
+  },
+]);
+
+noticedBy('unit/writer/other-parties', {}, [
+  {
+    title: 'takes a Secret whose keys differ',
+    file: 'src/writer/kept-secret.ts',
+    from: 'throw new NotEqualError(keys)',
+    to: '{}',
+  },
+  {
+    title: 'takes a Secret without permission',
+    file: 'src/writer/kept-secret.ts',
+    from: ' && !this.#entry.takeOver && !this.#entry.takeOverIfEqual',
+    to: ' && false',
   },
 ]);

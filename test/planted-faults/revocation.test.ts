@@ -180,3 +180,21 @@ noticedBy('unit/cli/doctor/vault/vault', {}, [
     to: 'return atEnd.adopt(ownToken.token, (it) => revokeSelf(client, it).catch(vaultFailure));',
   },
 ]);
+
+noticedBy('simulation/leases', { SEEDS: '12' }, [
+  {
+    title: 'forgets the token of a run that is killed',
+    file: 'src/pod/sidecar/tokens.ts',
+    from: 'this.#othersFile.write(() => ({ tokens }))',
+    to: '{}',
+  },
+]);
+
+noticedBy('unit/pod/dead-secrets', {}, [
+  {
+    title: 'gives up a token that Vault has not revoked',
+    file: 'src/pod/sidecar/tokens.ts',
+    from: 'saved && isUntouched',
+    to: 'false',
+  },
+]);

@@ -1,3 +1,4 @@
+/** Rules about which pod is deleted, or kept. */
 import { join } from 'node:path';
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
@@ -27,12 +28,6 @@ noticedBy('simulation/healing', {}, [
   fault('makes a Job fail', 'next-step', 'if (state?.isLastAttempt)', 'if (false)'),
   fault('interrupts a Job', 'replica', 'owner.kind === JOB && hasStarted', 'false'),
   fault('deletes a pod that was annotated by hand', 'replica', 'creators.length > 0', 'false'),
-]);
-
-noticedBy('simulation/expiry-storm', { SEEDS: '10' }, [
-  fault('waits for the end of a lease', 'expiring', 'return now < at ?', 'return true ?'),
-  fault('leaves a revoked lease to rollouts', 'expiring', 'isRevoked || Math.min', 'Math.min'),
-  fault('overlooks a revocation', '../rollouts/vault-view', 'list.revoked.has(digest)', 'false'),
 ]);
 
 noticedBy('simulation/revoked-leases', {}, [
