@@ -86,9 +86,9 @@ export const GENERATORS: readonly Generator[] = [
   { files: PROMISED_NAMES, rewrite: withNewNames },
 ];
 
-/** GitHub folds these files in a pull request, so that a reviewer reads their sources. */
+/** GitHub folds these files in a pull request, so that a reviewer reads their sources. The golden files are there to be read. */
 function gitAttributes(): string {
-  const paths = [...WHOLE_FILES.map(({ files }) => files), 'test/real/chart/golden/*'];
+  const paths = WHOLE_FILES.map(({ files }) => files);
   const lines = paths.sort().map((path) => `/${path} linguist-generated\n`);
   return `# Written by make generate, from tools/generate/generators.ts.\n${lines.join('')}`;
 }

@@ -1,5 +1,6 @@
 /** The tables that are written by hand list the names that the programs have. What they say about a name is not tested. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -61,4 +62,14 @@ test('the reference lists every variable that users can give the init container,
   const variables = found(forUsers, /^ {2}([A-Z][A-Z_]+) {2,}/gm);
   assert.ok(variables.includes('VAULT_ROLE_ID'));
   assert.deepEqual(found(section, /^\| `([A-Z_]+)` \|/gm), variables);
+});
+
+test('test/README.md says when to run each long part', () => {
+  const cwd = new URL('../../..', import.meta.url);
+  const parts = execFileSync('make', ['--no-print-directory', 'long-parts'], {
+    cwd,
+    encoding: 'utf8',
+  });
+  const table = sectionOf(read('test/README.md'), 'The long parts');
+  assert.deepEqual(firstColumn(table), parts.trim().split(' '));
 });

@@ -65,6 +65,23 @@ test('each test file belongs to make ci or to a part of the long tests', async (
   assert.deepEqual(new Set(planned), new Set(all));
 });
 
+test('make test runs a test of any folder, in the way that the folder needs', async () => {
+  const runners = {
+    'test/unit/docs/links.test.ts': /--test-timeout=\d+ /,
+    'test/simulation/pins.test.ts': /untracked-promises/,
+    'test/real/healing-guard.test.ts': /--test-concurrency=3 /,
+    'test/faults/raft/life.test.ts': /^ELECTION=raft tools\/in-own-network/,
+    'e2e/headlines.test.ts': /e2e\/cluster\/main\.ts test /,
+  };
+  const planned = await plan('test', `FILES=${Object.keys(runners).join(' ')}`);
+  for (const [file, runner] of Object.entries(runners)) {
+    const lines = planned.replaceAll('\\\n', '').split('\n');
+    const runs = lines.filter((line) => line.includes(file) && !line.includes('FILES='));
+    assert.equal(runs.length, 1, file);
+    assert.match(String(runs[0]), runner);
+  }
+});
+
 test('a mistyped part is refused with the names of the parts', async () => {
   await assert.rejects(plan('test-long', 'PART=gitop'), /no part gitop, only .*\bgitops\b/);
 });
