@@ -112,15 +112,13 @@ test('a pod without a sidecar is told at its start which secret expires, and aga
   const pod = await home.servedPod({
     environment: { VAULT_SECRETS: 'child.json = auth/token/create ttl=10m' },
   });
-  const reportEnd = (minutesAgo: number) => {
-    const finishedAt = new Date(Date.now() - minutesAgo * 60_000).toISOString();
-    const status = JSON.parse(JSON.stringify(pod.builder.build().status), (key, value) =>
-      key === 'finishedAt' ? finishedAt : value,
-    );
+  const reportTtl = (seconds: number) => {
+    const text = JSON.stringify(pod.builder.build().status);
+    const status = JSON.parse(text.replace(/secret-ttl=\d+/, `secret-ttl=${seconds}`));
     const path = `/api/v1/namespaces/${pod.name.replace('/', '/pods/')}/status`;
     return plane.request('PATCH', path, { status }, 'application/merge-patch+json');
   };
-  await reportEnd(0);
+  await reportTtl(600);
   await eventOf(
     pod,
     messageFor(
@@ -131,7 +129,7 @@ test('a pod without a sidecar is told at its start which secret expires, and aga
       'vault-renew',
     ),
   );
-  await reportEnd(11);
+  await reportTtl(0);
   await eventOf(pod, /^Warning VaultSecretStale child\.json: a secret expired at/);
   const { code, findings } = await examined(home, { args: ['pod', pod.name] });
   assertFinds(findings, /^failed pod\.secrets secret-not-renewed: child\.json/);

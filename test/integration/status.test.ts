@@ -36,10 +36,8 @@ test('the command shows what waits, what expires and what was delivered, and no 
   await home.pod({ name: 'stranger', role: 'admin', image: idle });
   const environment = { VAULT_SECRETS: 'child.json = auth/token/create ttl=10m' };
   const once = await home.servedPod({ name: 'once', environment });
-  const finishedAt = new Date(Date.now() - 480_000).toISOString();
-  const status = JSON.parse(JSON.stringify(once.builder.build().status), (key, value) =>
-    key === 'finishedAt' ? finishedAt : value,
-  );
+  const reported = JSON.stringify(once.builder.build().status);
+  const status = JSON.parse(reported.replace(/secret-ttl=\d+/, 'secret-ttl=0'));
   const path = '/api/v1/namespaces/shop/pods/once/status';
   await home.servers.plane.request('PATCH', path, { status }, 'application/merge-patch+json');
   const sidecar = await home.pod({
@@ -60,11 +58,7 @@ test('the command shows what waits, what expires and what was delivered, and no 
   for (const expected of [
     /^✗ 1 pod is stuck/,
     /"admin".*\n +→ .*authorization\.rules.*\n +shop\/stranger, role admin, waiting for \d/,
-    messageFor(
-      'VaultSecretStale',
-      'secret-not-renewed',
-      /\n.*\n +shop\/once, role web, 1m\d*s? left/,
-    ),
+    /child\.json: a secret expired at .*\n.*vault-renew.*\n +shop\/once, role web, expired/,
     messageFor(
       'VaultSecretStale',
       'token-renewal-failing',

@@ -5,6 +5,7 @@ import { formatTime } from '../../shared/base/duration.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { type Expiry, expiresSoon } from '../../shared/wire/expiry.ts';
+import { lifeFrom } from '../../shared/wire/life.ts';
 import {
   describeProblem,
   fitNames,
@@ -304,10 +305,10 @@ function expiringSecret(
     message,
     remedy,
   };
-  // `expiresSoon` is true in the last third of a lifetime, which is also when a rollout starts. Halving the lifetime
-  // delays the warning until the last sixth, so that the rollout has time to finish.
-  if (!expiresSoon(expiresAt - now, pod.usesRollouts ? lifetimeMs / 2 : lifetimeMs))
-    return pod.usesRollouts ? [] : [notice];
+  const isEnding = pod.usesRollouts
+    ? lifeFrom(pod.deliveredAt, lifetimeMs).warnAt < now
+    : expiresSoon(expiresAt - now, lifetimeMs);
+  if (!isEnding) return pod.usesRollouts ? [] : [notice];
   if (replacement?.isPlanned) return [notice];
   const cause = { reason: 'secret-not-renewed', message, remedy } as const;
   const obstacle = replacement ? replacement.obstacle : pod.usesRollouts && NO_ROLLOUTS;

@@ -10,6 +10,7 @@ import { findByName, hasSucceeded } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
 import type { Container, EnvVar, Pod } from '../../shared/wire/kubernetes.ts';
+import { startOfLife } from '../../shared/wire/life.ts';
 import { type DeliveredToken, NO_TOKEN, parseToken } from '../../shared/wire/termination.ts';
 import { hasVersions } from '../../shared/wire/versions.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
@@ -51,7 +52,7 @@ export interface PodWithSidecar extends PodIdentity {
 export interface PodWithoutSidecar extends PodIdentity {
   readonly kind: 'no-sidecar';
   readonly token: Omit<DeliveredToken, 'accessor'>;
-  /** When the init container exited, in milliseconds since the Unix epoch by the node's clock. */
+  /** When the init container exited, in milliseconds since the Unix epoch. */
   readonly deliveredAt: number;
   /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
   readonly appRenewsToken: boolean;
@@ -106,8 +107,9 @@ export function decodeRunningPod(
   // `NO_TOKEN` means that the app received a secret_id and logs in by itself, so there is no token to check.
   if (!hasSucceeded(initState) || message === NO_TOKEN) return;
   const delivered = parseToken(message);
-  const deliveredAt = time(finishedAt);
-  if (delivered === undefined || deliveredAt === undefined) return 'unknown';
+  const endedAt = time(finishedAt);
+  if (delivered === undefined || endedAt === undefined) return 'unknown';
+  const deliveredAt = startOfLife(endedAt, time(json.metadata?.creationTimestamp) ?? 0);
   const { accessor: _accessor, ...token } = delivered;
   const appRenewsToken = facts.claim === 'opted-out';
   const rollouts = hasVersions(message) && { usesRollouts: true };

@@ -21,6 +21,7 @@ import type {
   Pod,
   PodStatus,
 } from '../../shared/wire/kubernetes.ts';
+import { type Life, lifeFrom, lifetimeOf, startOfLife } from '../../shared/wire/life.ts';
 import { isRevisionHash } from '../../shared/wire/revision-record.ts';
 import { type DeliveredToken, parseToken } from '../../shared/wire/termination.ts';
 import {
@@ -163,9 +164,9 @@ export function decodeRolloutPod(
     isKeptAlive,
     leaseLifetimeMs: leaseSeconds && leaseSeconds * 1_000,
     lifetimeMs: lifetimeSeconds < MAX_LEASE_SECONDS ? lifetimeSeconds * 1_000 : undefined,
-    // `finishedAt` comes from the node's clock. If that clock is far behind, every new certificate would look due
-    // for replacement, so the pod's creation time is the lower limit.
-    initFinishedAt: initSucceeded ? Math.max(time(initEnd?.finishedAt) ?? 0, createdAt) : undefined,
+    initFinishedAt: initSucceeded
+      ? startOfLife(time(initEnd?.finishedAt) ?? 0, createdAt)
+      : undefined,
     versionReport,
     ownVaultUrl: ownVaultUrlOf(facts, spec),
   };
@@ -179,43 +180,15 @@ function certificateSeconds(
   const reasons = report?.unfollowed.map(({ reason }) => reason) ?? [];
   return reasons.includes('short-lived') && !reasons.includes('static-role')
     ? (token?.secretTtlSeconds ?? Infinity)
-    : (report?.replaceAfterSeconds ?? Infinity) * 1.5;
+    : lifetimeOf(report?.replaceAfterSeconds ?? Infinity);
 }
-
-/** A secret is rotated after two thirds of its life, which leaves time for a slow rollout. */
-export function rotationTime(start: number, lifetimeMs: number): number {
-  return start + Math.round((lifetimeMs * 2) / 3);
-}
-
-/** The life of a pod's first lease or certificate. Times are in milliseconds since the Unix epoch. */
-export interface Life {
-  readonly startedAt: number;
-  readonly rotateAt: number;
-  /** From this time on, a pod that has not been replaced gets a warning. */
-  readonly warnAt: number;
-  /** From this time on, even an app's last pod may be stopped, because it is about to fail anyway. */
-  readonly lastCallAt: number;
-  readonly endsAt: number;
-  readonly lifetimeMs: number;
-}
-
-/** This leaves time for a change of leader, and for a few failed requests. */
-const LAST_CALL_MS = 300_000;
 
 /** Returns undefined if the pod has no lease or certificate. */
 export function lifeOf({
   initFinishedAt: start,
   lifetimeMs,
 }: Pick<RolloutPod, 'initFinishedAt' | 'lifetimeMs'>): Life | undefined {
-  if (start === undefined || lifetimeMs === undefined) return undefined;
-  return {
-    startedAt: start,
-    rotateAt: rotationTime(start, lifetimeMs),
-    warnAt: start + (lifetimeMs * 5) / 6,
-    lastCallAt: start + lifetimeMs - Math.min(lifetimeMs / 6, LAST_CALL_MS),
-    endsAt: start + lifetimeMs,
-    lifetimeMs,
-  };
+  return start === undefined || lifetimeMs === undefined ? undefined : lifeFrom(start, lifetimeMs);
 }
 
 /**

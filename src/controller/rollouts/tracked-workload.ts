@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import type { Life } from '../../shared/wire/life.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { type Deadline, findDeadlines, firstToExpire, needsRotation } from './decide/deadlines.ts';
 import { type Backoff, hasFailedWith, type ObservedWorkload } from './decide/evaluate.ts';
@@ -15,7 +16,7 @@ import type { Unversioned } from './decide/unversioned.ts';
 import type { Blocker, RecordProblem, WorkloadStatus } from './decide/workload-status.ts';
 import type { DisruptionLimits } from './disruption-limits.ts';
 import type { GrantedVersion } from './granted-paths.ts';
-import type { Life, RolloutPod } from './rollout-pod.ts';
+import type { RolloutPod } from './rollout-pod.ts';
 import { viewOfVault } from './vault-view.ts';
 import type { LookUp } from './version-poller.ts';
 import { type Change, versionsIn } from './versions-annotation.ts';

@@ -24,7 +24,11 @@ const TEN_YEARS_MS = 520 * WEEK_MS;
 
 /** Renewals are due at half of a lifetime at the latest, so in its last third, they are overdue. */
 export function expiresSoon(leftMs: number, lifetimeMs: number): boolean {
-  return leftMs < Math.min(lifetimeMs / 3, WEEK_MS);
+  return leftMs < expiryWindow(lifetimeMs);
+}
+
+export function expiryWindow(lifetimeMs: number): number {
+  return Math.min(lifetimeMs / 3, WEEK_MS);
 }
 
 /** The pod can answer anything. What is not a plausible time counts as missing. */

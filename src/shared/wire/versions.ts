@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { MAX_ELEMENTS, MAX_TEXT_LENGTH, shortened } from '../base/bounded.ts';
 import { count, elements, text, valueIn } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { timeToRotation } from './life.ts';
 import { fitNames, parseNames } from './secret-problem.ts';
 
 /** Identifies a version of a KV secret. The number is not enough, because it restarts at 1 after `kv metadata delete`. */
@@ -87,7 +88,7 @@ export interface ParsedVersionReport extends VersionReport {
  * because a one-hour certificate has slightly less left when it arrives.
  */
 export const MIN_LIFE_SECONDS = 59 * 60;
-const MIN_REPLACE_AFTER_SECONDS = (MIN_LIFE_SECONDS * 2) / 3;
+const MIN_REPLACE_AFTER_SECONDS = timeToRotation(MIN_LIFE_SECONDS);
 
 const FIRST_LINE = '\n["versions"';
 const LAST_LINE = '["end"]';

@@ -267,15 +267,9 @@ test('a bare pod whose lease is about to end counts for the critical alert', asy
     rollouts: { enabled: true },
     healing: { enabled: true },
   });
-  const pod: KubeObject = reporting(
-    { leases: { paths: ['database/creds/web'], seconds: 86_400 } },
-    0,
-  ).build();
-  pod.status.initContainerStatuses[0].state.terminated.finishedAt = new Date(
-    Date.now() - 21 * 3_600_000,
-  );
-  await create(pod);
-  await untilEvent('web-1', 'VaultSecretStale');
+  await create(reporting({ leases: { paths: ['database/creds/web'], seconds: 900 } }, 0).build());
+  await advanceSeconds(720);
+  await untilEvent('web-1', 'VaultSecretStale', /expires at/);
   assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
 });
 

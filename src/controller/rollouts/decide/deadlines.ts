@@ -2,9 +2,10 @@
  * Finds the pods whose lease or certificate is running out, and what deleting each would lead to. If no rollout replaces
  * such a pod, src/controller/healing does. Everything here is a pure function.
  */
+import type { Life } from '../../../shared/wire/life.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { isLost } from '../kv-metadata.ts';
-import { isReady, type Life, lifeOf, type RolloutPod } from '../rollout-pod.ts';
+import { isReady, lifeOf, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation } from '../versions-annotation.ts';
 import type { ObservedWorkload } from './evaluate.ts';
 import {
@@ -121,7 +122,7 @@ export function findDeadlines(
       isRevoked: revoked,
       noticedAt: earlier?.isRevoked === revoked ? earlier.noticedAt : now,
       rollout: isKnown ? rolloutOf(pod, life, revoked) : 'unknown',
-      patienceMs: Math.min(startMs, life.lifetimeMs / 6),
+      patienceMs: Math.min(startMs, life.maxStartMs),
       equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
       obstacle: hasFixedEnd ? 'same-end' : (ofSecret ?? findDifference(pod, own, next, workload)),
       generation: facts?.generation,
@@ -149,9 +150,9 @@ function rolloutTest(
     (latest, { createdAt }) => Math.max(latest, createdAt),
     templateChangedAt,
   );
-  return (pod, { lifetimeMs }, revoked) => {
+  return (pod, { maxStallMs }, revoked) => {
     // A pod that is down has nothing to gain by waiting, and may be what holds a StatefulSet's rollout up.
-    const isMoving = isReady(pod) && now < lastProgressAt + Math.min(startMs, lifetimeMs / 12);
+    const isMoving = isReady(pod) && now < lastProgressAt + Math.min(startMs, maxStallMs);
     const isOld = pod.revision !== current?.hash;
     if (isAboutToStart || (isOld && (isMoving || isPromoted(facts)))) return 'under-way';
     // Several pods are better replaced one at a time.

@@ -3,8 +3,9 @@
  * This file finds out whether those have made a pod outdated. Everything here is a pure function.
  */
 import { formatDuration } from '../../../shared/base/duration.ts';
+import { lifeFrom } from '../../../shared/wire/life.ts';
 import type { SecretChange } from '../../../shared/wire/secret-changes.ts';
-import { type RolloutPod, rotationTime } from '../rollout-pod.ts';
+import type { RolloutPod } from '../rollout-pod.ts';
 import {
   annotationLines,
   type Change,
@@ -51,7 +52,7 @@ export function unversionedChanges(
     const replaceAfterMs = (versionReport?.replaceAfterSeconds ?? Infinity) * 1_000;
     certificateDueAt = Math.min(certificateDueAt, initFinishedAt + replaceAfterMs);
 
-    const dueAt = rotationTime(initFinishedAt, leaseLifetimeMs);
+    const dueAt = lifeFrom(initFinishedAt, leaseLifetimeMs).rotateAt;
     const isDue = leaseLifetimeMs >= known.minLifetimeMs && (dueAt <= now || isRevoked(pod, known));
     if (isDue && dueAt < (lease?.dueAt ?? Infinity)) lease = { dueAt, pod };
 

@@ -3,6 +3,7 @@
  * termination message, and rolls out the workload when a secret is outdated.
  */
 
+import { timeToRotation } from '../../../shared/wire/life.ts';
 import {
   type LeaseMark,
   leaseDigest,
@@ -73,9 +74,8 @@ export function reportVersions(
   const seconds = Math.min(Math.max(0, Math.round((leasesEndAt - now) / 1_000)), MAX_LEASE_SECONDS);
   return {
     vaultNamespace: fixedVault && (fixedVault.namespace ?? ''),
-    // The pod is replaced after two thirds of the lifetime of its shortest-lived secret.
     replaceAfterSeconds:
-      shortestMs === Infinity ? undefined : Math.round((shortestMs * 2) / 3 / 1_000),
+      shortestMs === Infinity ? undefined : Math.round(timeToRotation(shortestMs) / 1_000),
     ...(leasedPaths.size > 0 && { leases: { paths: [...leasedPaths], seconds } }),
     ...(marks.size > 0 && { leaseMarks: [...marks.values()] }),
     unfollowed: UNFOLLOWED_REASONS.flatMap((reason) => {

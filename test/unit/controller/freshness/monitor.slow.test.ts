@@ -4,6 +4,7 @@ import { listRunning } from '../../../../src/controller/status/collect/running.t
 import { eventType } from '../../../../src/shared/kube/events/reasons.ts';
 import { encodeToken } from '../../../../src/shared/wire/termination.ts';
 import { AT_SCALE } from '../../../support/brief.ts';
+import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import {
   aSidecarPod,
   FreshnessRig,
@@ -11,6 +12,7 @@ import {
   saying,
   sidecarPods,
 } from '../../../support/freshness.ts';
+import type { PodJson } from '../../../support/kube/pod-json.ts';
 import { aPod, type PodBuilder } from '../../../support/kube/pods.ts';
 import { messageFor } from '../../../support/messages.ts';
 
@@ -327,4 +329,13 @@ test('only 50 workloads with kept pods are named in the metric', async () => {
       'not_replaced{app_namespace="",workload="",secret="revoked",reason="budget",subject=""} 10',
     ),
   );
+});
+
+test("a node's slow clock doesn't make a new pod's secret look expired", async () => {
+  const pod: KubeObject = aPodWithRollouts('web-0').build();
+  pod.status.initContainerStatuses[0].state.terminated.finishedAt = '2025-01-01T00:00:00Z';
+  const rig = new FreshnessRig([pod as PodJson]);
+  rig.leads();
+  await rig.advanceSeconds(600);
+  assert.deepEqual(rig.events(), []);
 });

@@ -1,0 +1,56 @@
+/** The stages in the life of a lease or certificate that rollouts replace. Every fraction of that life is in this file. */
+import { expiryWindow } from './expiry.ts';
+
+/** Times are in milliseconds since the Unix epoch. */
+export interface Life {
+  readonly startedAt: number;
+  /** A rollout is due from this time on. */
+  readonly rotateAt: number;
+  /** From this time on, a pod that has not been replaced gets a warning. */
+  readonly warnAt: number;
+  /** From this time on, even an app's last pod may be stopped, because it is about to fail anyway. */
+  readonly lastCallAt: number;
+  readonly endsAt: number;
+  readonly lifetimeMs: number;
+  /** However slowly an app starts, a new pod that is not ready after this long is reported. */
+  readonly maxStartMs: number;
+  /** However slowly an app starts, healing takes over from a rollout that has made no progress for this long. */
+  readonly maxStallMs: number;
+}
+
+/** This leaves time for a change of leader, and for a few failed requests. */
+const LAST_CALL_MS = 300_000;
+
+/** A secret is rotated after two thirds of its life, which leaves time for a slow rollout. Any unit of time works. */
+export function timeToRotation(lifetime: number): number {
+  return (lifetime * 2) / 3;
+}
+
+/** The reverse of `timeToRotation`. */
+export function lifetimeOf(untilRotation: number): number {
+  return (untilRotation * 3) / 2;
+}
+
+export function lifeFrom(startedAt: number, lifetimeMs: number): Life {
+  const endsAt = startedAt + lifetimeMs;
+  const sixthMs = lifetimeMs / 6;
+  return {
+    startedAt,
+    rotateAt: startedAt + Math.round(timeToRotation(lifetimeMs)),
+    // The rollout gets the first half of the time that is left after it has come due.
+    warnAt: endsAt - expiryWindow(lifetimeMs / 2),
+    lastCallAt: endsAt - Math.min(sixthMs, LAST_CALL_MS),
+    endsAt,
+    lifetimeMs,
+    maxStartMs: sixthMs,
+    maxStallMs: sixthMs / 2,
+  };
+}
+
+/**
+ * When the secrets of a pod began their life. The init container's end is by the node's clock. If that clock is far
+ * behind, every new secret would look old, so the pod's creation is the lower limit.
+ */
+export function startOfLife(initFinishedAt: number, podCreatedAt: number): number {
+  return Math.max(initFinishedAt, podCreatedAt);
+}
