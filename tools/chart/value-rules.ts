@@ -114,7 +114,11 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'rollouts.interval': configSchema(['rollouts', 'interval']),
   'rollouts.minLifetime': configSchema(['rollouts', 'minLifetime']),
   'rollouts.paths': configSchema(['rollouts', 'paths']),
-  'rollouts.leaseMounts': configSchema(['rollouts', 'leaseMounts']),
+  'rollouts.leaseMounts': {
+    ...configSchema(['rollouts', 'leaseMounts']),
+    pattern: VAULT_PATH.pattern,
+    items: { type: 'string', ...VAULT_PATH },
+  },
   'injection.minRefresh': { pattern: '^([0-9]{1,5}[hms]){1,3}$' },
   'injection.mesh': { enum: ['', 'istio', 'linkerd'] },
   'injection.meshOptions': {
