@@ -12,6 +12,8 @@ const EXPIRED = { type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'E
 
 /** Stands between the controllers and their servers, to see their requests and to force a relist. */
 export class ObservingProxy {
+  /** How long each check waits before Vault gets it. */
+  checkDelayMs = 0;
   readonly #servers: Servers;
   readonly #vaultRequests: { readonly url: string; readonly at: number }[] = [];
   /** When each workload's first rollout was started, by its name. */
@@ -45,7 +47,9 @@ export class ObservingProxy {
       this.#beforeCheck.delete(check);
       return void change(url).then(forward);
     }
-    forward();
+    const isCheck = Object.values(CHECKS).some((start) => url.startsWith(start));
+    if (isCheck && this.checkDelayMs > 0) setTimeout(forward, this.checkDelayMs);
+    else forward();
   };
 
   /** Passes on whole lines, so that an error can follow at any time. */

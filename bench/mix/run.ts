@@ -34,8 +34,9 @@ export const CHANGES_PER_SECOND = 5;
 export const HIGH_CEILING = 1_000;
 export const SERVING_SECONDS = 10;
 const ROUND_WITHIN_SECONDS = 100;
-/** With a heap that is nearly full, a relist spends most of its time on garbage collection. */
-const RELIST_WITHIN_SECONDS = 360;
+/** The leader sends 16 checks at once, so this brings it back to about the default ceiling. */
+const CHECK_DELAY_MS = 250;
+const RELIST_WITHIN_SECONDS = 600;
 const REPORTS_AT_ONCE = 16;
 
 interface Stage {
@@ -80,6 +81,7 @@ async function* steps(stage: Stage, subject: Subject): AsyncGenerator<Values> {
   await first[Symbol.asyncDispose]();
   yield { fastRound: await firstRound(stage, second), takeoverMemory: second.takePeakMib() };
 
+  stage.proxy.checkDelayMs = CHECK_DELAY_MS;
   await stage.proxy.expireWatches();
   const relist = await second.listedWithin(2, RELIST_WITHIN_SECONDS);
   // The leader goes through the listed pods in its next ticks.
