@@ -53,7 +53,8 @@ LABEL org.opencontainers.image.title="kubernetes-vault" \
   org.opencontainers.image.licenses="Apache-2.0"
 # By itself, Node would abort when its heap reaches half of a large memory limit. A pod can override a variable, unlike an option.
 ENV NODE_OPTIONS=--max-old-space-size-percentage=80
-ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=1", "--v8-pool-size=1", "/app/kubernetes-vault.mjs"]
+# A larger young generation costs memory. With a smaller one, a busy leader spends twice as long on collecting it.
+ENTRYPOINT ["/usr/bin/node", "--disable-sigusr1", "--max-semi-space-size=4", "--v8-pool-size=1", "/app/kubernetes-vault.mjs"]
 
 FROM runtime AS init
 COPY --from=build /image/init/ /

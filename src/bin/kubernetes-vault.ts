@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --max-semi-space-size=1 --v8-pool-size=1
+#!/usr/bin/env -S node --max-semi-space-size=4 --v8-pool-size=1
 import { setFlagsFromString } from 'node:v8';
 import { systemClock, systemRandom } from '../shared/base/clock.ts';
 import { messageOf } from '../shared/base/errors.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
-import { RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
+import { namespaceOf, RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
 import {
   isRecordGuarded,
   listRecords,
@@ -119,7 +119,7 @@ test('only a writer whose Role names a Secret is believed, and the controllers c
   ]);
   const believes = async (namespace: string, secret: string) => {
     const secrets = new RealSecrets({ kube: controller, clock: systemClock });
-    secrets.setPods([{ realSecrets: [secret] } as unknown as RolloutPod]);
+    secrets.setPods(namespaceOf(secret), [{ realSecrets: [secret] } as unknown as RolloutPod]);
     const report = new Map([[secret, { changedAt: 1, isNew: false }]]);
     await secrets.take({ namespace, serviceAccount: 'writer' }, report);
     return secrets.lastChange(secret) !== undefined;

@@ -5,6 +5,7 @@ import { pause } from '../../src/shared/base/clock.ts';
 import { RetryableVaultError } from '../../src/shared/vault/client/vault-error.ts';
 import { leaseListPath } from '../../src/shared/wire/versions.ts';
 import { AT_SCALE } from '../support/brief.ts';
+import { chargeForReadings } from '../support/busy-clock.ts';
 import { CREDS } from '../support/rollouts/model-kv.ts';
 import { API, aRunningWorkload, RolloutWorld } from '../support/rollouts/rollout-world.ts';
 
@@ -263,4 +264,18 @@ test('a shared secret goes on rolling out although no term lasts until all workl
     await world.advanceSeconds(10);
   }
   assert.deepEqual([updated().length, world.patches.length], [10, 15]);
+});
+
+test('a term that begins with 500 namespaces leaves time to renew the Lease', async () => {
+  const world = new RolloutWorld();
+  for (let team = 0; team < 500; team += 1)
+    world.add({ namespace: `team-${team}`, replicas: 1, secrets: [SHARED] });
+  await world.advanceSeconds(10);
+  // Only the leader's work should take time.
+  for (const workload of world.workloads) workload.step = () => {};
+  const longestStallMs = chargeForReadings(world.clock, 1);
+  world.newTerm();
+  await world.advanceSeconds(0.5);
+  assert.equal(world.followed().length, 500);
+  assert.ok(longestStallMs() < 200, `${longestStallMs()} ms`);
 });

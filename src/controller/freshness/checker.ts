@@ -1,8 +1,10 @@
 import { setMaxListeners } from 'node:events';
 import { inBackground } from '../../shared/base/background.ts';
-import { every, type Random } from '../../shared/base/clock.ts';
+import type { Random } from '../../shared/base/clock.ts';
+import { pause } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
+import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
@@ -126,7 +128,7 @@ export class Checker implements Disposable {
       if (pod.kind === 'sidecar' && (!pod.isReady || pod.writer)) this.#schedule.pollSoon(pod);
     }
     const onWarning = (uid: string) => this.#pollSoon(uid);
-    this.#cleanup.use(every(clock, RESYNC_MS, () => this.#resync()));
+    this.#cleanup.use(inBackground((signal) => this.#keepResyncing(signal)));
     this.#cleanup.use(inBackground((signal) => followWarnings(onWarning, signal)));
     const writerPods = () => Array.from(this.#writerPods.values(), (pod) => this.#asWriterPod(pod));
     this.writers = this.#cleanup.use(new WriterChecker(deps, writerPods, term));
@@ -237,11 +239,16 @@ export class Checker implements Disposable {
     this.#schedule.markPolled(pod, needsAttention, clock.now());
   }
 
-  #resync(): void {
-    for (const pod of this.#pods.values()) {
-      if (pod === 'unknown' || pod.kind === 'sidecar') continue;
+  async #keepResyncing(signal: AbortSignal): Promise<never> {
+    const { clock } = this.#deps;
+    const resync = (pod: RunningPod | 'unknown') => {
+      if (pod === 'unknown' || pod.kind === 'sidecar') return;
       // A problem that stays the same is evaluated too, so that its warning is repeated.
       if (canExpire(pod) || this.#podsWithProblems.has(pod.uid)) this.#evaluate(pod);
+    };
+    for (;;) {
+      await pause(clock, RESYNC_MS, signal);
+      await forEachInSlices(clock, this.#pods.values(), resync, signal);
     }
   }
 

@@ -34,6 +34,8 @@ const MAX_SPENT_BUDGETS = 1_000;
 export class Healer extends PodKeeper<Replica, Disposable> {
   readonly #deps: HealingDeps;
   readonly #workloads = new Map<string, Workload>();
+  /** The few that have a `healing`. */
+  readonly #active = new Map<string, Workload>();
 
   constructor(deps: Omit<HealingDeps, 'spentBudgets'>) {
     super();
@@ -78,13 +80,17 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     this.pods.delete(uid);
     workload?.pods.delete(uid);
     workload?.healing?.noteGone(uid);
-    if (workload?.pods.size === 0 && !workload.healing?.awaitsReplacement())
+    if (workload?.pods.size === 0 && !workload.healing?.awaitsReplacement()) {
       this.#workloads.delete(ownerKey(pod.owner));
+      this.#active.delete(ownerKey(pod.owner));
+    }
   }
 
   #beginHealing(pod: Replica | undefined): void {
     const workload = pod && this.#workloads.get(ownerKey(pod.owner));
-    if (workload) workload.healing ??= new Healing(this.#deps, workload.pods);
+    if (pod === undefined || workload === undefined) return;
+    workload.healing ??= new Healing(this.#deps, workload.pods);
+    this.#active.set(ownerKey(pod.owner), workload);
   }
 
   /** The workloads take turns, so the API server gets one request at a time. */
@@ -99,10 +105,13 @@ export class Healer extends PodKeeper<Replica, Disposable> {
 
   async #round(term: Term, signal: AbortSignal): Promise<void> {
     for (const uid of this.#deps.deadlines().keys()) this.#beginHealing(this.pods.get(uid));
-    for (const [key, workload] of this.#workloads) {
-      if (workload.healing?.isOver()) workload.healing = undefined;
-      if (workload.healing) await workload.healing.step(term, signal);
-      else if (workload.pods.size === 0) this.#workloads.delete(key);
+    for (const [key, workload] of this.#active) {
+      if (workload.healing?.isOver()) {
+        workload.healing = undefined;
+        this.#active.delete(key);
+        if (workload.pods.size === 0) this.#workloads.delete(key);
+      }
+      await workload.healing?.step(term, signal);
     }
   }
 }

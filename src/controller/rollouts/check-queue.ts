@@ -16,6 +16,11 @@ export class CheckQueue<Item extends Check> {
   /** In the order of their turns. */
   readonly #byNamespace = new Map<string, readonly Item[]>();
   #all: Item[] = [];
+  #hasUnneeded = false;
+
+  namespaces(): Iterable<string> {
+    return this.#byNamespace.keys();
+  }
 
   /** Replaces a namespace's checks, and returns those that no namespace needs any more. */
   set(namespace: string, checks: readonly Item[]): Item[] {
@@ -28,12 +33,14 @@ export class CheckQueue<Item extends Check> {
     }
     const removed = [...before.difference(after)];
     for (const one of removed) one.namespaces = one.namespaces.filter((name) => name !== namespace);
+    this.#hasUnneeded ||= removed.length > 0;
     return removed.filter((one) => !isNeeded(one));
   }
 
   /** @param take accepts a check that is due, and then moves its `dueAt` */
   *byAge(take: (check: Item) => boolean): Generator<Item, undefined> {
-    if (!this.#all.every(isNeeded)) this.#all = this.#all.filter(isNeeded);
+    if (this.#hasUnneeded) this.#all = this.#all.filter(isNeeded);
+    this.#hasUnneeded = false;
     // Little has moved since the last call, so this sort takes linear time.
     this.#all.sort((a, b) => a.dueAt - b.dueAt);
     for (const check of this.#all.slice(0, MAX_OFFERS)) if (take(check)) yield check;

@@ -42,8 +42,8 @@ export class RealSecrets {
   readonly #kube: Kube;
   readonly #clock: Clock;
   #startedAt = 0;
-  /** By `NAMESPACE/NAME`. */
-  #secrets = new Map<string, Known>();
+  /** By namespace, and then by `NAMESPACE/NAME`. */
+  readonly #secrets = new Map<string, Map<string, Known>>();
 
   constructor({ kube, clock }: { readonly kube: Kube; readonly clock: Clock }) {
     this.#kube = kube;
@@ -55,20 +55,23 @@ export class RealSecrets {
   }
 
   /** Reports about other Secrets are dropped. A writer repeats its report at each poll. */
-  setPods(pods: Iterable<RolloutPod>): void {
-    const used = new Set<string>();
-    for (const { realSecrets } of pods) for (const secret of realSecrets) used.add(secret);
-    this.#secrets = new Map(
-      used.values().map((secret) => [secret, this.#secrets.get(secret) ?? {}]),
-    );
+  setPods(namespace: string, pods: readonly RolloutPod[]): void {
+    const used = pods.flatMap(({ realSecrets }) => realSecrets);
+    const known = new Map(used.map((secret) => [secret, this.#get(secret) ?? {}]));
+    if (known.size > 0) this.#secrets.set(namespace, known);
+    else this.#secrets.delete(namespace);
+  }
+
+  namespaces(): Iterable<string> {
+    return this.#secrets.keys();
   }
 
   lastChange(secret: string): SecretChange | undefined {
-    return this.#secrets.get(secret)?.change;
+    return this.#get(secret)?.change;
   }
 
   whyUnfollowed(pod: RolloutPod): SecretWarning | undefined {
-    const known = pod.realSecrets.flatMap((secret) => this.#secrets.get(secret) ?? []);
+    const known = this.#usedBy(pod);
     const detail = known.find(({ refusal }) => refusal)?.refusal;
     if (detail !== undefined) return { reason: 'writer-unverified', detail };
     // A pod that also reads from Vault may well use Secrets that no writer keeps.
@@ -78,7 +81,7 @@ export class RealSecrets {
   }
 
   whyUnchecked(pod: RolloutPod): Unchecked | undefined {
-    const known = pod.realSecrets.flatMap((secret) => this.#secrets.get(secret) ?? []);
+    const known = this.#usedBy(pod);
     if (known.some((one) => this.#isSilent(one))) return 'writer-silent';
     return pod.hasOnlyRealSecrets && !known.some(({ heard }) => heard)
       ? 'not-checked-yet'
@@ -88,7 +91,7 @@ export class RealSecrets {
   /** Takes a writer's report, and returns whether it had any news. After an error, the next poll brings the rest. */
   async take(writer: Writer, reported: SecretChanges): Promise<boolean> {
     const news = [...reported].flatMap(([secret, change]) => {
-      const known = this.#secrets.get(secret);
+      const known = this.#get(secret);
       if (known?.heard && isDeepStrictEqual(known.heard.writer, writer))
         known.heard.at = this.#clock.now();
       // Another writer can take a Secret over without changing it.
@@ -98,7 +101,7 @@ export class RealSecrets {
     const denied = new Set<string>();
     let hasNews = false;
     for (const { secret, change, known } of news) {
-      const [namespace = ''] = secret.split('/');
+      const namespace = namespaceOf(secret);
       if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
       const review = await this.#mayWrite(writer, secret).catch(asKubeError);
       if (isKubeError(review) && review.retryable) break;
@@ -109,6 +112,14 @@ export class RealSecrets {
       else accept(known, change, { writer, at: this.#clock.now() });
     }
     return hasNews;
+  }
+
+  #get(secret: string): Known | undefined {
+    return this.#secrets.get(namespaceOf(secret))?.get(secret);
+  }
+
+  #usedBy({ realSecrets }: RolloutPod): Known[] {
+    return realSecrets.flatMap((secret) => this.#get(secret) ?? []);
   }
 
   #isSilent({ heard }: Known): boolean {
@@ -134,6 +145,10 @@ export class RealSecrets {
     });
     return status?.allowed === true;
   }
+}
+
+export function namespaceOf(secret: string): string {
+  return secret.split('/')[0] ?? '';
 }
 
 function accept(known: Known, change: SecretChange, heard: NonNullable<Known['heard']>): void {

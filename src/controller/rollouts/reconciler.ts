@@ -1,6 +1,7 @@
 import { inBackground } from '../../shared/base/background.ts';
 import { pause } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
+import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
@@ -12,7 +13,7 @@ import type { Evidence } from './evidence.ts';
 import { Fetcher } from './fetcher.ts';
 import type { GrantSettings } from './granted-paths.ts';
 import { Ramps } from './ramps.ts';
-import type { RealSecrets, Writer } from './real-secrets.ts';
+import { namespaceOf, type RealSecrets, type Writer } from './real-secrets.ts';
 import { Recorder, type RecorderDeps } from './recorder.ts';
 import { EventReporter } from './report/event-reporter.ts';
 import type { RolloutPod } from './rollout-pod.ts';
@@ -38,13 +39,13 @@ export interface Memory {
   readonly realSecrets: RealSecrets;
 }
 
+type PodsByNamespace = ReadonlyMap<string, ReadonlyMap<string, RolloutPod>>;
+
 const TICK_MS = 1_000;
 /** Idle workloads are evaluated this often, a share in each tick, because a lease nears its end without any event. */
 const RESYNC_EVERY_TICKS = 15;
 /** Workloads without pods are dropped after a while, even if no pod changes. */
 const REGROUP_EVERY_TICKS = 300;
-/** A longer run of evaluations would hold up deliveries, and the renewal of the leader's Lease. */
-const EVALUATIONS_IN_A_ROW = 250;
 /** The delay after the API server has been unavailable. */
 const RETRY_MS = 5_000;
 
@@ -56,7 +57,7 @@ export class Reconciler implements Disposable {
   /** By the pods' UIDs. Undefined until the first tick has ended. */
   deadlines: ReadonlyMap<string, Deadline> | undefined;
   readonly #deps: ReconcilerDeps;
-  readonly #pods: ReadonlyMap<string, RolloutPod>;
+  readonly #pods: PodsByNamespace;
   readonly #term: Term;
   readonly #poller: VersionPoller;
   readonly #events: EventReporter;
@@ -72,15 +73,17 @@ export class Reconciler implements Disposable {
   readonly #requestingPods = new Set<string>();
   /** Each workload has been checked once in this term. */
   #hasCheckedAll = false;
-  /** The namespaces whose pods have changed since the last tick. Undefined stands for all. */
-  #changedNamespaces: Set<string> | undefined;
+  /** The namespaces whose pods have changed since the last tick. */
+  #changedNamespaces: Set<string>;
+  /** The poller waits for this, because it sees a revocation only if it knows which leases the pods have. */
+  #knowsAllPods = false;
   /** The namespaces whose real Secrets may have changed since the last tick. */
   readonly #newsFromWriters = new Set<string>();
   #toResync: TrackedWorkload[] = [];
 
   constructor(
     deps: ReconcilerDeps,
-    pods: ReadonlyMap<string, RolloutPod>,
+    pods: PodsByNamespace,
     { schedule, realSecrets }: Memory,
     term: Term,
   ) {
@@ -93,6 +96,8 @@ export class Reconciler implements Disposable {
     this.#recorder = new Recorder(deps);
     this.#realSecrets = realSecrets;
     realSecrets.beginTerm();
+    // A namespace may have lost all its pods since the last term.
+    this.#changedNamespaces = new Set([...schedule.namespaces(), ...realSecrets.namespaces()]);
     this.#evidence = {
       lookUp: (path) => this.#poller.lastResult(path),
       isTokenGone: deps.isTokenGone,
@@ -112,21 +117,24 @@ export class Reconciler implements Disposable {
         deps.onStart(changes[0]?.kind ?? 'version');
       },
     });
+    const mayCheck = () => this.#knowsAllPods && term.isValid(deps.clock.now());
     this.#loop = inBackground((signal) =>
-      Promise.race([this.#poller.run(term, signal), this.#run(signal)]),
+      Promise.race([this.#poller.run(mayCheck, signal), this.#run(signal)]),
     );
   }
 
   markPodsChanged(namespace: string): void {
-    this.#changedNamespaces?.add(namespace);
+    this.#changedNamespaces.add(namespace);
   }
 
   takeChanges(writer: Writer, changes: SecretChanges): void {
+    const namespaces = new Set(changes.keys().map(namespaceOf));
     // A new leader may hear from a writer before its first tick.
-    if (this.#changedNamespaces === undefined) this.#realSecrets.setPods(this.#pods.values());
+    if (!this.#knowsAllPods)
+      for (const namespace of namespaces)
+        this.#realSecrets.setPods(namespace, this.#podsIn(namespace));
     void this.#realSecrets.take(writer, changes).then((hasNews) => {
-      if (hasNews)
-        for (const secret of changes.keys()) this.#newsFromWriters.add(secret.split('/')[0] ?? '');
+      if (hasNews) for (const namespace of namespaces) this.#newsFromWriters.add(namespace);
     });
   }
 
@@ -164,18 +172,28 @@ export class Reconciler implements Disposable {
 
   async #tick(tick: number, signal: AbortSignal): Promise<void> {
     const { clock, intervalMs } = this.#deps;
-    if (tick % REGROUP_EVERY_TICKS === 0) this.#changedNamespaces = undefined;
-    if (this.#changedNamespaces?.size !== 0) this.#groupPodsByOwner();
+    if (tick % REGROUP_EVERY_TICKS === 0) {
+      for (const namespace of [...this.#workloads.namespaces(), ...this.#pods.keys()])
+        this.markPodsChanged(namespace);
+    }
+    const changed = this.#changedNamespaces;
+    this.#changedNamespaces = new Set();
+    await forEachInSlices(clock, changed, (namespace) => this.#regroup(namespace), signal);
+    this.#knowsAllPods = true;
     if (this.#requestingPods.size > 0) this.#passOnRequests();
     await this.#fetcher.fetchAll(this.#workloads.nextToFetch(clock.now(), intervalMs), signal);
 
     const workloads = this.#nextToEvaluate(tick);
     const due = await this.#updateStatuses(workloads, signal);
-    if (this.#term.isValid(clock.now()))
-      await this.#recorder.save(() => this.#workloads.all(), signal);
+    await this.#recorder.save(this.#workloads, this.#term, signal);
     await this.#starter.startAll(due, signal);
     // Healing acts on these, so they follow the record that gives a replacement its versions.
-    for (const workload of workloads) workload.updateDeadlines(clock.wallClock());
+    await forEachInSlices(
+      clock,
+      workloads,
+      (one) => one.updateDeadlines(clock.wallClock()),
+      signal,
+    );
     this.deadlines = new Map(workloads.flatMap(({ deadlines }) => [...deadlines]));
     this.#hasCheckedAll ||= this.#workloads.all().every((one) => one.isChecked());
 
@@ -197,19 +215,17 @@ export class Reconciler implements Disposable {
     }
   }
 
-  /** Gives the workloads their current pods, and tells the poller which secrets those pods use. */
-  #groupPodsByOwner(): void {
+  /** Gives a namespace's workloads their current pods, and tells the poller which secrets those pods use. */
+  #regroup(namespace: string): void {
     const { settings, clock } = this.#deps;
-    const namespaces = this.#changedNamespaces;
-    this.#changedNamespaces = new Set();
-    const workloads = this.#workloads.setPods(
-      this.#pods.values(),
-      namespaces,
-      settings,
-      clock.wallClock(),
-    );
-    this.#poller.setWorkloads(workloads, namespaces);
-    this.#realSecrets.setPods(this.#pods.values());
+    const pods = this.#podsIn(namespace);
+    this.#workloads.setPods(namespace, pods, settings, clock.wallClock());
+    this.#poller.setWorkloads(namespace, this.#workloads.inNamespace(namespace));
+    this.#realSecrets.setPods(namespace, pods);
+  }
+
+  #podsIn(namespace: string): RolloutPod[] {
+    return [...(this.#pods.get(namespace)?.values() ?? [])];
   }
 
   /** A request covers the pod's whole workload, because a pod that fails on a wrong value reports no secrets. */
@@ -238,10 +254,12 @@ export class Reconciler implements Disposable {
   ): Promise<TrackedWorkload[]> {
     const { clock } = this.#deps;
     const statuses = new Map<TrackedWorkload, WorkloadStatus>();
-    for (const workload of workloads) {
-      statuses.set(workload, this.#evaluate(workload));
-      if (statuses.size % EVALUATIONS_IN_A_ROW === 0) await pause(clock, 1, signal);
-    }
+    await forEachInSlices(
+      clock,
+      workloads,
+      (one) => statuses.set(one, this.#evaluate(one)),
+      signal,
+    );
     const entries = this.#workloads
       .all()
       .filter((workload) => statuses.has(workload) || workload.waitsForTurn())

@@ -1,6 +1,8 @@
 import { hash } from 'node:crypto';
 import type { Clock } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
+import type { Term } from '../../shared/base/term.ts';
+import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { asKubeError, isNamespaceTerminating } from '../../shared/kube/api/kube-error.ts';
 import {
   encodeExpiry,
@@ -11,6 +13,7 @@ import {
 } from '../../shared/wire/revision-record.ts';
 import { listRecords, type RecordsDeps, writeRecord } from './records-api.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
+import type { TrackedWorkloads } from './tracked-workloads.ts';
 
 export interface RecorderDeps extends RecordsDeps {
   readonly clock: Clock;
@@ -63,10 +66,11 @@ export class Recorder {
       );
     }
     this.#stored = new Map();
-    for (const [namespace, { workloads, expiresAt }] of records) {
+    const remember = ([namespace, { workloads, expiresAt }]: [string, RevisionRecord]) => {
       const lines = [...workloads].map(([key, revisions]) => encodeRevisions(key, revisions));
       if (lines.length > 0) this.#stored.set(namespace, { digest: digestOf(lines), expiresAt });
-    }
+    };
+    await forEachInSlices(clock, records, remember, signal);
     return records;
   }
 
@@ -76,44 +80,41 @@ export class Recorder {
 
   /**
    * Call this once a second. It writes the records that are out of date, up to the rate limit.
-   * @param all the workloads of all namespaces, including those that have no pod at the moment
    * @throws the abort reason if the signal is aborted
    */
-  async save(all: () => readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
-    const now = this.#deps.clock.now();
-    if (this.#isListDue(all, now)) await this.#compareWithCluster(all, signal);
-    const due = [...this.#pending].filter(([, writeAt]) => writeAt <= now);
-    if (due.length === 0) return;
-    const byNamespace = Map.groupBy(all(), ({ owner }) => owner.namespace);
-    const writes: Promise<void>[] = [];
-    for (const [namespace] of due) {
-      if (writes.length === MAX_WRITES_PER_TICK) break;
-      this.#pending.delete(namespace);
-      const workloads = byNamespace.get(namespace) ?? [];
-      const lines = fittingLines(workloads);
-      if (!this.#isStored(namespace, lines))
-        writes.push(this.#write(namespace, lines, workloads, signal));
-    }
+  async save(tracked: TrackedWorkloads, term: Term, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#deps;
+    const now = clock.now();
+    if (this.#isListDue(tracked, now)) await this.#compareWithCluster(tracked, signal);
+    const outdated = new Map<string, string[]>();
+    const compare = ([namespace, writeAt]: [string, number]) => {
+      if (writeAt > now || outdated.size === MAX_WRITES_PER_TICK) return;
+      const lines = fittingLines(tracked.inNamespace(namespace));
+      if (this.#isStored(namespace, lines)) this.#pending.delete(namespace);
+      else outdated.set(namespace, lines);
+    };
+    await forEachInSlices(clock, this.#pending, compare, signal);
+    if (!term.isValid(clock.now())) return;
+    const writes = Array.from(outdated, ([namespace, lines]) =>
+      this.#write(namespace, lines, tracked.inNamespace(namespace), signal),
+    );
     await Promise.all(writes);
   }
 
   /** While pods lack the latest versions, only the record keeps those from new pods, so it is checked each interval. */
-  #isListDue(all: () => readonly TrackedWorkload[], now: number): boolean {
+  #isListDue(tracked: TrackedWorkloads, now: number): boolean {
     const ageMs = now - this.#listedAt;
     if (ageMs >= LIST_EVERY_MS) return true;
     const needsRecord = ({ status, revisions }: TrackedWorkload) =>
       revisions.length > 1 && (status.changes.length > 0 || status.progress.state === 'stuck');
-    return ageMs >= this.#deps.intervalMs && all().some(needsRecord);
+    return ageMs >= this.#deps.intervalMs && tracked.all().some(needsRecord);
   }
 
-  async #compareWithCluster(
-    all: () => readonly TrackedWorkload[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #compareWithCluster(tracked: TrackedWorkloads, signal: AbortSignal): Promise<void> {
     const written = this.#stored;
     if (!(await this.load(signal))) return;
     for (const namespace of this.#stored.keys()) this.markChanged(namespace);
-    for (const namespace of new Set(all().map(({ owner }) => owner.namespace))) {
+    for (const namespace of tracked.namespaces()) {
       this.markChanged(namespace);
       if (!written.has(namespace) || this.#stored.has(namespace)) continue;
       this.#deps.logger.warn(
@@ -140,6 +141,7 @@ export class Recorder {
   ): Promise<void> {
     const { kube, clock, intervalMs } = this.#deps;
     const expiresAt = clock.wallClock() + RECORD_LIFE_MS;
+    this.#pending.delete(namespace);
     try {
       await writeRecord(kube, namespace, encodeExpiry(expiresAt) + lines.join(''), signal);
       if (lines.length === 0) this.#stored.delete(namespace);

@@ -20,6 +20,7 @@ import type { TrackedWorkload } from './tracked-workload.ts';
 export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   readonly #deps: ReconcilerDeps;
   readonly #memory: Memory;
+  readonly #byNamespace = new Map<string, Map<string, RolloutPod>>();
   /** The pod of each workload that was seen last. The next one shares its labels and versions, if they are equal. */
   readonly #latest = new Map<string, RolloutPod>();
 
@@ -60,7 +61,7 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   }
 
   protected startWork(term: Term): Reconciler {
-    return new Reconciler(this.#deps, this.pods, this.#memory, term);
+    return new Reconciler(this.#deps, this.#byNamespace, this.#memory, term);
   }
 
   protected see(facts: PodFacts & { rollout?: DecodedRolloutPod | undefined }): void {
@@ -83,6 +84,8 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     this.#dropAsLatest(previous);
     this.#latest.set(key, stored);
     this.pods.set(uid, stored);
+    const neighbours = this.#byNamespace.get(namespace) ?? new Map<string, RolloutPod>();
+    this.#byNamespace.set(namespace, neighbours.set(uid, stored));
     this.work?.markPodsChanged(namespace);
     // Only a change is a request. A new pod has just read its secrets, and a new leader polls all paths anyway.
     if (previous && pod.refreshRequest && pod.refreshRequest !== previous.refreshRequest)
@@ -96,8 +99,13 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
 
   protected forget(uid: string): void {
     const pod = this.pods.get(uid);
+    if (pod === undefined) return;
+    const { namespace } = pod.owner;
     this.#dropAsLatest(pod);
     this.pods.delete(uid);
-    if (pod) this.work?.markPodsChanged(pod.owner.namespace);
+    const neighbours = this.#byNamespace.get(namespace);
+    neighbours?.delete(uid);
+    if (neighbours?.size === 0) this.#byNamespace.delete(namespace);
+    this.work?.markPodsChanged(namespace);
   }
 }

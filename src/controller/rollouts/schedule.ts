@@ -58,8 +58,8 @@ export class Schedule {
     return this.#paths.get(path);
   }
 
-  namespaces(): Set<string> {
-    return new Set(this.#paths.values().flatMap(({ namespaces }) => namespaces));
+  namespaces(): string[] {
+    return Object.values(this.#queues).flatMap((queue) => [...queue.namespaces()]);
   }
 
   /** A new term checks all paths, the oldest first. */

@@ -47,8 +47,8 @@ export class Starter {
     const rechecks = await Promise.all(
       paths.map((path) => this.#deps.poller.recheck(path, signal)),
     );
-    const outage = rechecks.includes(true) ? undefined : await this.#findOutage(signal);
-    const unread = paths.filter((_, index) => rechecks[index] === false);
+    const outage = rechecks.includes('read') ? undefined : await this.#findOutage(signal);
+    const unread = paths.filter((_, index) => rechecks[index] === 'failed');
     const start = async (workload: TrackedWorkload) => {
       const path = pathsOf(workload).find((one) => unread.includes(one));
       const detail = outage ?? (path && `no current answer for ${path}`);

@@ -17,6 +17,7 @@ const FETCHES_PER_SECOND = { min: 10, max: 50 };
 export class TrackedWorkloads {
   /** The keys are `NAMESPACE/KIND/NAME`. */
   readonly #workloads = new Map<string, TrackedWorkload>();
+  readonly #byNamespace = new Map<string, TrackedWorkload[]>();
   readonly #onDrop: (workload: TrackedWorkload) => void;
 
   constructor(onDrop: (workload: TrackedWorkload) => void) {
@@ -25,6 +26,14 @@ export class TrackedWorkloads {
 
   all(): TrackedWorkload[] {
     return [...this.#workloads.values()];
+  }
+
+  namespaces(): Iterable<string> {
+    return this.#byNamespace.keys();
+  }
+
+  inNamespace(namespace: string): readonly TrackedWorkload[] {
+    return this.#byNamespace.get(namespace) ?? [];
   }
 
   get(owner: Owner): TrackedWorkload | undefined {
@@ -41,21 +50,15 @@ export class TrackedWorkloads {
     }
   }
 
-  /**
-   * Gives the workloads their pods, and drops those that have neither pods nor revisions. Returns the others.
-   * @param namespaces limits this to some namespaces
-   */
+  /** Gives a namespace's workloads their pods, and drops those that have neither pods nor revisions. */
   setPods(
-    pods: IteratorObject<RolloutPod>,
-    namespaces: ReadonlySet<string> | undefined,
+    namespace: string,
+    pods: readonly RolloutPod[],
     settings: GrantSettings,
     now: number,
-  ): TrackedWorkload[] {
-    const isChosen = ({ owner }: { owner: Owner }) => namespaces?.has(owner.namespace) ?? true;
-    const podsByWorkload = Map.groupBy(pods.filter(isChosen), ({ owner }) =>
-      this.#getOrAdd(owner, now),
-    );
-    for (const workload of this.all().filter(isChosen)) {
+  ): void {
+    const podsByWorkload = Map.groupBy(pods, ({ owner }) => this.#getOrAdd(owner, now));
+    for (const workload of this.inNamespace(namespace)) {
       const { owner, revisions } = workload;
       const own = podsByWorkload.get(workload) ?? [];
       if (own.length === 0 && revisions.length === 0) {
@@ -66,13 +69,15 @@ export class TrackedWorkloads {
       const worked = revisions.findLast(({ hasWorked }) => hasWorked);
       const hasReport = own.some(({ held }) => held?.report !== undefined);
       workload.recordedSecrets =
-        worked && !hasReport ? grantedInRecord(settings, owner.namespace, worked) : [];
+        worked && !hasReport ? grantedInRecord(settings, namespace, worked) : [];
     }
-    return this.all().filter(isChosen);
+    const kept = this.inNamespace(namespace).filter(({ owner }) => this.get(owner));
+    if (kept.length > 0) this.#byNamespace.set(namespace, kept);
+    else this.#byNamespace.delete(namespace);
   }
 
   /**
-   * Returns the workloads to fetch in this second. Those that are up to date keep half of the requests, because their
+   * Returns the workloads to fetch in this second. Those that are up to date get every other request, because their
    * revisions are recorded only after a fetch.
    */
   nextToFetch(now: number, intervalMs: number): TrackedWorkload[] {
@@ -82,23 +87,24 @@ export class TrackedWorkloads {
     const sortKey = ({ fetchedAt, facts, revisions }: TrackedWorkload) =>
       fetchedAt ?? (facts === undefined && !mayHaveFailed(revisions) ? -1 : -2);
     const due = this.all().filter((workload) => workload.needsFetch(now, intervalMs));
-    const { current = [], others = [] } = Object.groupBy(
-      due.sort((a, b) => sortKey(a) - sortKey(b)),
-      ({ status, deadlines }) =>
-        status.progress.state === 'current' && deadlines.size === 0 ? 'current' : 'others',
+    const groupOf = ({ status, deadlines }: TrackedWorkload) =>
+      status.progress.state === 'current' && deadlines.size === 0 ? 'current' : 'others';
+    due.sort((a, b) => sortKey(a) - sortKey(b));
+    const { current = [], others = [] } = Object.groupBy(due, groupOf);
+    const candidates = [others, current].flatMap((group) =>
+      roundRobin(group, ({ owner }) => owner.namespace, rate),
     );
-    const namespaceOf = ({ owner }: TrackedWorkload) => owner.namespace;
-    const first = roundRobin(
-      others,
-      namespaceOf,
-      rate - Math.min(current.length, Math.floor(rate / 2)),
-    );
-    return [...first, ...roundRobin(current, namespaceOf, rate - first.length)];
+    return roundRobin(candidates, groupOf, rate);
   }
 
   #getOrAdd(owner: Owner, now: number): TrackedWorkload {
     const key = ownerKey(owner);
-    const workload = this.#workloads.get(key) ?? new TrackedWorkload(owner, now);
+    const known = this.#workloads.get(key);
+    if (known) return known;
+    const workload = new TrackedWorkload(owner, now);
+    const neighbours = this.#byNamespace.get(owner.namespace) ?? [];
+    neighbours.push(workload);
+    this.#byNamespace.set(owner.namespace, neighbours);
     this.#workloads.set(key, workload);
     return workload;
   }

@@ -1,8 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
-import type { Term } from '../../shared/base/term.ts';
-import type { Owner } from '../../shared/kube/owner.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -79,19 +77,10 @@ export class VersionPoller {
     return checks.every(({ result }) => result) ? undefined : 'not-checked-yet';
   }
 
-  /** @param namespaces those whose workloads these are, or undefined for all */
-  setWorkloads(
-    workloads: readonly (SecretUser & { readonly owner: Owner })[],
-    namespaces: ReadonlySet<string> | undefined,
-  ): void {
-    const grouped = Map.groupBy(workloads, ({ owner }) => owner.namespace);
-    const known = namespaces ?? this.#schedule.namespaces().union(this.#workloadsByNamespace);
-    for (const namespace of known.union(grouped)) {
-      const own = grouped.get(namespace);
-      if (own) this.#workloadsByNamespace.set(namespace, own);
-      else this.#workloadsByNamespace.delete(namespace);
-      this.#schedule.setPaths(namespace, own?.flatMap(polledPathsOf) ?? []);
-    }
+  setWorkloads(namespace: string, workloads: readonly SecretUser[]): void {
+    if (workloads.length > 0) this.#workloadsByNamespace.set(namespace, workloads);
+    else this.#workloadsByNamespace.delete(namespace);
+    this.#schedule.setPaths(namespace, workloads.flatMap(polledPathsOf));
   }
 
   /** Has these paths read ahead of their time. If the namespace has asked for too much, they wait. */
@@ -101,14 +90,14 @@ export class VersionPoller {
     if (secrets > 0) this.#deps.logger.info({ namespace, secrets }, message);
   }
 
-  /** Reads a secret again, unless its result is recent. Returns undefined in that case, and otherwise whether the read worked. */
-  async recheck(path: string, signal: AbortSignal): Promise<boolean | undefined> {
+  /** Reads a secret again, unless its result is recent. */
+  async recheck(path: string, signal: AbortSignal): Promise<'skipped' | 'read' | 'failed'> {
     const [secret, now] = [this.#schedule.get(path), this.#deps.clock.now()];
-    if (secret === undefined || now - secret.checkedAt <= RECENT_MS) return undefined;
+    if (secret === undefined || now - secret.checkedAt <= RECENT_MS) return 'skipped';
     // An early read that finds the same version would count it as settled.
-    if (secret.unsettledSince !== undefined) return undefined;
+    if (secret.unsettledSince !== undefined) return 'skipped';
     await this.#read(secret, signal);
-    return secret.checkedAt >= now;
+    return secret.checkedAt >= now ? 'read' : 'failed';
   }
 
   takeNews(): ReadonlySet<string> {
@@ -118,7 +107,7 @@ export class VersionPoller {
   }
 
   /** This loop waits for no answer, so neither a slow path nor a slow API server lowers the rate of the checks. */
-  async run(term: Term, signal: AbortSignal): Promise<never> {
+  async run(mayCheck: () => boolean, signal: AbortSignal): Promise<never> {
     const { clock } = this.#deps;
     const ignoreAbort = (error: unknown) => {
       if (!signal.aborted) throw error;
@@ -127,7 +116,7 @@ export class VersionPoller {
     for (;;) {
       await pause(clock, TICK_MS, signal);
       this.#batch = undefined;
-      if (!term.isValid(clock.now()) || this.#workloadsByNamespace.size === 0) continue;
+      if (!mayCheck() || this.#workloadsByNamespace.size === 0) continue;
       if (this.#doubtful.length > 0)
         this.#confirm(this.#doubtful.splice(0), signal).catch(ignoreAbort);
       this.#batch = this.#schedule.batch();

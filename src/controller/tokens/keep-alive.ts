@@ -3,7 +3,9 @@ import { type Cancel, pause, type Timing } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { LogFields, Logger } from '../../shared/base/logger.ts';
 import type { Term } from '../../shared/base/term.ts';
+import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
+import { Relist } from '../../shared/kube/relist.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import { type AccessorLookup, type Accessors, RISKS, type TokenRisk } from './accessors.ts';
 import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
@@ -82,8 +84,7 @@ export class KeepAlive implements Disposable {
   /** The visits before this time have their timers. */
   #horizon = 0;
   #cancelHorizon: Cancel | undefined;
-  /** The pods that the current list has not reported yet. */
-  #unlisted = new Set<string>();
+  readonly #relist = new Relist(this.#tokens);
   #term: Term | undefined;
 
   constructor(deps: KeepAliveDeps) {
@@ -94,14 +95,12 @@ export class KeepAlive implements Disposable {
 
   take(event: PodEvent): void {
     if (event.kind === 'pod') this.#see(event.facts);
-    if (event.kind === 'gone') this.#miss(event.uid);
-    if (event.kind === 'sync-started') this.#unlisted = new Set(this.#tokens.keys());
-    if (event.kind === 'sync-finished') for (const uid of this.#unlisted) this.#miss(uid);
+    for (const uid of this.#relist.take(event)) this.#miss(uid);
   }
 
   lead(term: Term): void {
     this.#term = term;
-    for (const token of this.#tokens.values()) this.#start(token);
+    void forEachInSlices(this.#deps.clock, this.#tokens.values(), (token) => this.#start(token));
     this.#cancelRound?.();
     this.#checkNext();
     this.#cancelHorizon?.();
@@ -126,7 +125,6 @@ export class KeepAlive implements Disposable {
   }
 
   #see(pod: PodWithTokenClaim): void {
-    this.#unlisted.delete(pod.uid);
     if (pod.claim === 'opted-out') return this.#forget(pod.uid);
     const known = this.#tokens.get(pod.uid);
     // A pod that loses its annotations or its termination message still has its token.
@@ -140,7 +138,6 @@ export class KeepAlive implements Disposable {
   }
 
   #miss(uid: string): void {
-    this.#unlisted.delete(uid);
     const known = this.#tokens.get(uid);
     if (known?.pod === 'alive') this.#track(known.claim, 'missing');
   }
@@ -323,8 +320,7 @@ export class KeepAlive implements Disposable {
     const { atRisk } = this.#deps.metrics.tokens;
     atRisk.reset();
     if (!this.#hasTerm()) return;
-    const byRisk = Map.groupBy(this.#tokens.values(), ({ risk }) => risk);
-    for (const [reason, { length }] of byRisk) if (reason) atRisk.set({ reason }, length);
+    for (const { risk } of this.#tokens.values()) if (risk) atRisk.inc({ reason: risk });
   }
 }
 

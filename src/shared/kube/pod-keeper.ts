@@ -1,5 +1,6 @@
 import type { Term } from '../base/term.ts';
 import type { PodEvent, PodFacts } from './pod-facts.ts';
+import { Relist } from './relist.ts';
 
 /**
  * A base class that stores one record for each pod of interest. Every controller keeps these records, so that a new
@@ -10,8 +11,7 @@ export abstract class PodKeeper<Kept, Work extends Disposable> implements Dispos
   protected readonly pods = new Map<string, Kept>();
   /** Undefined unless this controller leads, and has listed all pods. */
   protected work: Work | undefined;
-  /** The pods that the current list has not reported yet. */
-  #unlisted = new Set<string>();
+  readonly #relist = new Relist(this.pods);
   #isListed = false;
   #term: Term | undefined;
 
@@ -20,15 +20,9 @@ export abstract class PodKeeper<Kept, Work extends Disposable> implements Dispos
   protected abstract startWork(term: Term): Work;
 
   take(event: PodEvent): void {
-    if (event.kind === 'pod') {
-      this.#unlisted.delete(event.facts.uid);
-      this.see(event.facts);
-    }
-    if (event.kind === 'gone') this.forget(event.uid);
-    if (event.kind === 'sync-started') this.#unlisted = new Set(this.pods.keys());
+    if (event.kind === 'pod') this.see(event.facts);
+    for (const uid of this.#relist.take(event)) this.forget(uid);
     if (event.kind !== 'sync-finished') return;
-    for (const uid of this.#unlisted) this.forget(uid);
-    this.#unlisted.clear();
     this.#isListed = true;
     this.#start();
   }

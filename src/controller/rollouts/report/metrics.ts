@@ -47,7 +47,9 @@ export function registerRolloutMetrics(
     );
     for (const state of STATES) gauge.set({ state }, byState.get(state)?.length ?? 0);
     const labelOf = namespaceLabeler();
-    const oldestFirst = workloads.toSorted((a, b) => a.lastTransitionAt - b.lastTransitionAt);
+    const oldestFirst = workloads
+      .filter(({ status }) => status.progress.state !== 'current')
+      .sort((a, b) => a.lastTransitionAt - b.lastTransitionAt);
     for (const { owner, status } of oldestFirst) {
       const { progress } = status;
       const needsHelp = progress.state === 'stuck' || progress.state === 'outdated';

@@ -10,6 +10,7 @@ import { addressOptions, followNode } from '../../base/other-node.ts';
 import type { Patience } from '../../base/patience.ts';
 import { PROXY_DEADLINE_MS, throughProxy } from '../../base/proxy.ts';
 import { readHead } from '../../base/read-head.ts';
+import { readInSlices } from '../../base/time-slices.ts';
 import { isTimeout, LateError, timeoutAt, timeoutRemedy } from '../../base/timeouts.ts';
 import { clientTls } from '../../base/trust.ts';
 import type { KubeCredentials } from './credentials.ts';
@@ -182,7 +183,7 @@ class Connections {
       heard();
       leaveIfUnread = leaveNode;
       request.onAccepted?.();
-      for await (const chunk of answer) {
+      for await (const chunk of readInSlices<Buffer>(clock, answer)) {
         heard();
         yield chunk;
       }

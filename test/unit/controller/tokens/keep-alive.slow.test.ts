@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { RISKS } from '../../../../src/controller/tokens/accessors.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { NO_TOKEN } from '../../../../src/shared/wire/termination.ts';
+import { chargeForReadings } from '../../../support/busy-clock.ts';
 import { DAY, TokenWorld } from '../../../support/keep-alive.ts';
 import type { PodBuilder } from '../../../support/kube/pods.ts';
 import { sampleOf } from '../../../support/telemetry/read-metrics.ts';
@@ -21,7 +22,16 @@ function setUp(count = 1, use?: typeof UNUSED) {
   const [leader, standby] = [world.controller(pods), world.controller(pods)];
   const valid = () => names.filter((name) => world.left(name) > 0).length;
   const pod = pods[0] ?? assert.fail();
-  return { world, pod, leader, standby, term: leader.lead(), valid, pass: clock.advanceAsync };
+  return {
+    world,
+    clock,
+    pod,
+    leader,
+    standby,
+    term: leader.lead(),
+    valid,
+    pass: clock.advanceAsync,
+  };
 }
 
 test('renewals are spread evenly, and a takeover does not move them', async () => {
@@ -295,4 +305,14 @@ test("checks wait for room in Vault's quota and keep their turns, while renewals
   world.hasRoomForChecks = true;
   await pass(1_000);
   assert.deepEqual(namesOf('check'), ['web-0', 'web-1']);
+});
+
+test('a takeover with many tokens leaves time to renew the Lease, and reaches them all', async () => {
+  const { world, clock, standby, term, pass } = setUp(480, UNUSED);
+  term.abort();
+  const longestStallMs = chargeForReadings(clock, 1);
+  standby.lead();
+  await pass(HOUR);
+  assert.equal(new Set(world.requests.map(({ name }) => name)).size, 480);
+  assert.ok(longestStallMs() < 200, `${longestStallMs()} ms`);
 });
