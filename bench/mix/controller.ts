@@ -43,8 +43,9 @@ export class MeasuredController implements AsyncDisposable {
     return usageOf(this.#program.pid).cpuMs;
   }
 
-  lapsedTerms(): number {
-    return this.#logged(/"end":"(lapsed|taken)"/g).length;
+  /** Their log lines. */
+  lapsedTerms(): string[] {
+    return this.#logged(/^.*"end":"(lapsed|taken)".*/gm);
   }
 
   hasRunOutOfHeap(): boolean {

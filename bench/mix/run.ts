@@ -32,7 +32,8 @@ export interface MixSize {
 
 export const CHANGES_PER_SECOND = 5;
 export const HIGH_CEILING = 1_000;
-export const SERVING_SECONDS = 10;
+/** Long enough to include a scrape. */
+export const SERVING_SECONDS = 30;
 const ROUND_WITHIN_SECONDS = 100;
 /** The leader sends 16 checks at once, so this brings it back to about the default ceiling. */
 const CHECK_DELAY_MS = 250;
@@ -64,8 +65,11 @@ export async function runMix(size: MixSize, lab: Lab, subject: Subject): Promise
   } catch (error) {
     if (exhausted() === 0) throw error;
   }
-  const lapsed = stage.controllers.reduce((sum, one) => sum + one.lapsedTerms(), 0);
-  return { ...values, lapsed, exhausted: exhausted() };
+  const lapsed = stage.controllers.flatMap((one, at) =>
+    one.lapsedTerms().map((line) => `controller-${at}: ${line}\n`),
+  );
+  process.stderr.write(lapsed.join(''));
+  return { ...values, lapsed: lapsed.length, exhausted: exhausted() };
 }
 
 async function* steps(stage: Stage, subject: Subject): AsyncGenerator<Values> {
