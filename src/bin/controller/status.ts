@@ -1,7 +1,12 @@
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
-import { groupPods, type ListedPod, listWaiting } from '../../controller/status/collect/causes.ts';
+import {
+  groupPods,
+  type ListedPod,
+  listWaiting,
+  PodGrouper,
+} from '../../controller/status/collect/causes.ts';
 import { peerHealth } from '../../controller/status/collect/controllers.ts';
 import type { History } from '../../controller/status/collect/history.ts';
 import { listOldestChecks } from '../../controller/status/collect/oldest-checks.ts';
@@ -19,6 +24,7 @@ import { type ReadStatus, statusServer } from '../../controller/status/server.ts
 import { parseFilter, timeText } from '../../controller/status/status.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { GetTextOptions } from '../../shared/base/get-text.ts';
+import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
 import { serve } from '../../shared/telemetry/http-server.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
@@ -64,6 +70,10 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const others = await healthOf(peers.others);
     const filter = parseFilter(filterText);
     const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
+    const waiting = new PodGrouper();
+    await forEachInSlices(clock, listWaiting(delivery.waitingPods(), clock, setup), (one) => {
+      if (filter(one.pod)) waiting.add(one);
+    });
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;
     const running = listRunning(freshness.findings(), isLeader, rollouts?.hasCheckedAll());
@@ -74,7 +84,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       source: roster.self.pod,
       leader: leadership(deps),
       controllers: [ownStatus(deps, peers.self?.nodeName), ...others],
-      waiting: grouped(listWaiting(delivery.waitingPods(), clock, setup)),
+      waiting: waiting.result(),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
       writers: listWriterStatuses(freshness.writers(), filter, isLeader),

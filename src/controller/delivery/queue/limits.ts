@@ -19,6 +19,10 @@ export class FairSemaphore {
     return this.#held;
   }
 
+  get isFull(): boolean {
+    return this.#held >= this.#limit;
+  }
+
   canAcquire(namespace: string): boolean {
     return (this.#heldBy.get(namespace) ?? 0) < HELD_PER_FREE_SLOT * (this.#limit - this.#held);
   }

@@ -145,9 +145,7 @@ export class WorkQueue {
   #dispatch(): void {
     while (this.#confirmLead()) {
       // Pushes go first, because their tokens are already using up their TTL.
-      const next =
-        this.#pushesAndProbes.take((namespace) => this.#hasSlots(namespace, 'push')) ??
-        this.mints.take((namespace) => this.#hasSlots(namespace, 'mint'));
+      const next = this.#take(this.#pushesAndProbes, 'push') ?? this.#take(this.mints, 'mint');
       if (next === undefined) break;
       next.delivery.onInterrupt = undefined;
       next.resolve(this.#grantTurn(next));
@@ -160,8 +158,11 @@ export class WorkQueue {
     if (this.#onIdle !== undefined && this.counts().inFlight === 0) this.#onIdle();
   }
 
-  #hasSlots(namespace: string, task: Task): boolean {
-    return SLOTS_FOR_TASK[task].every((slot) => this.#slots[slot].canAcquire(namespace));
+  #take(queue: Pick<FairQueue<QueuedTask>, 'take'>, task: Task): QueuedTask | undefined {
+    const slots = SLOTS_FOR_TASK[task].map((slot) => this.#slots[slot]);
+    // The queue would offer each of its namespaces in vain.
+    if (slots.some(({ isFull }) => isFull)) return undefined;
+    return queue.take((namespace) => slots.every((one) => one.canAcquire(namespace)));
   }
 
   #grantTurn(ticket: QueuedTask): Turn | NoTurn {

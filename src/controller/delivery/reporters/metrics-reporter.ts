@@ -1,4 +1,5 @@
 import type { Clock } from '../../../shared/base/clock.ts';
+import { forEachInSlices } from '../../../shared/base/time-slices.ts';
 import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { DeliveryStep, Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { FAILURE_REASONS } from '../../../shared/wire/termination.ts';
@@ -122,31 +123,59 @@ export function measureWaiting(
   clock: Clock,
 ): void {
   const { waiting, oldestWait, ineligible, withoutContainer, stuck } = metrics.delivery;
-  metrics.onScrape(() => {
+  metrics.onScrape(async () => {
     const now = clock.now();
-    const labelOf = namespaceLabeler();
     controller.confirmLead();
+    const groups = new Map<string, WaitLabels & { count: number; sinceMs: number }>();
+    await forEachInSlices(clock, controller.waitingPods(), (pod) => {
+      const labels = labelsOf(pod, classify(pod, now));
+      const key = JSON.stringify(labels);
+      const group = groups.get(key) ?? { ...labels, count: 0, sinceMs: now };
+      groups.set(key, group);
+      group.count += 1;
+      group.sinceMs = Math.min(group.sinceMs, pod.sinceMs);
+    });
+
+    const labelOf = namespaceLabeler();
     for (const gauge of [waiting, oldestWait, ineligible]) gauge.zero();
     withoutContainer.set(0);
     stuck.reset();
     // The oldest come first, so that a new pod can't take the label from a namespace whose alert is firing.
-    for (const pod of [...controller.waitingPods()].sort((a, b) => a.sinceMs - b.sinceMs)) {
-      const cause = classify(pod, now);
-      const reason = waitLabel(pod, cause);
-      if (reason !== undefined) {
-        const isOldest = waiting.inc({ reason }) === 1;
-        if (isOldest) oldestWait.set({ reason }, (now - pod.sinceMs) / 1_000);
-      }
-      if (pod.kind === 'ineligible') ineligible.inc({ reason: pod.reason });
-      if (cause.kind === 'refused' && cause.ineligible.lacksContainer) withoutContainer.inc();
-      else if (cause.isStuck) {
-        const team = isAppMistake(cause, pod.facts)
-          ? { fixed_by: 'app', app_namespace: labelOf(pod.facts.namespace) }
-          : { fixed_by: 'platform', app_namespace: '' };
-        stuck.inc({ reason: cause.reason, ...team });
-      }
+    for (const group of [...groups.values()].sort((a, b) => a.sinceMs - b.sinceMs)) {
+      const { waiting: reason, appNamespace, count } = group;
+      const isOldest = reason !== undefined && waiting.inc({ reason }, count) === count;
+      if (isOldest) oldestWait.set({ reason }, (now - group.sinceMs) / 1_000);
+      if (group.ineligible) ineligible.inc({ reason: group.ineligible }, count);
+      if (group.lacksContainer) withoutContainer.inc({}, count);
+      if (group.stuck === undefined) continue;
+      const team = appNamespace
+        ? { fixed_by: 'app', app_namespace: labelOf(appNamespace) }
+        : { fixed_by: 'platform', app_namespace: '' };
+      stuck.inc({ reason: group.stuck, ...team }, count);
     }
   });
+}
+
+/** A pod's `reason` in each gauge that counts it. */
+interface WaitLabels {
+  readonly waiting: string | undefined;
+  readonly ineligible: string | undefined;
+  readonly stuck: string | undefined;
+  readonly lacksContainer: boolean;
+  /** Set if the app's own mistake has made it stick. */
+  readonly appNamespace: string | undefined;
+}
+
+function labelsOf(pod: WaitingPod, cause: WaitCause): WaitLabels {
+  const lacksContainer = cause.kind === 'refused' && cause.ineligible.lacksContainer === true;
+  const isStuck = cause.isStuck && !lacksContainer;
+  return {
+    waiting: waitLabel(pod, cause),
+    ineligible: pod.kind === 'ineligible' ? pod.reason : undefined,
+    stuck: isStuck ? cause.reason : undefined,
+    lacksContainer,
+    appNamespace: isStuck && isAppMistake(cause, pod.facts) ? pod.facts.namespace : undefined,
+  };
 }
 
 /** Returns the label `reason` of `pods_waiting`, or undefined if the pod is not waiting for a credential or a secret. */

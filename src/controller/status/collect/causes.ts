@@ -39,31 +39,58 @@ export interface ListedPod {
 const MAX_GROUPS = 12;
 const MAX_PODS_IN_GROUP = 50;
 
-/** The size of the result does not depend on the number of pods. */
-export function groupPods(listed: readonly ListedPod[]): PodGroups {
-  const byTime = listed.toSorted((a, b) => a.time - b.time);
-  const byCause = Map.groupBy(byTime, ({ cause }) => `${cause.reason} ${cause.about ?? ''}`.trim());
-  const groups = [...byCause]
-    .flatMap(([id, members]) => groupOf(id, members) ?? [])
-    .sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity] || b.count - a.count);
-  const omittedGroups = groups.splice(MAX_GROUPS).length;
-  const problems = countPods(listed.filter(({ cause }) => cause.severity === 'problem'));
-  return { count: countPods(listed), problems, groups, omittedGroups };
+interface Members {
+  count: number;
+  readonly oldest: ListedPod[];
 }
 
-/** A running pod can be listed for several causes. */
-function countPods(listed: readonly ListedPod[]): number {
-  return new Set(listed.map(({ pod }) => pod)).size;
+/** Its size does not depend on the number of pods with one cause. */
+export class PodGrouper {
+  readonly #byCause = new Map<string, Members>();
+  readonly #counts = { count: 0, problems: 0 };
+  readonly #lastCounted: { count?: PodName; problems?: PodName } = {};
+
+  /** A running pod can be listed for several causes. It counts once if they are added in a row. */
+  add(listed: ListedPod): void {
+    const { pod, cause, time } = listed;
+    this.#countOnce('count', pod);
+    if (cause.severity === 'problem') this.#countOnce('problems', pod);
+    const id = `${cause.reason} ${cause.about ?? ''}`.trim();
+    const members = this.#byCause.get(id) ?? { count: 0, oldest: [] };
+    this.#byCause.set(id, members);
+    members.count += 1;
+    const { oldest } = members;
+    oldest.splice(oldest.findLastIndex((one) => one.time <= time) + 1, 0, listed);
+    oldest.splice(MAX_PODS_IN_GROUP);
+  }
+
+  result(): PodGroups {
+    const all = [...this.#byCause].flatMap(([id, { count, oldest }]) =>
+      oldest[0] ? { id, count, oldest, ...oldest[0] } : [],
+    );
+    const rankOf = ({ cause }: ListedPod) => SEVERITY_RANK[cause.severity];
+    all.sort((a, b) => rankOf(a) - rankOf(b) || b.count - a.count || a.time - b.time);
+    const groups = all.slice(0, MAX_GROUPS).map((one) => groupOf(one.id, one.cause, one));
+    return { ...this.#counts, groups, omittedGroups: all.length - groups.length };
+  }
+
+  #countOnce(key: 'count' | 'problems', pod: PodName): void {
+    if (this.#lastCounted[key] !== pod) this.#counts[key] += 1;
+    this.#lastCounted[key] = pod;
+  }
 }
 
-function groupOf(id: string, members: readonly ListedPod[]): PodGroup | undefined {
-  if (members[0] === undefined) return undefined;
-  const { reason, severity, message, remedy, lacksContainer } = members[0].cause;
-  const pods = members
-    .slice(0, MAX_PODS_IN_GROUP)
-    .map(({ pod, time }) => ({ ...pod, time: timeText(time) }));
+export function groupPods(listed: Iterable<ListedPod>): PodGroups {
+  const grouper = new PodGrouper();
+  for (const one of listed) grouper.add(one);
+  return grouper.result();
+}
+
+function groupOf(id: string, cause: Cause, { count, oldest }: Members): PodGroup {
+  const { reason, severity, message, remedy, lacksContainer } = cause;
+  const pods = oldest.map(({ pod, time }) => ({ ...pod, time: timeText(time) }));
   const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
-  const group = { id, reason, severity, message, ...advice, count: members.length, pods };
+  const group = { id, reason, severity, message, ...advice, count, pods };
   return lacksContainer ? { ...group, lacksContainer } : group;
 }
 
@@ -91,10 +118,10 @@ export function listWaiting(
   pods: Iterable<WaitingPod>,
   clock: Clock,
   setup?: KnownSetup,
-): ListedPod[] {
+): IteratorObject<ListedPod> {
   const now = clock.now();
   const wallClock = clock.wallClock();
-  return Array.from(pods, (waiting) => {
+  return Iterator.from(pods).map((waiting) => {
     const pod = podNameOf(waiting.facts);
     const cause = classify(waiting, now);
     const severity = cause.isStuck ? 'problem' : 'notice';

@@ -49,9 +49,9 @@ export function gauge<L extends string = never>(
       latest.set(series(name, pairsOf(labels, values)), value);
     },
     /** Adds 1, and returns the new value. */
-    inc(values?: Labels<L>): number {
+    inc(values?: Labels<L>, amount = 1): number {
       const key = series(name, pairsOf(labels, values));
-      const value = (latest.get(key) ?? 0) + 1;
+      const value = (latest.get(key) ?? 0) + amount;
       latest.set(key, value);
       return value;
     },

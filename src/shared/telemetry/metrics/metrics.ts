@@ -18,7 +18,7 @@ interface BuildInfo {
 }
 
 export function createMetrics(build: BuildInfo, usage: ProcessUsage) {
-  const measures: (() => void)[] = [];
+  const measures: Measure[] = [];
   const groups = {
     delivery: { ...deliveryCounts(), ...waitMetrics() },
     credentials: credentialMetrics(),
@@ -41,10 +41,10 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage) {
     ...groups,
     all,
     /** Calls `measure` before each scrape, to update gauges. */
-    onScrape: (measure: () => void): void => void measures.push(measure),
+    onScrape: (measure: Measure): void => void measures.push(measure),
     /** The response to a scrape. */
     async expose() {
-      for (const measure of measures) measure();
+      await Promise.all(measures.map(async (measure) => await measure()));
       return all.map(exposition).join('\n');
     },
   };
@@ -355,6 +355,9 @@ function clusterMetrics() {
     ),
   };
 }
+
+/** Scrapes can overlap, so a measure that takes time must set all its gauges at its end. */
+type Measure = () => void | Promise<void>;
 
 /** Read at each scrape. */
 interface ProcessUsage {

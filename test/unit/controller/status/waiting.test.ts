@@ -63,9 +63,9 @@ test('a remedy names the way in which Vault is managed', async () => {
       sinceMs: 0,
     },
   ] as const;
-  const remedies = listWaiting(pods, rig.clock, { managedBy: 'terraform' }).map(
-    ({ cause }) => cause.remedy,
-  );
+  const remedies = listWaiting(pods, rig.clock, { managedBy: 'terraform' })
+    .toArray()
+    .map(({ cause }) => cause.remedy);
   assert.equal(remedies.filter((it) => String(it).includes('--output terraform')).length, 3);
 });
 
