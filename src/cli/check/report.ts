@@ -7,7 +7,7 @@ import { secretAt } from './lookups.ts';
 import type { Rendering } from './render.ts';
 import type { Target } from './uses.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
-import { type CheckedWorkload, checkWorkloads } from './workloads.ts';
+import { type CheckedWorkload, checkWorkloads, doubtAbout } from './workloads.ts';
 
 export interface ReportOptions extends Target {
   /** The names whose alarms the user knows to be false. */
@@ -46,11 +46,29 @@ export function report(
     ...notesOn(rendering, verdicts, options),
     ...(real.length > 0 ? [adviceFor(real, rendering.objects, options)] : []),
   ];
-  const isServed = alarms.length === 0 && workloads.every(({ mistakes }) => mistakes.length === 0);
+  const isServed =
+    alarms.length === 0 && workloads.every((one) => excused(one).mistakes.length === 0);
   return { text: `${paragraphs.join('\n\n')}\n`, isServed };
 }
 
-function findingsOf({ title, isListed, mistakes, notes }: CheckedWorkload): string[] {
+function excused({
+  workload,
+  environment,
+  findings,
+}: CheckedWorkload): Record<'mistakes' | 'notes', string[]> {
+  const mistakes = findings.flatMap((one) => (one.severity === 'mistake' ? one.message : []));
+  const notes = findings.flatMap((one) => (one.severity === 'mistake' ? [] : one.message));
+  const doubt = mistakes.length > 0 && doubtAbout(workload, environment);
+  if (!doubt) return { mistakes, notes };
+  return {
+    mistakes: [],
+    notes: [...mistakes, `that doesn't fail the check, because ${doubt}`, ...notes],
+  };
+}
+
+function findingsOf(checked: CheckedWorkload): string[] {
+  const { title, isListed } = checked;
+  const { mistakes, notes } = excused(checked);
   const findings = [...new Set([...mistakes, ...notes.map((note) => `note: ${note}`)])];
   if (findings.length === 0 && !isListed) return [];
   const heading = `${title}: ${mistakes.length > 0 ? 'has mistakes' : 'no mistake found'}`;

@@ -21,6 +21,7 @@ import { InitError } from '../../shared/wire/termination.ts';
 import { readVaultAddress } from '../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { UNKNOWN } from './admission.ts';
+import { mistake, note } from './finding.ts';
 import { type CheckedWorkload, isInFolder } from './workloads.ts';
 
 export interface VaultDeps {
@@ -120,7 +121,8 @@ async function tryWorkload(
   clock: Clock,
 ): Promise<TriedWorkload> {
   const { files, environment } = workload;
-  const [mistakes, notes] = [[...workload.mistakes], [...workload.notes]];
+  const mistakes: string[] = [];
+  const notes: string[] = [];
   // Any other path may be computed from a secret, and so must not be printed.
   const literal = new Set(
     files.flatMap(secretsRequestedBy).map(({ request }) => requestKey(request)),
@@ -151,7 +153,12 @@ async function tryWorkload(
     if (rendered.some(({ content }) => content.includes('<no value>')))
       mistakes.push(`${name} has <no value> in place of a field: correct the field's name`);
   }
-  return { ...workload, mistakes, notes, rendered: outputs.flatMap((output) => output.files) };
+  const findings = [
+    ...workload.findings,
+    ...mistakes.map((one) => mistake('vault', one)),
+    ...notes.map(note),
+  ];
+  return { ...workload, findings, rendered: outputs.flatMap((output) => output.files) };
 }
 
 /** Every request for a secret passes through here, including those that a template computes. */

@@ -15,6 +15,7 @@ import { type ContainerInputs, configMapsIn, type PodModel, planPod } from '../m
 import { findTemplateError } from '../model/template-check.ts';
 import { annotationsOf, type Workload, workloadsIn } from '../model/workloads.ts';
 import { admit, UNKNOWN } from './admission.ts';
+import { type Finding, mistake, note } from './finding.ts';
 import { isTestHook } from './mentions.ts';
 import { DEFAULT_LAYOUT, isLeftAlone, type Target } from './uses.ts';
 
@@ -24,7 +25,11 @@ interface PodPlan {
   readonly notes: readonly string[];
 }
 
-export interface CheckedWorkload extends PodPlan {
+export interface CheckedWorkload {
+  readonly workload: Workload;
+  readonly files: readonly PlannedFile[];
+  /** As they were found. The report applies the excuses and `--accept`. */
+  readonly findings: readonly Finding[];
   readonly title: string;
   /** The namespace's folder in Vault. */
   readonly folder: string;
@@ -46,12 +51,15 @@ export function checkWorkloads(
     const { title, namespace, pod } = workload;
     const folder = namespaceFolder(target.folder ?? DEFAULT_LAYOUT, namespace);
     const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
-    const empty = { title, folder, isListed, environment: {}, files: [], mistakes: [], notes: [] };
+    const empty = { workload, title, folder, isListed, environment: {}, files: [] };
     try {
       return { ...empty, ...checkWorkload(workload, folder, objects, target) };
     } catch (error) {
       if (!(error instanceof InputError)) throw error;
-      return { ...empty, notes: isListed ? [`not checked, because ${error.message}`] : [] };
+      return {
+        ...empty,
+        findings: isListed ? [note(`not checked, because ${error.message}`)] : [],
+      };
     }
   });
 }
@@ -61,7 +69,7 @@ function checkWorkload(
   folder: string,
   objects: readonly ManifestObject[],
   target: Target,
-): PodPlan & Pick<CheckedWorkload, 'environment'> {
+): Pick<CheckedWorkload, 'environment' | 'files' | 'findings'> {
   const { pod, namespace } = workload;
   const { policy, warnings, inputs } = admit(workload, target.folder ?? DEFAULT_LAYOUT, target.env);
   const annotations = annotationsOf(pod);
@@ -91,10 +99,8 @@ function checkWorkload(
       ? [`pods in ${namespace} are not served`]
       : []),
   ];
-  const doubt = mistakes.length > 0 && doubtAbout(workload, environment);
-  if (!doubt) return { ...plan, environment, mistakes, notes };
-  const excuse = `that doesn't fail the check, because ${doubt}`;
-  return { ...plan, environment, mistakes: [], notes: [...mistakes, excuse, ...notes] };
+  const findings = [...mistakes.map((one) => mistake('invalid', one)), ...notes.map(note)];
+  return { files: plan.files, environment, findings };
 }
 
 /** @param folder the namespace's folder in Vault */
@@ -148,7 +154,7 @@ function checkWriter(list: string, folder: string): PodPlan {
 }
 
 /** Says why the app may work in spite of what looks like a mistake. */
-function doubtAbout(
+export function doubtAbout(
   { object, pod, setAside }: Workload,
   environment: Environment,
 ): string | undefined {

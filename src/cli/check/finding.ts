@@ -1,0 +1,21 @@
+/** What the check says about a workload. */
+
+export interface Finding {
+  /** A mistake fails the check. A warning is for what the input alone doesn't prove, and fails only with `--strict`. */
+  readonly severity: 'mistake' | 'warning' | 'note';
+  /** Such as `missing-configmap`. Users give it to `--accept`, so it never changes. A note has none. */
+  readonly name?: string;
+  readonly message: string;
+}
+
+export function mistake(name: string, message: string): Finding {
+  return { severity: 'mistake', name, message };
+}
+
+export function warning(name: string, message: string): Finding {
+  return { severity: 'warning', name, message };
+}
+
+export function note(message: string): Finding {
+  return { severity: 'note', message };
+}
