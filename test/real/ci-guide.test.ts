@@ -1,6 +1,7 @@
 /** The commands and the workflow of check-in-ci.md, with no cluster and no Vault. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { blocksIn, commandsIn } from '../support/docs/markdown.ts';
@@ -17,11 +18,13 @@ async function runOn(content: string, command: string): Promise<string> {
   const folder = new ScratchFolder('repository');
   folder.write('web.yaml', content);
   folder.write('kustomization.yaml', 'resources: [web.yaml]');
-  const script = `kubectl() { '${findBinary('kubectl')}' "$@"; }
-    kubernetes-vault() { '${process.execPath}' '${builtProgram('kubernetes-vault')}' "$@"; }
+  const script = `kubernetes-vault() { '${process.execPath}' '${builtProgram('kubernetes-vault')}' "$@"; }
     ${command}
     echo "exit $?"`;
-  const env = { PATH: process.env['PATH'], HOME: folder.path };
+  const env = {
+    PATH: `${dirname(findBinary('kubectl'))}:${process.env['PATH']}`,
+    HOME: folder.path,
+  };
   return (await execute('bash', ['-c', script], { cwd: folder.path, env })).stdout;
 }
 

@@ -70,11 +70,9 @@ function positionAfter(program: Command, words: readonly string[]): Position {
   return { command, operands, option, kubeconfig };
 }
 
-function expectsPath({ command, operands, option }: Position, current: string): boolean {
+function expectsPath({ command, option }: Position, current: string): boolean {
   if (option !== undefined) return /<(file|file\.{3}|folder|key=path)>$/.test(option.flags);
-  return (
-    command.registeredArguments[operands.length]?.name() === 'chart' && !current.startsWith('-')
-  );
+  return command.registeredArguments[0]?.name() === 'input' && !current.startsWith('-');
 }
 
 function offersAt(position: Position, current: string, environment: Environment): Offer[] {

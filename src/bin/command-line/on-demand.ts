@@ -3,19 +3,17 @@
  * splits the controller's own code, and slows its start.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
-import { buffer } from 'node:stream/consumers';
 import { runCheck } from '../../cli/check/run-check.ts';
 import { runConvert } from '../../cli/convert/run-convert.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
-import { manifestFiles } from '../../cli/manifests/manifest-files.ts';
+import { manifestFiles, readManifest } from '../../cli/manifests/manifest-files.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
 import { runUses } from '../../cli/uses/run-uses.ts';
 import { systemClock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { patience } from '../../shared/base/patience.ts';
-import { decodeText, decodeUnicode, type Environment } from '../../shared/base/user-text.ts';
+import { decodeText, type Environment } from '../../shared/base/user-text.ts';
 import { currentNamespace, findCredentials } from '../../shared/kube/api/credentials.ts';
 import {
   createKubeClient,
@@ -93,12 +91,6 @@ export async function runSubcommand(
     case 'status':
       return await runStatus({ ...command.options, ...command.choice });
   }
-}
-
-async function readManifest(file: string): Promise<string> {
-  const { stdin } = process;
-  if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-  return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
 }
 
 /**

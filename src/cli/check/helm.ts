@@ -5,7 +5,14 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 
+/** YAML as it was written, or as a program has printed it. */
+export interface Source {
+  readonly file: string;
+  readonly text: string;
+}
+
 export interface Output {
+  readonly source?: Source;
   readonly objects: readonly ManifestObject[];
   /** Helm's message, if it has failed. There are no objects then. */
   readonly failure: string | undefined;
@@ -47,6 +54,7 @@ export function helmTemplate(
         ]);
     }).stdin?.end();
     const [output, failure] = await promise;
-    return { objects: parseManifest(output, "Helm's output").objects, failure };
+    const source = { file: "Helm's output", text: output };
+    return { source, objects: parseManifest(output, source.file).objects, failure };
   };
 }

@@ -7,7 +7,7 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { type DeadValue, findDeadValues } from './dead-values.ts';
-import { helmTemplate, type Template } from './helm.ts';
+import { helmTemplate, type Source, type Template } from './helm.ts';
 import { type Effect, effectOf, type Try } from './lookups.ts';
 import { withoutPasswords } from './passwords.ts';
 import { withCopiedPipes } from './pipes.ts';
@@ -34,6 +34,7 @@ export interface Rendering {
   /** The user's values, without the chart's defaults. */
   readonly values: unknown;
   readonly objects: readonly ManifestObject[];
+  readonly sources?: readonly Source[];
   /** What the chart looks up, other than its own objects. Undefined if the objects were rendered by someone else. */
   readonly lookups: readonly Lookup[] | undefined;
   readonly deadValues: readonly DeadValue[];
@@ -77,6 +78,7 @@ export async function render(release: Release, variables: Environment): Promise<
 async function renderSteps(template: Template, cluster: Omit<Cluster, 'objects'>) {
   const objects: ManifestObject[] = [];
   const lookups: Lookup[] = [];
+  const sources: Source[] = [];
   let failure: string | undefined;
   const pathIn = (object: ManifestObject) => pathOf(object, cluster.namespace);
 
@@ -110,6 +112,7 @@ async function renderSteps(template: Template, cluster: Omit<Cluster, 'objects'>
     };
     const without = await attempt();
     objects.push(...without.objects);
+    if (without.source) sources.push(without.source);
     let isRendered = without.failure === undefined;
     for (const path of without.asked) {
       const { effect, objects: more } = await effectOf(path, without, objects, attempt);
@@ -119,7 +122,7 @@ async function renderSteps(template: Template, cluster: Omit<Cluster, 'objects'>
     }
     if (!isRendered) failure ??= without.failure;
   }
-  return { objects, lookups, failure };
+  return { objects, sources, lookups, failure };
 }
 
 /** Renders a chart that only prints its inputs, so that Helm itself merges the files and flags. */

@@ -10,6 +10,7 @@ import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
 import { type CheckedWorkload, checkWorkloads, doubtAbout } from './workloads.ts';
 
 export interface ReportOptions extends Target {
+  readonly strict?: boolean | undefined;
   /** The names whose alarms the user knows to be false. */
   readonly accept?: readonly string[] | undefined;
 }

@@ -1,18 +1,16 @@
 /** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
-import { text as readText } from 'node:stream/consumers';
+
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { InputError } from '../manifests/input-error.ts';
-import { parseManifest } from '../manifests/manifests.ts';
-import { isStandardInput } from './pipes.ts';
-import { type Release, type Rendering, render } from './render.ts';
+import { type Input, isChart, namespaceOf, readInput } from './inputs.ts';
 import { type ReportOptions, report } from './report.ts';
 import { type TriedWorkload, tryVault, type VaultDeps } from './try-vault.ts';
 import { checkWorkloads } from './workloads.ts';
 
-export interface CheckCommand extends Release, ReportOptions {
+export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   readonly vault?: boolean | undefined;
-  /** The file or variable to print. */
-  readonly show?: string | undefined;
+  /** The files and variables to print. */
+  readonly show?: readonly string[] | undefined;
 }
 
 interface CheckDeps extends VaultDeps {
@@ -22,17 +20,21 @@ interface CheckDeps extends VaultDeps {
 
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
-export async function runCheck(command: CheckCommand, deps: CheckDeps): Promise<number> {
-  const isPiped = isStandardInput(command.chart);
+export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
+  const command = { ...given, namespace: namespaceOf(given, deps.variables) };
   try {
-    const rendering = await (isPiped ? readManifests(command) : render(command, deps.variables));
+    const rendering = await readInput(command, deps.variables);
     const workloads = checkWorkloads(rendering.objects, command);
     const tried = command.vault ? await tryVault(workloads, deps) : undefined;
     const { text, isServed } = report(rendering, command, tried ?? workloads);
     if (command.show === undefined) deps.print(text);
     else {
       deps.complain(text);
-      deps.print(contentOf(command.show, tried ?? []));
+      const contents = command.show.map((name) => contentOf(name, tried ?? []));
+      for (const content of contents) {
+        deps.print(content);
+        if (contents.length > 1 && content.toString().at(-1) !== '\n') deps.print('\n');
+      }
     }
     return isServed ? EXIT.served : EXIT.notServed;
   } catch (error) {
@@ -41,7 +43,7 @@ export async function runCheck(command: CheckCommand, deps: CheckDeps): Promise<
     const lines = error.message
       .split(/\n+/)
       .map((line) => `  ${sanitize(line, [], Number.POSITIVE_INFINITY)}\n`);
-    const subject = isPiped ? 'the manifests were' : 'the chart was';
+    const subject = isChart(command) ? 'the chart was' : 'the manifests were';
     deps.complain(`error: ${subject} not checked\n${lines.join('')}`);
     return EXIT.badInput;
   }
@@ -57,17 +59,4 @@ function contentOf(name: string, workloads: readonly TriedWorkload[]): Buffer {
   throw new InputError(
     `--show: several files are named ${name}, and differ: check one workload alone`,
   );
-}
-
-/** @throws InputError */
-async function readManifests({ valueFlags }: Release): Promise<Rendering> {
-  if (valueFlags.some((flag) => /^--(values|set)/.test(flag))) {
-    throw new InputError("values can't change manifests: give them to the program that renders");
-  }
-  const { objects } = parseManifest(await readText(process.stdin), 'standard input');
-  // In a pipe, this is all that shows that the program before ours has failed.
-  if (!objects.some((object) => 'kind' in object)) {
-    throw new InputError('standard input has no objects: check the command that prints them');
-  }
-  return { values: {}, objects, lookups: undefined, deadValues: [], failure: undefined };
 }

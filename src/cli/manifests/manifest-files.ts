@@ -1,5 +1,8 @@
 import { readdirSync, statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { decodeUnicode } from '../../shared/base/user-text.ts';
 
 /**
  * The files that `-f PATH` stands for, as for kubectl: the path itself, or a folder's manifests in the order of their names.
@@ -19,6 +22,17 @@ function filesIn(folder: string, isRecursive: boolean): string[] {
     .flatMap((entry) => {
       const path = join(folder, entry.name);
       if (entry.isDirectory()) return isRecursive ? filesIn(path, true) : [];
-      return /\.(ya?ml|json)$/.test(path) ? [path] : [];
+      return isManifestName(path) ? [path] : [];
     });
+}
+
+export function isManifestName(path: string): boolean {
+  return /\.(ya?ml|json)$/.test(path);
+}
+
+/** @throws Error */
+export async function readManifest(file: string): Promise<string> {
+  const { stdin } = process;
+  if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
+  return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
 }

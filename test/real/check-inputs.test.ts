@@ -1,0 +1,67 @@
+/** What `check` takes as its input, with the real kubectl and Helm. */
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { test } from 'node:test';
+import { Command } from 'commander';
+import { addInput } from '../../src/bin/command-line/input-flags.ts';
+import { readInput } from '../../src/cli/check/inputs.ts';
+import { findBinary } from '../support/real/process/binaries.ts';
+import { ScratchFolder } from '../support/real/scratch-folder.ts';
+
+const named = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n`;
+const folder = new ScratchFolder('inputs');
+process.chdir(folder.path);
+for (const [file, text] of Object.entries({
+  'a.yaml': named('a'),
+  'b.yml': `\uFEFF${named('b')}`,
+  'web/c.yaml': named('c'),
+  'web/deep/d.yaml': named('d'),
+  'base/e.yaml': named('e'),
+  'base/kustomization.yaml': '{ namePrefix: prod-, resources: [e.yaml] }',
+  'broken/kustomization.yaml': 'secretGenerator: [{ name: db, literals: [hunter2] }]',
+  'chart/Chart.yaml': '{ apiVersion: v2, name: chart, version: 1.0.0 }',
+  'chart/values.yaml': 'replicas: 1',
+  'chart/templates/f.yaml': named('{{ .Release.Name }}-{{ .Release.Namespace }}'),
+})) {
+  mkdirSync(dirname(file), { recursive: true });
+  folder.write(file, text);
+}
+const TOOLS = [findBinary('kubectl'), findBinary('helm')].map(dirname).join(':');
+
+async function namesIn(words: string, PATH = TOOLS): Promise<string> {
+  const command = new Command().argument('[input...]');
+  const inputOf = addInput(command);
+  const { args } = command.parse(words.split(' '), { from: 'user' });
+  const { objects } = await readInput(inputOf(args), { PATH, HOME: folder.path });
+  return [...new Set(objects.map(({ metadata }) => metadata?.name))].join();
+}
+
+for (const [words, names] of [
+  ['a.yaml', 'a'],
+  ['a.yaml b.yml', 'a,b'],
+  ['-f a.yaml,b.yml -f web', 'a,b,c'],
+  ['.', 'a,b'],
+  ['web -R', 'c,d'],
+  ['web base', 'c,prod-e'],
+  ['-k base', 'prod-e'],
+  ['base/kustomization.yaml', 'prod-e'],
+  ['web chart', 'web-default'],
+] as const) {
+  test(`check ${words} reads ${names}`, async () => assert.equal(await namesIn(words), names));
+}
+
+for (const [words, message] of [
+  ['-n shop', /name a file/],
+  ['a.yaml typo.yaml', /cannot read typo.yaml/],
+  ['chart -f chart/values.yaml', /put a release's name before it/],
+  ['-f chart/values.yaml', /has no objects/],
+  ['a.yaml --set a=b', /values can't change manifests/],
+  ['. -R', /base has a kustomization.yaml/],
+  ['broken', /^(?!.*hunter2).*kubectl kustomize broken failed/s],
+] as const) {
+  test(`check ${words} is refused`, () => assert.rejects(namesIn(words), message));
+}
+
+test('a kustomization needs kubectl or kustomize', () =>
+  assert.rejects(namesIn('base', folder.path), /on the PATH/));
