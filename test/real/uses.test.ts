@@ -22,7 +22,7 @@ const STARTED = '2026-01-02T03:04:05Z';
 
 const plane = await shared(startControlPlane());
 const { admin, inEffect } = admissionOn(plane);
-for (const name of ['shop', 'idle', 'kubernetes-vault'])
+for (const name of ['shop', 'idle', 'ways', 'crowded', 'kubernetes-vault'])
   await plane.request('POST', '/api/v1/namespaces', {
     metadata: { name, labels: { [AGENT_LABEL]: 'enabled' } },
   });
@@ -209,4 +209,51 @@ test('neither a missing right nor a path with a field looks like a secret withou
     stderr: /may not list .*pods.* in all namespaces/,
   });
   await assert.rejects(uses(editor, `${API}#key`), { stdout: '', stderr: /without #/ });
+});
+
+test('a change arrives by a rollout only if the controllers can start one', async () => {
+  const add = (name: string, kind: string, spec: object, metadata: object = {}) => {
+    const object = workload(kind, web);
+    return create(
+      name,
+      { ...object, spec: { ...object.spec, ...spec } },
+      { namespace: 'ways', ...metadata },
+    );
+  };
+  const operator = {
+    apiVersion: 'example.com/v1',
+    kind: 'Database',
+    metadata: { name: 'operated', uid: '1' },
+  };
+  const operated = await add('db', 'StatefulSet', {}, ownedBy(operator));
+  await create('db-0', web, { namespace: 'ways', ...ownedBy(operated) });
+  await add(
+    'exempt',
+    'Deployment',
+    {},
+    { annotations: { 'pod.boostport.com/vault-keep-pods': 'true' } },
+  );
+  await add('on-delete', 'DaemonSet', { updateStrategy: { type: 'OnDelete' } });
+  await add('paused', 'Deployment', { paused: true });
+  await add('recreate', 'Deployment', { strategy: { type: 'Recreate' } });
+  const { users }: Found = JSON.parse(
+    await uses(admin, './api', '-n', 'ways', '--folder=kv/apps', '-o', 'json'),
+  );
+  assert.deepEqual(
+    users.map(({ name, change }) => `${name} ${change}`),
+    [
+      'exempt new-pod',
+      'on-delete new-pod',
+      'operated rollout',
+      'paused new-pod',
+      'recreate new-pod',
+    ],
+  );
+});
+
+test('ConfigMaps that hold no templates take no memory', async () => {
+  const large = { apiVersion: 'v1', kind: 'ConfigMap', data: { text: 'x'.repeat(1_000_000) } };
+  for (let at = 0; at < 50; at += 1) await create(`large-${at}`, large, { namespace: 'crowded' });
+  const limited = { ...admin, NODE_OPTIONS: '--max-old-space-size=40' };
+  assert.match(await uses(limited, API, '-n', 'crowded'), /Found no user/);
 });

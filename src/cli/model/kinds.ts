@@ -57,12 +57,13 @@ export function listKind<T extends KubeObject>(
   client: KubeClient,
   { apiVersion, kind }: Kind,
   namespace: string | undefined,
+  isWanted: (object: T) => boolean = () => true,
 ): Promise<T[]> {
   const api = apiVersion === 'v1' ? 'api/v1' : `apis/${apiVersion}`;
   const path = `/${api}/${namespace === undefined ? '' : `namespaces/${namespace}/`}${kind.toLowerCase()}s`;
-  const decode = (one: T): T => {
+  const decode = (one: T): T | undefined => {
     delete one.metadata?.managedFields;
-    return { ...one, kind };
+    return isWanted(one) ? { ...one, kind } : undefined;
   };
   return listAll(collectionAt<T>(client, path, decode));
 }

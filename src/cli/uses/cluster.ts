@@ -2,8 +2,10 @@
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import { kindOf } from '../../shared/kube/workloads/kinds.ts';
+import { isExempt } from '../../shared/kube/workloads/workload-kind.ts';
 import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
-import { BUILT_IN_KINDS, type Kind, listKind } from '../model/kinds.ts';
+import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
 import { configMapsIn, type PodModel } from '../model/pod-model.ts';
 import { workloadsIn } from '../model/workloads.ts';
 
@@ -12,6 +14,8 @@ export interface App extends PodModel {
   readonly owner: Owner;
   readonly pod: Pod;
   readonly isTemplate: boolean;
+  /** Whether its workload's kind and settings let the controllers start a rollout. */
+  readonly allowsRollouts: boolean;
 }
 
 type ServiceAccount = KubeObject & Pick<NonNullable<Pod['spec']>, 'imagePullSecrets'>;
@@ -24,38 +28,56 @@ export interface Cluster {
 
 /**
  * @param namespace undefined for all namespaces
+ * @param configMapsOf names the ConfigMaps to keep, because a cluster can have gigabytes of others
  * @throws KubeError
  */
 export async function readCluster(
   client: KubeClient,
   namespace: string | undefined,
+  configMapsOf: (pod: Pod) => readonly string[],
 ): Promise<Cluster> {
   const forbidden: string[] = [];
-  async function list<T extends KubeObject>(wanted: Kind): Promise<T[]> {
+  async function list<T extends KubeObject>(
+    wanted: Kind,
+    isWanted?: (one: T) => boolean,
+  ): Promise<T[]> {
     try {
-      return await listKind<T>(client, wanted, namespace || undefined);
+      return await listKind<T>(client, wanted, namespace || undefined, isWanted);
     } catch (error) {
       if (asKubeError(error).kind !== 'forbidden') throw error;
       forbidden.push(`${wanted.kind.toLowerCase()}s`);
       return [];
     }
   }
-  const [configMaps, accounts, ...lists] = await Promise.all([
-    list({ apiVersion: 'v1', kind: 'ConfigMap' }),
+  const [accounts, ...lists] = await Promise.all([
     list<ServiceAccount>({ apiVersion: 'v1', kind: 'ServiceAccount' }),
-    ...BUILT_IN_KINDS.map(list),
+    ...BUILT_IN_KINDS.map((kind) => list(kind)),
   ]);
+  const found = appsAmong(lists.flat(), new Map(accounts.map((one) => [keyOf(one), one])));
+  const needed = new Set(
+    found.flatMap(({ pod, owner }) =>
+      configMapsOf(pod).map((name) => `${owner.namespace}/${name}`),
+    ),
+  );
+  const configMaps = await list({ apiVersion: 'v1', kind: 'ConfigMap' }, (one) =>
+    needed.has(keyOf(one)),
+  );
   const grouped = Map.groupBy(configMaps, ({ metadata }) => metadata?.namespace ?? '');
   const byNamespace = new Map([...grouped].map(([name, some]) => [name, configMapsIn(some, name)]));
-  const apps = appsAmong(lists.flat(), byName(accounts)).map((app) => ({
+  const apps = found.map((app) => ({
     ...app,
     configMaps: byNamespace.get(app.owner.namespace) ?? new Map(),
   }));
   return { apps, forbidden: forbidden.sort() };
 }
 
-function byName<T extends KubeObject>(objects: readonly T[]): Map<string, T> {
-  return new Map(objects.map((one) => [`${one.metadata?.namespace}/${one.metadata?.name}`, one]));
+function keyOf({ metadata }: KubeObject): string {
+  return `${metadata?.namespace}/${metadata?.name}`;
+}
+
+function isBlocked(workload: KubeObject): boolean {
+  const facts = kindOf({ kind: workload.kind ?? '' }).decode?.(workload);
+  return isExempt(workload) || facts?.blockedBy !== undefined;
 }
 
 /** Kubernetes gives a new pod the pull secrets of its service account, unless the pod has its own. */
@@ -79,19 +101,36 @@ function appsAmong(
     const { namespace = '', name = '' } = object.metadata ?? {};
     return { namespace, kind: top?.kind ?? object.kind ?? '', name: top?.name ?? name };
   };
+  const allowsRollouts = (object: KubeObject): boolean => {
+    const parent = byUid.get(controllerOf(object)?.uid);
+    const chain = [object, parent, byUid.get(controllerOf(parent)?.uid)];
+    const workload = chain.find((one) => ROLLED_OUT_KINDS.includes(one?.kind ?? ''));
+    // Custom resources are not listed, so only their kind is known.
+    return workload ? !isBlocked(workload) : ROLLED_OUT_KINDS.includes(ownerOf(object).kind);
+  };
   const pods = objects
     .filter((one): one is Pod => one.kind === 'Pod')
     .filter(({ status }) => status?.phase !== 'Succeeded' && status?.phase !== 'Failed');
   const topLevel = workloads.filter((one) => !byUid.has(controllerOf(one)?.uid));
   const templates = topLevel.flatMap((object) => workloadsIn(object, () => ''));
   return [
-    ...pods.map((pod) => ({ owner: ownerOf(pod), pod, isTemplate: false })),
+    ...pods.map((pod) => ({
+      owner: ownerOf(pod),
+      pod,
+      isTemplate: false,
+      allowsRollouts: allowsRollouts(pod),
+    })),
     ...templates.map(({ object, pod }) => {
       const owner = ownerOf(object);
       const account = accounts.get(
         `${owner.namespace}/${pod.spec?.serviceAccountName || 'default'}`,
       );
-      return { owner, pod: withPullSecrets(pod, account), isTemplate: true };
+      return {
+        owner,
+        pod: withPullSecrets(pod, account),
+        isTemplate: true,
+        allowsRollouts: allowsRollouts(object),
+      };
     }),
   ];
 }

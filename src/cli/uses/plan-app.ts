@@ -143,3 +143,10 @@ function mountsOf(pod: Pod): VolumeMount[] {
     .map((one) => ({ ...one, mountPath: join(agentRootOf(ANNOTATIONS_PATH), one.mountPath) }));
   return [...(ourContainer(pod)?.volumeMounts ?? []), ...borrowed];
 }
+
+export function templateConfigMapsOf(pod: Pod): string[] {
+  const mounted = mountsOf(pod).map(
+    ({ name }) => pod.spec?.volumes?.find((one) => one.name === name)?.configMap?.name,
+  );
+  return [annotationsOf(pod)[ANNOTATION.templates], ...mounted].flatMap((name) => name ?? []);
+}

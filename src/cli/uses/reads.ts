@@ -11,7 +11,6 @@ import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { parseSources, type Source } from '../../writer/sources.ts';
 import { restoreReferences } from '../inject/restore-references.ts';
-import { ROLLED_OUT_KINDS } from '../model/kinds.ts';
 import { annotationsOf } from '../model/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 import {
@@ -165,13 +164,13 @@ function formOf(
 }
 
 function changeOf(
-  { pod, owner }: App,
+  { pod, allowsRollouts }: App,
   as: NamedSecret['as'],
   isRealSecret: boolean,
 ): Read['change'] {
   const onChange = annotationsOf(pod)[ANNOTATION.onChange];
   if (as === 'pull-secret') return 'in-place';
-  if (onChange === 'rollout' && ROLLED_OUT_KINDS.includes(owner.kind)) return 'rollout';
+  if (onChange === 'rollout' && allowsRollouts) return 'rollout';
   if (!(isRealSecret || hasSidecar(pod))) return 'new-pod';
   if (!isRealSecret && onChange === 'restart') return 'restart';
   return as === 'file' ? 'in-place' : 'new-pod';

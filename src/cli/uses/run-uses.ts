@@ -3,6 +3,7 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { type Cluster, readCluster } from './cluster.ts';
+import { templateConfigMapsOf } from './plan-app.ts';
 import { findUsers, type User } from './users.ts';
 
 export interface UsesCommand {
@@ -36,7 +37,7 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
   let cluster: Cluster;
   try {
     namespace = allNamespaces ? undefined : (command.namespace ?? deps.currentNamespace());
-    cluster = await readCluster(deps.connect(), namespace);
+    cluster = await readCluster(deps.connect(), namespace, templateConfigMapsOf);
   } catch (error) {
     deps.complain(`error: ${messageOf(error)}\n`);
     return 1;

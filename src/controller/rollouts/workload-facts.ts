@@ -4,10 +4,10 @@ import { hash } from 'node:crypto';
 import { bounded, MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { parseBoolean } from '../../shared/base/user-text.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import {
+  isExempt,
   isStatusCurrent,
   type KindFacts,
   RESTARTED_AT,
@@ -146,12 +146,4 @@ function findBlockingSetting(workload: Workload, own: KindFacts): BlockingSettin
   if (isExempt(workload)) return 'exempt';
   if (own.blockedBy === 'workload-ref') return own.blockedBy;
   return asksForRollouts(workload.spec?.template?.metadata) ? own.blockedBy : 'not-asked';
-}
-
-/** The annotation also counts in the pod template, and with a mistyped value, because its author wants to say no. */
-function isExempt({ metadata, spec }: Workload): boolean {
-  return [metadata, spec?.template?.metadata].some((one) => {
-    const value = one?.annotations?.[ANNOTATION.keepPods];
-    return value !== undefined && parseBoolean(value) !== false;
-  });
 }
