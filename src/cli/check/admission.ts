@@ -33,7 +33,7 @@ let policies: Policies | undefined;
 /** Stands for what only a running pod knows, such as its name. */
 export const UNKNOWN = 'UNKNOWN-UNTIL-THE-POD-RUNS';
 
-interface Admission {
+export interface Admission {
   readonly policy: PolicyVariables['ownNative'];
   readonly warnings: PolicyVariables['ownWarning'];
   readonly inputs: ContainerInputs;

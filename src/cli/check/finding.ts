@@ -6,6 +6,7 @@ export interface Finding {
   /** Such as `missing-configmap`. Users give it to `--accept`, so it never changes. A note has none. */
   readonly name?: string;
   readonly message: string;
+  readonly isUnchecked?: boolean;
 }
 
 export function mistake(name: string, message: string): Finding {
@@ -18,4 +19,9 @@ export function warning(name: string, message: string): Finding {
 
 export function note(message: string): Finding {
   return { severity: 'note', message };
+}
+
+/** A note on something that the check has left out. The report then doesn't say "no mistake found". */
+export function unchecked(message: string): Finding {
+  return { ...note(message), isUnchecked: true };
 }

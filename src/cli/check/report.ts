@@ -5,17 +5,17 @@ import { InputError } from '../manifests/input-error.ts';
 import { adviceFor } from './advice.ts';
 import { secretAt } from './lookups.ts';
 import type { Rendering } from './render.ts';
+import { sectionsFor } from './sections.ts';
 import type { Target } from './uses.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
-import { type CheckedWorkload, checkWorkloads, doubtAbout } from './workloads.ts';
+import { type CheckedWorkload, checkWorkloads } from './workloads.ts';
 
 export interface ReportOptions extends Target {
   readonly strict?: boolean | undefined;
-  /** The names whose alarms the user knows to be false. */
+  /** The Secrets whose alarms the user knows to be false, and likewise the findings. */
   readonly accept?: readonly string[] | undefined;
 }
 
-const MAX_FINDING_LENGTH = 1_000;
 const NOTHING =
   'Nothing to check: no pod asks for secrets. Add an annotation such as vault-env, or give the chart a name such as from-vault.db.';
 
@@ -42,38 +42,19 @@ export function report(
     const title = `${sanitize(name)}: ${isAccepted ? `accepted (${result})` : result}`;
     return [title, ...reasons.map((reason) => `  ${reason}`)];
   });
+  // A Secret may have the name of a finding. Accepting it must not accept more.
+  const acceptedFindings = accept.filter((one) => !verdicts.some(({ name }) => name === one));
+  const sections = sectionsFor(rendering, workloads, { ...options, accept: acceptedFindings });
+  const otherAccepts = accept.filter(
+    (one) => !sections.some(({ accepted }) => accepted.includes(one)),
+  );
   const paragraphs = [
-    [...lines, ...new Set(workloads.flatMap(findingsOf))].join('\n') || NOTHING,
-    ...notesOn(rendering, verdicts, options),
+    [...lines, ...new Set(sections.map(({ text }) => text))].join('\n') || NOTHING,
+    ...notesOn(rendering, verdicts, { ...options, accept: otherAccepts }),
     ...(real.length > 0 ? [adviceFor(real, rendering.objects, options)] : []),
   ];
-  const isServed =
-    alarms.length === 0 && workloads.every((one) => excused(one).mistakes.length === 0);
+  const isServed = alarms.length === 0 && !sections.some(({ fails }) => fails);
   return { text: `${paragraphs.join('\n\n')}\n`, isServed };
-}
-
-function excused({
-  workload,
-  environment,
-  findings,
-}: CheckedWorkload): Record<'mistakes' | 'notes', string[]> {
-  const mistakes = findings.flatMap((one) => (one.severity === 'mistake' ? one.message : []));
-  const notes = findings.flatMap((one) => (one.severity === 'mistake' ? [] : one.message));
-  const doubt = mistakes.length > 0 && doubtAbout(workload, environment);
-  if (!doubt) return { mistakes, notes };
-  return {
-    mistakes: [],
-    notes: [...mistakes, `that doesn't fail the check, because ${doubt}`, ...notes],
-  };
-}
-
-function findingsOf(checked: CheckedWorkload): string[] {
-  const { title, isListed } = checked;
-  const { mistakes, notes } = excused(checked);
-  const findings = [...new Set([...mistakes, ...notes.map((note) => `note: ${note}`)])];
-  if (findings.length === 0 && !isListed) return [];
-  const heading = `${title}: ${mistakes.length > 0 ? 'has mistakes' : 'no mistake found'}`;
-  return [[heading, ...findings.map((one) => sanitize(one, [], MAX_FINDING_LENGTH))].join('\n  ')];
 }
 
 function notesOn(

@@ -22,7 +22,8 @@ import { readVaultAddress } from '../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { UNKNOWN } from './admission.ts';
 import { mistake, note } from './finding.ts';
-import { type CheckedWorkload, isInFolder } from './workloads.ts';
+import { isInFolder } from './rules/cluster.ts';
+import type { CheckedWorkload } from './workloads.ts';
 
 export interface VaultDeps {
   readonly variables: Environment;

@@ -153,7 +153,12 @@ export interface PolicyVariables {
   };
   readonly ownWarning: Readonly<
     Record<
-      'misplacedAnnotations' | 'misspelt' | 'unknownAnnotations' | 'ignoredRequest' | 'remarks',
+      | 'misplacedAnnotations'
+      | 'unknownAnnotations'
+      | 'ignoredRequest'
+      | 'remarks'
+      | 'shadowedVariables'
+      | 'unreadableFiles',
       readonly string[]
     >
   >;

@@ -64,6 +64,10 @@ function nameOf({ metadata }: KubeObject): string {
   return text(metadata?.name ?? metadata?.generateName) ?? '';
 }
 
+export function titleOf(object: KubeObject, defaultNamespace: string): string {
+  return identify(object, () => defaultNamespace).title;
+}
+
 function identify(
   object: KubeObject,
   defaultNamespace: () => string,

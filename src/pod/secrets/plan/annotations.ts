@@ -52,8 +52,13 @@ export function readAnnotations(
       ownAnnotations.get(name)?.trimStart() ?? '',
       environment,
     );
+    // An annotated pod chooses its folder with vault-folder, and not with the variable.
     for (const problem of problems)
-      report(`the annotation ${name}`, problem, mistakes?.get(problem));
+      report(
+        `the annotation ${name}`,
+        problem.replace(/to CREDENTIALS_PATH$/, 'to vault-folder'),
+        mistakes?.get(problem),
+      );
     return files;
   };
   const variables = parseOwnAnnotation('vault-env');

@@ -267,7 +267,9 @@ function parseArguments(path: string, words: readonly string[]): SecretRequest['
     const [, name, value = ''] = /^([^=]+)=(.*)$/.exec(word) ?? [];
     if (name === undefined) {
       throw new LineError(
-        'arguments after the path must have the form NAME=VALUE; for a space in the name of a field, use a template with index',
+        word.startsWith('#')
+          ? 'a comment needs its own line, and #FIELD follows the path without a space'
+          : 'arguments after the path must have the form NAME=VALUE; for a space in the name of a field, use a template with index',
       );
     }
     // Detect an argument that is really the next line, `FILE=PATH`, which YAML has folded onto this one.

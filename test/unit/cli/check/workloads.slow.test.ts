@@ -37,12 +37,16 @@ for (const [expected, annotations, options] of [
   [/^0 .*needs a grant.*read: \[secret\/apps\/shop2\/db\]/s, { env: 'A = secret/apps/shop2/db#a' }],
   [/^0 .*files is not in the input/s, { templates: 'files' }],
   [/^0 .*fails if it reaches/s, { env: 'A = {{ (secret "./db").a }}' }],
-  [/^1 .*vault-envs is unknown: the nearest name is \S+vault-env\n/s, { envs: env }],
+  [/^1 .*vault-envs is unknown: the nearest name is \S+vault-env \[/s, { envs: env }],
   [/^1 .*vault-secret is unknown/s, { env, secret: 'a = ./db' }],
   [/^1 .*vault-renew must be/s, { env, renew: 'often' }],
   [/^1 .*line 2: names no field for B/s, { env: `${env}\nB = ./db` }],
   [/^1 .*the template for a: .*end/s, { secrets: 'a = {{ with secret "./db" }}' }],
-  [/^1 .*\$\(NAMESPACE\), which is unknown/s, { env: 'A = secret/apps/$(NAMESPACE)/db#a' }],
+  [
+    /^1 .*\$\(NAMESPACE\), which is unknown/s,
+    { env: 'A = secret/apps/$(NAMESPACE)/db#a' },
+    { strict: true },
+  ],
 ] as const) {
   test(`${JSON.stringify(annotations)} gives ${expected}`, () => {
     assert.match(check([webWith(annotations)], options), expected);
@@ -94,7 +98,10 @@ test('it refuses exactly the lines that the pod refuses, before and after inject
         ...prepareInitContainer(pod, `${folder}/pod`),
         VAULT_KV_FOLDER: 'secret/apps',
       });
-      assert.match(check([isInjected ? deployment : web]), isGood ? /^0/ : /^1/);
+      assert.match(
+        check([isInjected ? deployment : web], { strict: true, accept: ['needs-grant'] }),
+        isGood ? /^0/ : /^1/,
+      );
     },
   );
   await fc.assert(agrees, { numRuns: 150 });
