@@ -9,7 +9,12 @@ import { parseSources } from '../../writer/sources.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { type ContainerInputs, configMapsIn, type PodModel, planPod } from '../model/pod-model.ts';
-import { annotationsOf, type Workload, workloadsIn } from '../model/workloads.ts';
+import {
+  annotationsOf,
+  namesSecretFromVault,
+  type Workload,
+  workloadsIn,
+} from '../model/workloads.ts';
 import { admit } from './admission.ts';
 import { type Excuse, excusesFor } from './excuses.ts';
 import { type Finding, mistake, warning } from './finding.ts';
@@ -117,12 +122,14 @@ function applyRules(
   try {
     const admission = admit(written, target.folder ?? DEFAULT_LAYOUT, target.env);
     const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
-    for (const rule of RULES) findings.push(...rule(planned));
+    // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
+    findings.push(...RULES.flatMap((rule) => rule(planned)));
     const { environment } = admission.inputs;
     return { environment, files: planned.files, findings, isServed: isServed(planned) };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    if (isListed) findings.push(warning('not-checked', `not checked, because ${error.message}`));
+    if (isListed || namesSecretFromVault(written.pod))
+      findings.push(warning('not-checked', `not checked, because ${error.message}`));
     return unplanned;
   }
 }

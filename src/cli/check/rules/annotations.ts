@@ -19,7 +19,7 @@ export function notStrings({ pod }: WrittenPod): Finding[] {
   return Object.entries<unknown>(annotationsOf(pod)).flatMap(([key, value]) => {
     if (!key.startsWith(ANNOTATION_PREFIX) || !isPresent(value) || typeof value === 'string')
       return [];
-    // A tool such as kustomize may still turn a number or a boolean into a string.
+    // Another tool may still turn a number or a boolean into a string.
     if (!(isMapping(value) || Array.isArray(value)))
       return warning('not-a-string', `${key} must be a string: put its value in quotes`);
     const shape = Array.isArray(value) ? 'list' : 'map';
