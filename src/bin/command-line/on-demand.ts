@@ -8,6 +8,7 @@ import { runConvert } from '../../cli/convert/run-convert.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
 import { manifestFiles, readManifest } from '../../cli/manifests/manifest-files.ts';
+import { runApp } from '../../cli/run/run-app.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
 import { runUses } from '../../cli/uses/run-uses.ts';
 import { systemClock } from '../../shared/base/clock.ts';
@@ -70,6 +71,8 @@ export async function runSubcommand(
       return 0;
     case 'check':
       return await runCheck(command.options, deps);
+    case 'run-app':
+      return await runApp(command.options, deps);
     case 'convert':
       return await runConvert(command.options, { ...deps, stdin: process.stdin });
     case 'doctor':

@@ -45,7 +45,7 @@ export function parseCommandLine(
   const { chosen, program } = parse(args, inputs.version, addSubcommands);
   const { kind } = chosen;
   if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
-  if (kind === 'check' || kind === 'convert') return chosen;
+  if (kind === 'check' || kind === 'run-app' || kind === 'convert') return chosen;
   const { config, context, kubeconfig } = program.opts<ProgramFlags>();
   // Shells leave the tilde of --kubeconfig=~/file as it is.
   const path = kubeconfig?.replace(/^~(?=\/)/, (tilde) => inputs.environment['HOME'] ?? tilde);
@@ -107,12 +107,14 @@ function parse(
   const program = defineProgram(version, addSubcommands, choose, (text) => printed.push(text));
   try {
     const words = inOurNotation(args, program);
-    // After `check`, --version is the chart's. Printing ours would end with the exit code of a passed check.
+    // After `check` or `run`, --version is the chart's. Printing ours would end with the exit code of a passed check.
     // Each of the program's own flags that can come before a command has a value.
     const command = words.find(
       (word, i) => !(word.startsWith('-') || /^--[^=]+$/.test(words[i - 1] ?? '')),
     );
-    program.enablePositionalOptions(command === 'check').parse(words, { from: 'user' });
+    program
+      .enablePositionalOptions(command === 'check' || command === 'run')
+      .parse(words, { from: 'user' });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     chosen = { kind: 'exit', code: error.exitCode === 0 ? 0 : 2, output: printed.join('') };
@@ -200,7 +202,9 @@ function inOurNotation(args: readonly string[], program: Command): string[] {
   const commands = [program, ...program.commands];
   const options = commands.flatMap((command) => command.options.map(({ long }) => long));
   const flags = new Set([...options, '--help']);
-  return args.slice(args[0] === program.name() ? 1 : 0).map((arg) => {
+  return args.slice(args[0] === program.name() ? 1 : 0).map((arg, index, words) => {
+    // What follows two dashes belongs to another program, as in `run web.yaml -- java -version`.
+    if (words.lastIndexOf('--', index) >= 0) return arg;
     const [flag = ''] = arg.split('=', 1);
     return flags.has(`-${flag}`) ? `-${arg}` : arg;
   });

@@ -3,6 +3,7 @@ import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
+import type { RunCommand } from '../../cli/run/run-app.ts';
 import type { SetupCommand } from '../../cli/setup/options/options.ts';
 import { USUAL_SELECTOR } from '../../cli/status/port-forwards.ts';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
@@ -20,6 +21,7 @@ import {
 } from './common-flags.ts';
 import type { CompletionRequest } from './complete.ts';
 import { addConvert } from './convert-flags.ts';
+import { addRun } from './run-flags.ts';
 import { addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
 import { addUses } from './uses-flags.ts';
@@ -32,6 +34,7 @@ export type Shell = (typeof SHELLS)[number];
 export type Subcommand =
   | { readonly kind: 'setup'; readonly options: SetupCommand }
   | { readonly kind: 'check'; readonly options: CheckCommand }
+  | { readonly kind: 'run-app'; readonly options: RunCommand }
   | { readonly kind: 'convert'; readonly options: ConvertCommand }
   | { readonly kind: 'uses'; readonly options: UsesCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
@@ -46,6 +49,7 @@ type Choose = (command: Subcommand) => void;
 export function addSubcommands(program: Command, choose: Choose): void {
   addSetup(program, (options) => choose({ kind: 'setup', options }));
   addCheck(program, (options) => choose({ kind: 'check', options }));
+  addRun(program, (options) => choose({ kind: 'run-app', options }));
   addConvert(program, (options) => choose({ kind: 'convert', options }));
   addUses(program, (options) => choose({ kind: 'uses', options }));
   for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])

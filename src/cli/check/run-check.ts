@@ -2,9 +2,10 @@
 
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { InputError } from '../manifests/input-error.ts';
+import type { VaultDeps } from './caller-login.ts';
 import { type Input, isChart, namespaceOf, readInput } from './inputs.ts';
 import { type ReportOptions, report } from './report.ts';
-import { type TriedWorkload, tryVault, type VaultDeps } from './try-vault.ts';
+import { type Trial, tryVault } from './try-vault.ts';
 import { checkWorkloads } from './workloads.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
@@ -25,12 +26,12 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   try {
     const rendering = await readInput(command, deps.variables);
     const workloads = checkWorkloads(rendering.objects, command);
-    const tried = command.vault ? await tryVault(workloads, deps) : undefined;
-    const { text, isServed } = report(rendering, command, tried ?? workloads);
+    const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
+    const { text, isServed } = report(rendering, command, tried?.workloads ?? workloads);
     if (command.show === undefined) deps.print(text);
     else {
       deps.complain(text);
-      const contents = command.show.map((name) => contentOf(name, tried ?? []));
+      const contents = command.show.map((name) => contentOf(name, tried));
       for (const content of contents) {
         deps.print(content);
         if (contents.length > 1 && content.toString().at(-1) !== '\n') deps.print('\n');
@@ -50,12 +51,10 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
 }
 
 /** @throws InputError */
-function contentOf(name: string, workloads: readonly TriedWorkload[]): Buffer {
-  const [first, ...others] = workloads
-    .flatMap(({ rendered }) => rendered.filter(({ path }) => path === name))
-    .map(({ content }) => Buffer.from(content));
+function contentOf(name: string, trial: Trial | undefined): Buffer {
+  const [first, ...others] = trial?.contents.get(name) ?? [];
   if (first === undefined) throw new InputError(`--show: no file or variable ${name} was rendered`);
-  if (others.every((other) => other.equals(first))) return first;
+  if (others.length === 0) return first;
   throw new InputError(
     `--show: several files are named ${name}, and differ: check one workload alone`,
   );

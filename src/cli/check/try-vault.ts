@@ -1,202 +1,127 @@
-/** Renders the workloads' files and variables with the pod's own code and the caller's token. It reads only KV. */
-import { join } from 'node:path';
-import { secretsRequestedBy } from '../../pod/secrets/plan/plan.ts';
-import { SecretReader } from '../../pod/secrets/read/reader.ts';
-import {
-  type RequestedSecret,
-  requestKey,
-  type SecretRequest,
-} from '../../pod/secrets/read/request.ts';
-import { KV_V1_WARNING } from '../../pod/secrets/template/template.ts';
-import { renderOutputs } from '../../pod/secrets/write/outputs.ts';
-import type { RenderedFile } from '../../pod/secrets/write/render.ts';
-import { type Clock, systemRandom } from '../../shared/base/clock.ts';
-import { messageOf } from '../../shared/base/errors.ts';
-import { Secret } from '../../shared/base/secret.ts';
-import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
-import { routesOf } from '../../shared/vault/client/http-agents.ts';
-import { ask, createVaultClient } from '../../shared/vault/client/vault-client.ts';
-import { isVaultError } from '../../shared/vault/client/vault-error.ts';
+/** Finds what only Vault can tell about the workloads' files and variables. It reads only KV. */
+import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
+import type { RequestedSecret } from '../../pod/secrets/read/request.ts';
+import { KV_V1_WARNING, MISSING_VARIABLE } from '../../pod/secrets/template/template.ts';
+import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
-import { readVaultAddress } from '../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { UNKNOWN } from './admission.ts';
-import { mistake, note } from './finding.ts';
+import { type Caller, logInAsCaller, type VaultDeps } from './caller-login.ts';
+import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from './caller-render.ts';
+import { type Finding, mistake, note, unchecked, warning } from './finding.ts';
 import { isInFolder } from './rules/cluster.ts';
 import type { CheckedWorkload } from './workloads.ts';
 
-export interface VaultDeps {
-  readonly variables: Environment;
-  readonly readFile: ReadFile;
-  readonly clock: Clock;
-}
-
-export interface TriedWorkload extends CheckedWorkload {
-  readonly rendered: readonly RenderedFile[];
+export interface Trial {
+  readonly workloads: readonly CheckedWorkload[];
+  /** The content of each file or variable to show, and a second one if the workloads disagree. */
+  readonly contents: ReadonlyMap<string, readonly Buffer[]>;
 }
 
 class NotTriedError extends InitError {
-  constructor(reason: string) {
+  readonly toFinding: (message: string) => Finding;
+
+  constructor(reason: string, toFinding = note) {
     super('secret-denied', reason);
+    this.toFinding = toFinding;
   }
 }
+
+const notTried = (message: string): Finding => warning('not-tried', message);
 
 /** @throws InputError */
 export async function tryVault(
-  workloads: readonly CheckedWorkload[],
+  checked: readonly CheckedWorkload[],
+  namesToShow: readonly string[],
   deps: VaultDeps,
-): Promise<TriedWorkload[]> {
-  using atEnd = new DisposableStack();
-  const access = atEnd.adopt(connect(deps), ({ vault }) => vault.close());
-  await requireLogin(access);
-  const tried: TriedWorkload[] = [];
-  for (const workload of workloads) tried.push(await tryWorkload(workload, access, deps.clock));
-  return tried;
-}
-
-/**
- * Without this, a bad token or address would look like paths that the caller may not read, which are only notes.
- * Unlike `lookup-self`, the list of engines needs no policy.
- */
-async function requireLogin({ vault, login: { token } }: SecretReader['access']): Promise<void> {
-  try {
-    await ask(vault, {
-      name: 'list the engines',
-      method: 'GET',
-      path: 'sys/internal/ui/mounts',
-      token,
-    });
-  } catch (error) {
-    if (!isVaultError(error)) throw error;
-    if (error.kind === 'denied')
-      throw new InputError(
-        'Vault refuses your token: log in to Vault again, and unset or replace VAULT_TOKEN',
-      );
-    const remedy =
-      error.kind === 'unavailable' || error.kind === 'throttled'
-        ? 'try again later, or leave out --vault'
-        : 'check VAULT_ADDR, VAULT_CACERT and the other variables in docs/reference/check.md';
-    throw new InputError(`${error.detail}\n${remedy}`);
-  }
-}
-
-function connect({ variables, readFile, clock }: VaultDeps): SecretReader['access'] {
-  const variable = (name: string) =>
-    variables[`VAULT_${name}`] || variables[`BAO_${name}`] || undefined;
-  try {
-    const address = readVaultAddress(variable('ADDR') ?? '');
-    if ('message' in address) throw new Error(`VAULT_ADDR ${address.message}`);
-    const home = variables['HOME'] ?? variables['USERPROFILE'] ?? '';
-    const token = new Secret((variable('TOKEN') ?? readFile(join(home, '.vault-token'))).trim());
-    if (token.reveal() === '') throw new Error('your token is empty');
-    const [ca, chain, key] = ['CACERT', 'CLIENT_CERT', 'CLIENT_KEY']
-      .map(variable)
-      .map((file) => file && readFile(file));
-    const options = {
-      address: address.text,
-      namespace: variable('NAMESPACE'),
-      ca: ca ?? variable('CACERT_BYTES'),
-      clientCertificate: chain && key ? { chain, key: new Secret(key) } : undefined,
-      serverName: variable('TLS_SERVER_NAME'),
-      routes: routesOf(variables),
-    };
-    // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
-    const login = {
-      token,
-      accessor: '',
-      leaseDurationSeconds: 0,
-      renewable: false,
-      uses: Infinity,
-    };
-    return { vault: createVaultClient(options, clock), login, role: 'you' };
-  } catch (error) {
-    throw new InputError(
-      `${messageOf(error)}\n--vault needs VAULT_ADDR, and VAULT_TOKEN or a \`vault login\``,
+): Promise<Trial> {
+  using caller = await logInAsCaller(deps);
+  const workloads: CheckedWorkload[] = [];
+  const contents = new Map<string, Buffer[]>(namesToShow.map((name) => [name, []]));
+  for (const workload of checked) {
+    const { findings, outputs } = await tryWorkload(workload, caller);
+    // No grant helps with a path that has no engine.
+    const lacksEngine = outputs.some(({ error }) => error instanceof NoEngineError);
+    const earlier = workload.findings.filter(
+      ({ name }) => !(lacksEngine && name === 'needs-grant'),
     );
+    workloads.push({ ...workload, findings: [...earlier, ...findings] });
+    for (const { path, content } of outputs.flatMap(({ files }) => files)) {
+      const kept = contents.get(path);
+      if (kept === undefined || kept.length > 1) continue;
+      const bytes = Buffer.from(content);
+      if (!kept[0]?.equals(bytes)) kept.push(bytes);
+    }
   }
+  return { workloads, contents };
 }
 
 async function tryWorkload(
-  workload: CheckedWorkload,
-  access: SecretReader['access'],
-  clock: Clock,
-): Promise<TriedWorkload> {
-  const { files, environment } = workload;
-  const mistakes: string[] = [];
-  const notes: string[] = [];
-  // Any other path may be computed from a secret, and so must not be printed.
-  const literal = new Set(
-    files.flatMap(secretsRequestedBy).map(({ request }) => requestKey(request)),
-  );
-  const isLiteral = (request: SecretRequest) => literal.has(requestKey(request));
-  const silent = () => {};
-  const warn = (_: unknown, message: string) =>
-    void (message.endsWith(KV_V1_WARNING) ? mistakes : notes).push(message);
-  const log = { debug: silent, info: silent, warn, error: silent };
-  const reader = new SecretReader({ clock, random: systemRandom, log }, access);
-  const outputs = await renderOutputs({ plan: { files }, reader, environment }, (requested) =>
-    loadFromKv(reader, requested, isLiteral(requested.request), workload.folder),
-  );
-  for (const { name, error, sources, files: rendered } of outputs) {
-    const isComputed = sources.some(({ request }) => !isLiteral(request));
-    const { field } = error?.diagnosis.mistakes?.[0] ?? {};
-    if (error instanceof NotTriedError)
-      notes.push(`${name} was not tried, because ${error.message}`);
-    else if (
-      field === 'data' &&
-      sources.every((one) => one.inTemplate && one.answer?.engine?.kvVersion === 1)
-    )
-      mistakes.push(`${name}: in KV version 1, write .Data.NAME instead of .Data.data.NAME`);
-    else if (field && isComputed)
-      mistakes.push(`${name}: a secret lacks the field ${field}: add it, or correct the template`);
-    else if (error?.message.split(/[ ",:]/).includes(name)) mistakes.push(error.message);
-    else if (error) mistakes.push(`${name}: ${error.message}`);
-    if (rendered.some(({ content }) => content.includes('<no value>')))
-      mistakes.push(`${name} has <no value> in place of a field: correct the field's name`);
-  }
+  { files, environment, folder }: CheckedWorkload,
+  caller: Caller,
+): Promise<{ findings: Finding[]; outputs: Output[] }> {
+  const renderer = new CallerRenderer(caller, files, environment);
+  const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, folder);
+  const outputs = await renderer.render(guard);
   const findings = [
-    ...workload.findings,
-    ...mistakes.map((one) => mistake('vault', one)),
-    ...notes.map(note),
+    ...renderer.warnings.map((one) =>
+      one.endsWith(KV_V1_WARNING) ? mistake('vault', one) : note(one),
+    ),
+    ...outputs.flatMap((output) => findingFor(output, renderer) ?? []),
   ];
-  return { ...workload, findings, rendered: outputs.flatMap((output) => output.files) };
+  // A secret may contain the words <no value> itself. Only a missing field makes the two renderings differ.
+  for (const second of await renderer.render(guard, files.flatMap(withBlankNoValue))) {
+    const first = findOutput(outputs, second);
+    if (first === undefined || hasSameContent(first, second)) continue;
+    const message = `${first.name} has <no value> in place of a field: correct the field's name`;
+    findings.push(mistake('vault', message));
+  }
+  return { findings, outputs };
 }
 
-/** Every request for a secret passes through here, including those that a template computes. */
-async function loadFromKv(
-  reader: SecretReader,
+function withBlankNoValue(file: PlannedFile): PlannedFile[] {
+  const { source } = file;
+  if (source.kind !== 'template' || !source.template.noValue) return [];
+  return [{ ...file, source: { ...source, template: { ...source.template, noValue: '' } } }];
+}
+
+function findingFor(output: Output, renderer: CallerRenderer): Finding | undefined {
+  const { name, error } = output;
+  if (error instanceof NotTriedError) {
+    const message = `${name} was not tried, because ${error.message}`;
+    return error.toFinding(message);
+  }
+  const problem = renderer.problemOf(output);
+  if (problem === undefined) return undefined;
+  return problem.endsWith(MISSING_VARIABLE)
+    ? notTried(`${problem}. If your installation sets it, add --env NAME=VALUE`)
+    : mistake('vault', problem);
+}
+
+async function readOnlyKv(
+  renderer: CallerRenderer,
   requested: RequestedSecret,
-  isLiteral: boolean,
   folder: string,
 ): Promise<void> {
   const { request } = requested;
-  const path = isLiteral ? request.path : 'a path that the template chooses';
-  const denial = () =>
-    isInFolder(request.path, folder)
-      ? new InputError(
-          `your token may not read ${path}: ask your platform team for access to ${folder}, or name another layout with --folder`,
-        )
-      : new NotTriedError(`your token may not read ${path}`);
-  if (request.args !== undefined) throw new NotTriedError(`${path} takes a write`);
-  if (request.path.startsWith('auth/')) throw new NotTriedError(`${path} is not in a KV engine`);
+  const name = renderer.nameOf(request);
+  const otherEngine = () => new NotTriedError(`${name} is not in a KV engine`);
+  if (request.args !== undefined) throw new NotTriedError(`${name} takes a write`);
+  if (request.path.startsWith('auth/')) throw otherEngine();
+  const engine = await renderer.engineOf(request);
+  const isKv = isKvRead(request, engine);
   if (request.path.includes(UNKNOWN))
-    throw new NotTriedError('its path depends on the running pod');
+    throw new NotTriedError('its path depends on the running pod', isKv ? notTried : note);
   try {
-    const engine = reader.mounts.cached(request.path) ?? (await reader.mounts.lookUp(request.path));
-    if (engine === undefined) throw denial();
-    if (!['kv', 'generic'].includes(engine.type))
-      throw new NotTriedError(`${path} is not in a KV engine`);
-    reader.answers.set(requestKey(request), await reader.read(requested));
+    if (engine === undefined) throw await renderer.explainUnknownEngine(request);
+    if (!isKv) throw otherEngine();
+    await renderer.read(requested);
   } catch (error) {
-    if (isVaultError(error)) {
-      if (error.kind === 'denied') throw denial();
-      if (error.retryable)
-        throw new InputError(
-          `Vault did not deliver ${path}: ${isLiteral ? error.detail : error.kind}`,
-        );
-      if (isLiteral) throw reader.explain(error, request);
-    } else if (isLiteral || error instanceof NotTriedError || !(error instanceof InitError))
-      throw error;
-    throw new InitError('secret-missing', `Vault has no usable secret at ${path}`);
+    if (!(error instanceof DeniedError)) throw error;
+    if (!isInFolder(request.path, folder))
+      throw new NotTriedError(error.message, isKv ? unchecked : note);
+    throw new InputError(
+      `${error.message}: ask your platform team for access to ${folder}, or name another layout with --folder`,
+    );
   }
 }

@@ -145,6 +145,8 @@ export interface PolicyVariables {
 
   readonly ownNative: PolicyVariables['native'] & {
     readonly hasAnnotatedSecrets: boolean;
+    /** The containers that get the annotations' files and variables. */
+    readonly apps: readonly { readonly name: string }[];
     readonly loginMethod: string;
     readonly referenceProblems: readonly string[];
     readonly projectedAnnotations: readonly string[];

@@ -46,7 +46,7 @@ async function check(items: readonly object[], flag = '--vault', variables = {})
     ).stdin?.end(JSON.stringify({ kind: 'List', items }));
   });
   for (const one of sent)
-    assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/internal\/ui\/mounts)\b/);
+    assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/(internal\/ui\/)?mounts)\b/);
   return printed;
 }
 
@@ -110,6 +110,7 @@ test('a bad login or address does not pass, even if no path is in the own folder
 
 test('it reaches a Vault that requires a client certificate', async () => {
   await using vault = await startOpenBao({ tls: true });
+  await vault.request('POST', 'sys/mounts/database', { type: 'database' });
   const variables = {
     VAULT_ADDR: vault.strict.addr,
     VAULT_TOKEN: vault.rootToken,
@@ -118,4 +119,47 @@ test('it reaches a Vault that requires a client certificate', async () => {
     VAULT_CLIENT_KEY: vault.strict.clientKey,
   };
   assert.match(await check([elsewhere], '--vault', variables), /^0 /);
+});
+
+test('it names the nearest engine, and is sure only if the token may list them all', async () => {
+  const typos = [webWith({ env: 'A = secrets/apps/shop/db#password\nB = apps/shop/db#password' })];
+  const root = { VAULT_ADDR: secrets.vault.addr, VAULT_TOKEN: secrets.vault.rootToken };
+  const sure = await check(typos, '--vault', root);
+  assert.match(sure, /^1 /);
+  assert.equal(sure.split('no such engine (did you mean secret/apps/shop/db?)').length, 3, sure);
+  assert.doesNotMatch(sure, /may not read|grant/);
+  const unsure = await check(typos);
+  assert.match(unsure, /^0 .*or Vault has no such engine \(did you mean secret\/apps/s);
+  assert.doesNotMatch(unsure, /no mistake found/);
+});
+
+test('what may well work in the cluster does not fail', async () => {
+  await secrets.put('apps/shop/text', { a: '<no value>' });
+  const hook = { name: 'hook', annotations: { 'helm.sh/hook': 'test' } };
+  const items = [
+    { ...webWith({ env: `A = ./\${STAGE}#password` }), metadata: { name: 'staged' } },
+    { ...webWith({ env: 'B = ./nothing#a' }), metadata: hook },
+    webWith({ env: 'C = {{ mustEnv "VAULT_ADDR" }}\nD = ./text#a\nE = {{ mustEnv "REGION" }}' }),
+    ...writerWith({
+      valuesLike: 'vault-secrets-operator',
+      keys: { a: '{{ (secret "./text").Data.data.a }}' },
+    }),
+  ];
+  assert.match(await check(items, '--show=C'), /^0 http:\/\/127.*add --env NAME=VALUE/s);
+});
+
+test('BAO_TOKEN goes to BAO_ADDR, without the settings of the other server', async () => {
+  const variables = {
+    VAULT_ADDR: `${secrets.vault.addr}/old`,
+    VAULT_TOKEN: 'old',
+    VAULT_NAMESPACE: 'old',
+    BAO_ADDR: secrets.vault.addr,
+    BAO_TOKEN: developer.reader.access.login.token.reveal(),
+  };
+  assert.match(await check([web], '--show=a', variables), /^0 hunter2/);
+});
+
+test('a pod with a KV secret that the caller may not read is not fully checked', async () => {
+  const pod = webWith({ role: 'web', env: 'A = secret/apps/bank/db#a' });
+  assert.match(await check([pod]), /^0 Deployment shop\/web: not fully checked/);
 });

@@ -183,6 +183,8 @@ class SecretNeededError extends Error {
   }
 }
 
+export const MISSING_VARIABLE = 'needs this variable in the init container';
+
 /** Implements the functions `env`, `mustEnv` and `envOrDefault`. */
 function readEnvironment(
   functionName: string,
@@ -192,8 +194,7 @@ function readEnvironment(
   const [name, fallback = ''] = args;
   if (typeof name !== 'string') throw new TemplateProblem('takes the name of a variable');
   const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
-  if (functionName === 'mustEnv' && !value)
-    throw new TemplateProblem('needs this variable in the init container');
+  if (functionName === 'mustEnv' && !value) throw new TemplateProblem(MISSING_VARIABLE);
   return value === undefined ? fallback : toByteString(value);
 }
 

@@ -99,7 +99,7 @@ function propertiesLine(name: string, value: unknown): string {
  * These variables make a program load or run other code. They are written only if `only=` names them, so that someone
  * who can write the secret cannot take over the app by adding a field.
  */
-const CODE_LOADING_VARIABLE =
+export const CODE_LOADING_VARIABLE =
   /^(?:PATH|LD_.*|BASH_ENV|NODE_OPTIONS|NODE_PATH|PYTHON(?:PATH|HOME|STARTUP)|PERL5(?:OPT|LIB|DB)|RUBY(?:OPT|LIB)|.*JAVA_.*OPTIONS|GIT_(?:SSH|EXEC|CONFIG).*)$/;
 
 /** Renders a `.env` line that a shell and Node's `--env-file` read in the same way. */

@@ -1,0 +1,86 @@
+/** Implements `kubernetes-vault run`: runs a command with the variables and files of a workload's container. */
+import { sanitize } from '../../shared/base/sanitize.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import { type Caller, logInAsCaller, type VaultDeps } from '../check/caller-login.ts';
+import { CallerRenderer } from '../check/caller-render.ts';
+import { type Input, namespaceOf, readInput } from '../check/inputs.ts';
+import { DEFAULT_LAYOUT } from '../check/uses.ts';
+import { InputError } from '../manifests/input-error.ts';
+import { type Choice, chooseApp } from './choose.ts';
+import { GuardedReader } from './guarded-reader.ts';
+import { writePrivateFolder } from './private-folder.ts';
+import { type RenderOptions, renderApp } from './render-app.ts';
+import { type Ending, passOn, Supervisor } from './supervisor.ts';
+
+export interface RunCommand extends Input, Choice, RenderOptions {
+  /** The program and its arguments. */
+  readonly words: readonly string[];
+}
+
+interface RunDeps extends VaultDeps {
+  readonly complain: (text: string) => void;
+}
+
+const NOT_STARTED = 2;
+
+export async function runApp(command: RunCommand, deps: RunDeps): Promise<number> {
+  try {
+    return passOn(await runAndCleanUp(command, deps));
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    const lines = error.message.split(/\n+/).map((line) => `  ${printable(line)}\n`);
+    deps.complain(`error: the command was not started\n${lines.join('')}`);
+    return NOT_STARTED;
+  }
+}
+
+async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending> {
+  const say = (line: string) => deps.complain(`kubernetes-vault: ${printable(line)}\n`);
+  const namespace = namespaceOf(command, deps.variables);
+  const { objects, failure } = await readInput(command, deps.variables);
+  if (failure) throw new InputError(failure);
+  const app = chooseApp(objects, { ...command, namespace });
+  say(`${app.title}, container ${app.container.name}`);
+  for (const warning of app.warnings) say(`warning: ${warning}`);
+  if (app.namespace !== namespace)
+    say(
+      `your namespace is ${namespace}. To allow the manifest's folder, name its namespace with -n`,
+    );
+
+  // These are undone in reverse: the files first, then the leases, and only then can a signal end this process.
+  await using atEnd = new AsyncDisposableStack();
+  const caller = atEnd.use(await logInAsCaller(deps));
+  const supervisor = atEnd.use(new Supervisor());
+  const renderer = new CallerRenderer(caller, app.files, app.environment);
+  const folder = namespaceFolder(command.folder ?? DEFAULT_LAYOUT, namespace);
+  const reader = atEnd.use(new GuardedReader({ caller, renderer, consent: command, folder, say }));
+  const shell = command.passToken
+    ? withToken(deps.variables, caller)
+    : withoutTokens(deps.variables);
+  const rendered = await Promise.race([
+    renderApp(app, command, { renderer, reader, shell, say }),
+    supervisor.interrupted,
+  ]);
+  if (typeof rendered === 'string') {
+    say(`stopping after ${rendered}`);
+    return rendered;
+  }
+  const CREDENTIALS_PATH = writePrivateFolder(rendered.files, shell, atEnd, say);
+  const variables = { ...shell, ...rendered.variables, CREDENTIALS_PATH };
+  return await supervisor.run(command.words, variables, say);
+}
+
+/** The address goes with the token, because the shell's VAULT_ADDR may name another server. */
+function withToken(variables: Environment, { access }: Caller): Environment {
+  const VAULT_TOKEN = access.login.token.reveal();
+  return { ...variables, VAULT_ADDR: access.issuer?.address, VAULT_TOKEN };
+}
+
+function withoutTokens(variables: Environment): Environment {
+  return { ...variables, VAULT_TOKEN: undefined, BAO_TOKEN: undefined };
+}
+
+function printable(line: string): string {
+  return sanitize(line, [], Number.POSITIVE_INFINITY);
+}

@@ -1,0 +1,257 @@
+/** `kubernetes-vault run` on a real Vault, with the developer's policy of its guide. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { test } from 'node:test';
+import { webWith } from '../../support/check.ts';
+import { secretsVault } from '../../support/init/secrets-vault.ts';
+import { builtProgram } from '../../support/installation/programs.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+
+const guide = readFileSync(new URL('../../../docs/how-to/run-locally.md', import.meta.url), 'utf8');
+const block = (language: string) => guide.split(`\`\`\`${language}\n`)[1]?.split('```')[0] ?? '';
+
+const { vault, put, tokens } = await shared(secretsVault());
+await put('apps/shop/db', { password: 'hunter2', odd: 'ü "$(A)"\n', raw: '/wA=', empty: '' });
+await put('apps/shop/api', { key: 'abc123' });
+await put('apps/bank/hunter2', { a: 'hunter3' });
+// One-time passwords of SSH have leases, and need no database.
+await vault.request('POST', 'sys/mounts/ssh', { type: 'ssh' });
+await vault.request('POST', 'ssh/roles/web', {
+  key_type: 'otp',
+  default_user: 'app',
+  cidr_list: '127.0.0.0/8',
+});
+
+async function loginWith(name: string, policy: string) {
+  await vault.request('POST', `sys/policies/acl/${name}`, { policy });
+  type Created = { auth: { client_token: string } };
+  const { auth } = await vault.request<Created>('POST', 'auth/token/create', { policies: [name] });
+  return { VAULT_TOKEN: auth.client_token };
+}
+const developer = await loginWith('developer', block('hcl'));
+const root = { VAULT_TOKEN: vault.rootToken };
+
+interface Options {
+  readonly flags?: string;
+  readonly variables?: object;
+  readonly hasTerminal?: boolean;
+}
+
+/** `ended` also asserts that no file is left, and that no value was printed. */
+function start(manifest: string | object, words: string[], options: Options = {}) {
+  const home = new ScratchFolder('run');
+  const list = { kind: 'List', items: [manifest].flat() };
+  home.write('web.yaml', typeof manifest === 'string' ? manifest : JSON.stringify(list));
+  const ours = ['run', 'web.yaml', '-n', 'shop', ...(options.flags?.split(' ') ?? [])];
+  const line = [process.execPath, builtProgram('kubernetes-vault'), ...ours, '--', ...words];
+  const inTerminal = ['script', '-qec', `exec '${line.join("' '")}'`, '/dev/null'];
+  const [program = '', ...args] = options.hasTerminal ? inTerminal : line;
+  const machine = { PATH: process.env['PATH'], HOME: home.path, TMPDIR: home.path };
+  const env = { ...machine, VAULT_ADDR: vault.addr, ...developer, ...options.variables };
+  const child = spawn(program, args, { env, cwd: home.path, detached: true, timeout: 60_000 });
+  const output = { stdout: '', stderr: '' };
+  for (const stream of ['stdout', 'stderr'] as const)
+    child[stream].on('data', (chunk) => {
+      output[stream] += chunk;
+    });
+  const ended = once(child, 'close').then(([code, signal]) => {
+    assert.deepEqual(readdirSync(home.path), ['web.yaml']);
+    assert.doesNotMatch(output.stderr, /hunter/);
+    return { ...output, ending: signal ?? code };
+  });
+  const printed = async (stream: keyof typeof output, text: string) => {
+    while (!output[stream].includes(text)) await once(child[stream], 'data');
+  };
+  return { child, ended, printed };
+}
+
+const run = (manifest: string | object, script: string, options?: Options) =>
+  start(manifest, ['sh', '-c', script], options).ended;
+const fromDb = (name: string, key: string, optional = false) => ({
+  name,
+  valueFrom: { secretKeyRef: { name: 'from-vault.db', key, optional } },
+});
+const web = webWith({ secrets: 'a = ./db#password' });
+
+test('the guide prints what it shows', async () => {
+  const { stderr, stdout } = await run(block('yaml'), /sh -c '(.*)'/.exec(guide)?.[1] ?? '');
+  assert.equal(stderr + stdout, block('text'));
+});
+
+test('the command gets the variables, files and volumes of its container, but no token', async () => {
+  const app = webWith(
+    {
+      env: 'A = ./db#odd\nB = ./nothing#a',
+      secrets: 'raw [base64 0400] = ./db#raw',
+      templates: 'files',
+    },
+    {
+      envFrom: [{ configMapRef: { name: 'settings' }, prefix: 'LOG_' }],
+      env: [
+        fromDb('C', 'password'),
+        fromDb('D', 'empty', true),
+        { name: 'B', value: '$(C) $$(C) $(MINE)' },
+      ],
+      volumeMounts: [
+        { name: 'db', mountPath: '/etc/db' },
+        { name: 'db', mountPath: '../../one', subPath: 'password' },
+      ],
+    },
+  );
+  Object.assign(app.spec.template.spec, {
+    initContainers: [{ name: 'other', env: [fromDb('E', 'missing')] }],
+    volumes: [{ name: 'db', secret: { secretName: 'from-vault.db' } }],
+  });
+  const conf = '<{{ env "MINE" }}{{ env "VAULT_TOKEN" }}{{ env "POD_NAMESPACE" }}>';
+  const items = [
+    app,
+    { kind: 'ConfigMap', metadata: { name: 'files' }, data: { conf } },
+    { kind: 'ConfigMap', metadata: { name: 'settings' }, data: { LEVEL: 'info' } },
+  ];
+  const script = `printenv A B D E MINE LOG_LEVEL VAULT_TOKEN BAO_TOKEN; cd "$CREDENTIALS_PATH"
+    cat one conf etc/db/password; base64 raw; stat -c %a .. . raw; exit 7`;
+  const variables = { MINE: 'mine', A: 'old', BAO_TOKEN: 'other' };
+  const { stdout, stderr, ending } = await run(items, script, { variables });
+  assert.equal(ending, 7, stderr);
+  assert.equal(
+    stdout,
+    'ü "$(A)"\n\nhunter2 $(C) $(MINE)\nmine\ninfo\nhunter2<shop>hunter2/wA=\n700\n755\n400\n',
+  );
+});
+
+const computed = (prefix: string) =>
+  `{{ (secret (print "${prefix}" (secret "./db").Data.data.password)).Data.data.a }}`;
+const GUARDED = [
+  [`A = ${computed('secret/apps/bank/')}`, /A: a path that the template chooses is outside/],
+  ['B = pki/issue/web#certificate common_name=a.test', /B: .*--allow-write pki\/issue\/web/],
+  ['C = pki/cert/ca#certificate', /C: .*--allow-lease pki\/cert\/ca, or set C yourself/],
+  ['D = auth/token/lookup-self#id', /D: .*--pass-token/],
+  ['NODE_OPTIONS = ./db#password', /--allow-variable NODE_OPTIONS/],
+] as const;
+
+test('even with the root token, it sends nothing that needs a flag', async () => {
+  const cases = [
+    ...GUARDED,
+    [`E = ${computed('./../bank/')}`, /for E, .*is refused/],
+    [`F = ${computed('./%2e%2e/bank/')}`, /F: .*is outside/],
+    ['G = {{ env "POD_NAME" }}', /G: .*--env POD_NAME/],
+  ] as const;
+  const env = [{ name: 'LD_PRELOAD', value: 'a.so' }];
+  const app = webWith({ env: cases.map(([line]) => line).join('\n') }, { env });
+  const { stderr, ending } = await run(app, 'true', { variables: { ...root, A: 'mine' } });
+  for (const [, expected] of cases) assert.match(stderr, expected);
+  assert.match(stderr, /--allow-variable LD_PRELOAD/);
+  assert.deepEqual(stderr.match(/(reading|writing) .*/g), ['reading secret/apps/shop/db']);
+  assert.equal(ending, 2);
+});
+
+test('the flags allow each of those', async () => {
+  const flags =
+    '--allow-read secret/apps/bank --allow-write pki/issue/web --allow-lease pki/cert/ca --pass-token --allow-variable NODE_OPTIONS';
+  const app = webWith({ env: GUARDED.map(([line]) => line).join('\n') });
+  const script = 'test "$D" = "$VAULT_TOKEN" && echo $A $NODE_OPTIONS $B';
+  const { stdout, stderr } = await run(app, script, { flags, variables: root });
+  assert.match(stdout, /^hunter3 hunter2 -----BEGIN CERT/, stderr);
+});
+
+test("a manifest can't choose the namespace whose folder is allowed", async () => {
+  const app = { ...web, metadata: { name: 'web', namespace: 'bank' } };
+  const { stderr } = await run(app, 'true', { variables: root });
+  assert.match(stderr, /secret\/apps\/bank\/db is outside secret\/apps\/shop/);
+});
+
+test('a variable of the shell stands in for a lease, and for what is skipped', async () => {
+  const app = webWith({ env: 'A = database/creds/web#password\nB = ./no#a', secrets: 'c = ./no' });
+  const options = { flags: '--skip B --skip c', variables: { A: 'a', B: 'b' } };
+  const { stdout, stderr } = await run(app, 'echo $A $B', options);
+  assert.match(stderr, /A keeps its value from your shell/);
+  assert.equal(stdout, 'a b\n');
+});
+
+const LEASE = 'a = ssh/creds/web#key ip=127.0.0.1';
+const TOKEN = 't = auth/token/create#client_token ttl=1h';
+const issuing = {
+  flags: '--allow-write ssh/creds --allow-write auth/token/create',
+  variables: root,
+};
+
+test('it revokes leases and tokens if a later value fails, or the command is not found', async () => {
+  const before = await tokens();
+  for (const [line, code] of [
+    ['b = ./nothing', 2],
+    ['', 127],
+  ] as const) {
+    const app = webWith({ secrets: [LEASE, TOKEN, line].join('\n') });
+    const { ending, stderr } = await start(app, ['./missing'], issuing).ended;
+    assert.equal(ending, code);
+    assert.match(stderr, /the lease of ssh\/creds\/web is revoked/);
+  }
+  assert.equal(await tokens(), before);
+  await assert.rejects(vault.request('LIST', 'sys/leases/lookup/ssh/creds/web'), /404/);
+});
+
+test('after a signal, it waits for a credential that is on its way, and revokes it', async () => {
+  await using proxy = createServer(async (incoming, response) => {
+    const { method, url, headers } = incoming;
+    if (url === '/v1/ssh/creds/web') {
+      running.child.kill('SIGINT');
+      await running.printed('stderr', 'stopping');
+    }
+    const outgoing = request(vault.addr + url, { method, headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
+    );
+    incoming.pipe(outgoing);
+  }).listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  const VAULT_ADDR = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const options = { ...issuing, variables: { ...root, VAULT_ADDR } };
+  const running = start(webWith({ secrets: `${LEASE}\n${TOKEN}` }), ['echo', 'started'], options);
+  const { ending, stdout, stderr } = await running.ended;
+  assert.deepEqual([ending, stdout], ['SIGINT', '']);
+  assert.match(stderr, /SIGINT\n.*ssh\/creds\/web is revoked\n$/);
+});
+
+test('a lease that it may not revoke is reported, and the exit code stays', async () => {
+  const variables = await loginWith('otp', 'path "ssh/creds/web" { capabilities = ["update"] }');
+  const { ending, stderr } = await run(webWith({ secrets: LEASE }), 'true', {
+    ...issuing,
+    variables,
+  });
+  assert.match(
+    stderr,
+    /not revoked, because Vault denies sys\/leases\/revoke. It expires within \d/,
+  );
+  assert.equal(ending, 0);
+});
+
+test('arguments, standard input and a signal reach the command, and its signal ends the run', async () => {
+  const words = ['sh', '-c', 'echo "$@"; exec cat', 'sh', '-version', '--help', '--', '--wait=1'];
+  const { child, printed, ended } = start(web, words);
+  child.stdin.write('typed');
+  await printed('stdout', 'typed');
+  child.kill('SIGINT');
+  const { ending, stdout } = await ended;
+  assert.deepEqual([ending, stdout], ['SIGINT', '-version --help -- --wait=1\ntyped']);
+});
+
+test('Ctrl-C in a terminal reaches the command once', async () => {
+  // The kernel can merge two signals. So the command repeats the first for its parent, and then sends one that must come back.
+  const script = `let count = 0;
+    process.on("SIGINT", () => {
+      if (++count === 1) for (const name of ["SIGINT", "SIGTERM"]) process.kill(process.ppid, name);
+    });
+    process.on("SIGTERM", () => process.exit(10 + count));
+    process.stdin.resume();
+    console.log("terminal", process.stdout.isTTY);`;
+  const { child, printed, ended } = start(web, [process.execPath, '-e', script], {
+    hasTerminal: true,
+  });
+  await printed('stdout', 'true');
+  child.stdin.write('\x03');
+  assert.equal((await ended).ending, 11);
+});

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Choice, chooseApp } from '../../../../src/cli/run/choose.ts';
+import { variablesOf } from '../../../../src/cli/run/variables.ts';
+import type { Fields } from '../../../../src/shared/base/json.ts';
+import { webWith } from '../../../support/check.ts';
+
+const choose = (objects: Fields[], choice: Choice = {}) =>
+  chooseApp(objects, { namespace: 'shop', ...choice });
+const env = 'A = ./db#password';
+const web = webWith({ env });
+
+test('it asks for a workload only if several get secrets', () => {
+  assert.equal(choose([web, { ...webWith({}), kind: 'Job' }]).title, 'Deployment shop/web');
+  const several = [web, { ...web, kind: 'Job' }, { ...web, metadata: { name: 'api' } }];
+  assert.throws(() => choose(several), /--workload Job\/web\n {2}--workload api$/);
+  assert.equal(choose(several, { workload: 'job/web' }).title, 'Job shop/web');
+  assert.throws(() => choose([web], { workload: 'wbe' }), /--workload web$/);
+});
+
+test('it asks for a container only if several get secrets', () => {
+  const [both, one] = [webWith({ env }), webWith({ env, containers: 'worker' })];
+  for (const app of [both, one]) app.spec.template.spec.containers.push({ name: 'worker' });
+  assert.throws(() => choose([both]), /--container web\n {2}--container worker/);
+  assert.equal(choose([both], { container: 'worker' }).container.name, 'worker');
+  assert.equal(choose([one]).container.name, 'worker');
+});
+
+test('a workload that would lack a value is refused', () => {
+  assert.throws(() => choose([webWith({ env: `${env}\nB` })]), /vault-env line 2/);
+  assert.throws(() => choose([webWith({ env, templates: 'files' })]), /ConfigMap files/);
+});
+
+test('it keeps the warnings about values, but not those about the cluster', () => {
+  const { warnings } = choose([webWith({ env: 'A = {{ "a" }} # why\nB = secret/shared/db#b' })]);
+  assert.match(warnings.join('\n'), /^.*comment.*$/);
+});
+
+test('other variables come from the input, or are unavailable', () => {
+  const sources = [
+    { secretKeyRef: { name: 'real', key: 'a' } },
+    { fieldRef: { fieldPath: 'metadata.namespace' } },
+    { configMapKeyRef: { name: 'absent', key: 'a', optional: true } },
+    { secretKeyRef: { name: 'absent', key: 'a' } },
+    { fieldRef: { fieldPath: 'status.podIP' } },
+  ];
+  const app = choose([
+    webWith(
+      { env },
+      { env: sources.map((valueFrom, index) => ({ name: `V${index}`, valueFrom })) },
+    ),
+    { kind: 'Secret', metadata: { name: 'real' }, data: { a: btoa('text') } },
+  ]);
+  assert.deepEqual(
+    variablesOf(app, []).map((one) => ('value' in one ? one.value : one.kind)),
+    ['vault', 'text', 'shop', 'unavailable', 'unavailable'],
+  );
+});
