@@ -6,24 +6,26 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import { ANNOTATION_PREFIX } from '../../shared/wire/annotations.ts';
 import { LIST_KEY } from '../../writer/list.ts';
 import { annotationsOf } from '../model/workloads.ts';
-import { type Finding, unchecked } from './finding.ts';
+import { type Finding, unchecked, warning } from './finding.ts';
 import { isTestHook } from './mentions.ts';
+import { PATH_IN_TEMPLATE } from './rules/lines.ts';
 import { configMapOf, linesOf, settingsOf, templatesOf, type WrittenPod } from './rules/rule.ts';
 
 export interface Excuse {
   readonly reason: string;
-  /** Whether the pod will differ from the input. It is then not fully checked, even if nothing was found. */
-  readonly changesPod: boolean;
+  /** With a placeholder, the pod will differ from the input, so it gets the warning even if nothing was found. */
+  readonly name: 'placeholder' | 'test-hook';
   covers(name: string): boolean;
 }
 
-/** Turns each finding that has an excuse into a note. */
+/** Turns each finding that has an excuse into a note. The excuse is a warning, because the finding may still be true. */
 export function excused(findings: readonly Finding[], excuses: readonly Excuse[]): Finding[] {
   const excuseFor = ({ name }: Finding) => excuses.find((one) => name && one.covers(name));
   const used = findings.map(excuseFor);
   const reasons = excuses.flatMap((one) => {
-    if (used.includes(one)) return unchecked(`that doesn't fail the check, because ${one.reason}`);
-    return one.changesPod ? unchecked(one.reason) : [];
+    if (used.includes(one))
+      return warning(one.name, `the app may work in spite of the notes, because ${one.reason}`);
+    return one.name === 'placeholder' ? warning(one.name, one.reason) : [];
   });
   return [
     ...findings.filter((one) => !excuseFor(one)),
@@ -55,15 +57,16 @@ const ABOUT_SETTINGS = ['invalid-annotation', 'ignored-annotation', 'not-checked
 export function excusesFor(pod: WrittenPod, environment: Environment): Excuse[] {
   const excuses: Excuse[] = [];
   const add = (reason: string, covers = (name: string) => !INDEPENDENT.includes(name)) =>
-    excuses.push({ reason, covers, changesPod: true });
+    excuses.push({ reason, covers, name: 'placeholder' });
   if (isTestHook(pod.original))
-    excuses.push({ reason: 'this is a test hook', covers: () => true, changesPod: false });
+    excuses.push({ reason: 'this is a test hook', covers: () => true, name: 'test-hook' });
 
   const lines = linesOf(pod).map(({ content }) => content);
   const others = otherTexts(pod, environment);
   const templates = templatesOf(pod).map(({ content }) => actionsIn(content));
   const placeholder = [
     ...lines.map(placeholderInLine),
+    ...templatesOf(pod).flatMap(({ content }) => content.split('\n').map(bareNameIn)),
     ...[...templates, others].map(placeholderIn),
   ].find(Boolean);
   if (placeholder) add(`another tool may still fill in the placeholder ${placeholder}`);
@@ -113,11 +116,14 @@ function actionsIn(template: string): string {
 const BARE_NAME = /\{\{\s*([A-Za-z_]\w*)(?:\.[\w.]+)?\s*(?:\|[^{}]*)?\}\}/g;
 const KEYWORD = /^(if|else|end|with|range|break|continue|true|false|nil|secret|pkiCert)$/;
 
-function placeholderInLine(line: string): string | undefined {
-  // In a template that reads a secret, an unknown name is a typo, unless it is part of the path.
-  const paths = line.match(/\b(?:secret|pkiCert) +"[^"]*"/g)?.join();
-  const bare = [...(paths ?? line).matchAll(BARE_NAME)].find(
+function bareNameIn(line: string): string | undefined {
+  // In a line that reads a secret, an unknown name is a typo, unless it is part of the path.
+  return [...(line.match(PATH_IN_TEMPLATE)?.join() ?? line).matchAll(BARE_NAME)].find(
     ([, name = '']) => !(KEYWORD.test(name) || functions.has(name)),
-  );
-  return bare?.[0] ?? placeholderIn(paths ? `${line.split('=', 1)[0]} ${actionsIn(line)}` : line);
+  )?.[0];
+}
+
+function placeholderInLine(line: string): string | undefined {
+  const code = line.match(PATH_IN_TEMPLATE) ? `${line.split('=', 1)[0]} ${actionsIn(line)}` : line;
+  return bareNameIn(line) ?? placeholderIn(code);
 }

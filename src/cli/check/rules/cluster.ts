@@ -6,7 +6,7 @@ import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import { formatGrant, mergeGrants } from '../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../admission.ts';
-import { type Finding, unchecked, warning } from '../finding.ts';
+import { type Finding, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
 import { isLeftAlone } from '../uses.ts';
 import { configMapOf, type PlannedPod } from './rule.ts';
@@ -97,14 +97,12 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
   if (!asksOnlyByAnnotation(planned)) return [];
   const { pod, namespace, objects, target } = planned;
   return lackedConnections(pod, namespace, objects, target).map(({ connection, isCertain }) =>
-    isCertain
-      ? warning(
-          'network-policy',
-          `the NetworkPolicies in the input allow no ${connection} (docs/how-to/network-policies.md#what-a-pod-needs)`,
-        )
-      : unchecked(
-          `the pod needs ${connection}. Make sure that the NetworkPolicies allow it in your cluster`,
-        ),
+    warning(
+      'network-policy',
+      isCertain
+        ? `the NetworkPolicies in the input allow no ${connection} (docs/how-to/network-policies.md#what-a-pod-needs)`
+        : `the pod needs ${connection}. Make sure that the NetworkPolicies allow it in your cluster`,
+    ),
   );
 }
 

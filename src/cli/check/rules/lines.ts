@@ -13,7 +13,7 @@ import { configMapOf, linesOf, type PlannedPod, settingsOf, templatesOf } from '
 
 const HELM_EXPRESSION =
   /\{\{(?:[^{}]*(?<![\w)])\.(?:Release|Values|Chart|Capabilities|Files)\.|-?\s*(?:include|tpl) )[^{}]*\}\}/;
-const PATH_IN_TEMPLATE = /\b(?:secret|pkiCert) +"[^"]*"/g;
+export const PATH_IN_TEMPLATE = /\b(?:secret|pkiCert) +"[^"]*"/g;
 
 function helmExpressionIn(template: string): string | undefined {
   const expression = HELM_EXPRESSION.exec(template)?.[0];

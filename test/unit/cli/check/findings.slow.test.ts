@@ -208,9 +208,9 @@ expectHeading('has warnings', [
   ],
 ]);
 
-expectHeading('not fully checked', [
-  ['$EVERY', webWith({ env, refresh: '$EVERY' }), /note: .*placeholder/],
-  ['__ACTION__', webWith({ env, 'on-change': '__ACTION__' }), /note: .*placeholder/],
+expectHeading('has warnings', [
+  ['$EVERY', webWith({ env, refresh: '$EVERY' }), /note: .*\[placeholder]/s],
+  ['__ACTION__', webWith({ env, 'on-change': '__ACTION__' }), /note: .*\[placeholder]/s],
   ["Jinja's placeholder", webWith({ env: 'A = ./{{ tier }}/db#a' }), /placeholder \{\{ tier \}\}/],
   ['a placeholder in a valid line', webWith({ env: `A = ./\${TIER}#a` }), /placeholder/],
   ["a placeholder for a ConfigMap's name", webWith({ templates: `\${FILES}` }), /placeholder/],
@@ -221,6 +221,11 @@ expectHeading('not fully checked', [
   ],
   ['a variable of the installation', webWith({ env: 'A = ./$(my.region)#a' }), /--env my.region=/],
   ['a test hook', job(hook('test'), { env: 'A' }), /test hook/],
+  ["Jinja's placeholder in a ConfigMap", withTemplates({ a: 'tier = {{ tier }}' }), /placeholder/],
+  ['a mistake beside a placeholder', webWith({ env: `A = ./\${TIER}#a\nB` }), /note: .*line 2/],
+]);
+
+expectHeading('not fully checked', [
   [
     'an init container of its own',
     webWith({ approle: 'web', 'init-container': 'web' }),

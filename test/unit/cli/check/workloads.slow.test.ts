@@ -54,7 +54,7 @@ for (const [expected, annotations, options] of [
 }
 
 test("a ConfigMap's templates and a writer's entries are checked", () => {
-  assert.match(check(withTemplates({ a: '\n{{ nope }}' })), /^1 .*ConfigMap files: a: line 2/s);
+  assert.match(check(withTemplates({ a: '\n{{ nope . }}' })), /^1 .*ConfigMap files: a: line 2/s);
   assert.match(check(writerWith({ from: ['./db'] })), CLEAN);
   assert.match(check(writerWith({ from: ['../db'] })), /^1 .*the entry db, from: /s);
 });
