@@ -86,7 +86,8 @@ const WRONG: readonly [args: readonly string[], says: RegExp][] = [
   [['-x'], /unknown option '-x'/],
   [['--config'], /'--config <file>' argument missing/],
   [['verison'], /unknown command 'verison'\n.*version/],
-  [['run'], /unknown command 'run'/],
+  [['start'], /unknown command 'start'/],
+  [['run'], /put the command after --/],
   [['/etc/x.yml'], /unknown command '\/etc\/x\.yml'\n.*--config \/etc\/x\.yml/],
   [['version', 'now'], /too many arguments/],
   [
