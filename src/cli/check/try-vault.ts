@@ -21,7 +21,7 @@ export interface Trial {
 class NotTriedError extends InitError {
   readonly toFinding: (message: string) => Finding;
 
-  constructor(reason: string, toFinding = note) {
+  constructor(reason: string, toFinding = unchecked) {
     super('secret-denied', reason);
     this.toFinding = toFinding;
   }
@@ -111,7 +111,7 @@ async function readOnlyKv(
   const engine = await renderer.engineOf(request);
   const isKv = isKvRead(request, engine);
   if (request.path.includes(UNKNOWN))
-    throw new NotTriedError('its path depends on the running pod', isKv ? notTried : note);
+    throw new NotTriedError('its path depends on the running pod', isKv ? notTried : unchecked);
   try {
     if (engine === undefined) throw await renderer.explainUnknownEngine(request);
     if (!isKv) throw otherEngine();
@@ -119,7 +119,7 @@ async function readOnlyKv(
   } catch (error) {
     if (!(error instanceof DeniedError)) throw error;
     if (!isInFolder(request.path, folder))
-      throw new NotTriedError(error.message, isKv ? unchecked : note);
+      throw new NotTriedError(error.message, isKv ? notTried : unchecked);
     throw new InputError(
       `${error.message}: ask your platform team for access to ${folder}, or name another layout with --folder`,
     );

@@ -159,7 +159,7 @@ test('BAO_TOKEN goes to BAO_ADDR, without the settings of the other server', asy
   assert.match(await check([web], '--show=a', variables), /^0 hunter2/);
 });
 
-test('a pod with a KV secret that the caller may not read is not fully checked', async () => {
+test('a pod with a KV secret that the caller may not read gets a warning', async () => {
   const pod = webWith({ role: 'web', env: 'A = secret/apps/bank/db#a' });
-  assert.match(await check([pod]), /^0 Deployment shop\/web: not fully checked/);
+  assert.match(await check([pod]), /^0 Deployment shop\/web: has warnings/);
 });
