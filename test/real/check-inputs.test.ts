@@ -17,6 +17,7 @@ for (const [file, text] of Object.entries({
   'b.yml': `\uFEFF${named('b')}`,
   'web/c.yaml': named('c'),
   'web/deep/d.yaml': named('d'),
+  'repository/package.json': '{}',
   'base/e.yaml': named('e'),
   'base/kustomization.yaml': '{ namePrefix: prod-, resources: [e.yaml] }',
   'broken/kustomization.yaml': 'secretGenerator: [{ name: db, literals: [hunter2] }]',
@@ -54,6 +55,9 @@ for (const [words, names] of [
 for (const [words, message] of [
   ['-n shop', /name a file/],
   ['a.yaml typo.yaml', /cannot read typo.yaml/],
+  ['typo.yaml a.yaml', /cannot read typo.yaml/],
+  ['web/deep web/typo', /cannot read web\/typo/],
+  ['repository', /has no objects: name the folder that has the manifests/],
   ['chart -f chart/values.yaml', /put a release's name before it/],
   ['-f chart/values.yaml', /has no objects/],
   ['a.yaml --set a=b', /values can't change manifests/],

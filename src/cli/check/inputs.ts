@@ -34,13 +34,14 @@ export function namespaceOf({ namespace }: Input, variables: Environment): strin
   }
 }
 
-/** Two operands are a release and its chart, unless the second one is clearly no chart. */
+/** Two operands are a release and its chart, unless one of them clearly isn't. */
 export function isChart({ operands, chartFlags }: Input): boolean {
   const [name = '', chart = ''] = operands;
   if (operands.length !== 2 || isStandardInput(chart)) return false;
   if (chartFlags.some((flag) => flag.startsWith('--repo=')) || has(chart, 'Chart.yaml'))
     return true;
-  return !(existsSync(name) && (isManifestName(chart) || isFolder(chart)));
+  if (isClearlyPath(name) || isManifestName(chart)) return false;
+  return !(existsSync(name) && isFolder(chart));
 }
 
 /** @throws InputError */
@@ -114,10 +115,20 @@ async function sourcesAt(
 function objectsIn(name: string, sources: readonly Source[]): Rendering['objects'] {
   const objects = sources.flatMap(({ file, text }) => parseManifest(text, file).objects);
   if (objects.some((object) => 'kind' in object)) return objects;
+  throw new InputError(`${name} has no objects: ${remedyForEmpty(name)}`);
+}
+
+function remedyForEmpty(name: string): string {
   // In a pipe, this is all that shows that the program before ours has failed.
-  const remedy =
-    name === labelOf('-') ? 'check the command that prints them' : 'name only Kubernetes manifests';
-  throw new InputError(`${name} has no objects: ${remedy}`);
+  if (name === labelOf('-')) return 'check the command that prints them';
+  return isFolder(name)
+    ? 'name the folder that has the manifests'
+    : 'name only Kubernetes manifests';
+}
+
+/** A bare word may be a release's name, even if a folder has the same name. */
+function isClearlyPath(operand: string): boolean {
+  return isManifestName(operand) || (/^\.|[/\\]/.test(operand) && existsSync(operand));
 }
 
 const labelOf = (path: string): string => (isStandardInput(path) ? 'standard input' : path);
