@@ -8,7 +8,7 @@ import { Secret } from '../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { routesOf } from '../../shared/vault/client/http-agents.ts';
 import { ask, createVaultClient } from '../../shared/vault/client/vault-client.ts';
-import { isVaultError } from '../../shared/vault/client/vault-error.ts';
+import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { readVaultAddress } from '../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 
@@ -92,17 +92,25 @@ function connect(
   }
 }
 
-/**
- * Without this, a bad token or address would look like paths that the caller may not read.
- * Unlike `lookup-self`, the list of engines needs no policy.
- */
+/** Unlike `lookup-self`, this request needs no policy. */
+const LIST_ENGINES = {
+  name: 'list the engines',
+  method: 'GET',
+  path: 'sys/internal/ui/mounts',
+} as const;
+
+export async function isLoggedOut({ vault, login: { token } }: Caller['access']): Promise<boolean> {
+  const result = await ask(vault, { ...LIST_ENGINES, token }).catch(vaultFailure);
+  return isVaultError(result) && result.kind === 'denied';
+}
+
+/** Without this, a bad token or address would look like paths that the caller may not read. */
 async function listVisibleMounts(
   { vault, login: { token } }: Caller['access'],
   prefix: Prefix,
 ): Promise<string[]> {
   try {
-    const path = 'sys/internal/ui/mounts';
-    const { values } = await ask(vault, { name: 'list the engines', method: 'GET', path, token });
+    const { values } = await ask(vault, { ...LIST_ENGINES, token });
     return Object.keys(fields(fields(values['data'])['secret']));
   } catch (error) {
     if (!isVaultError(error)) throw error;

@@ -1,6 +1,5 @@
 /** Lets Helm render a chart, for an installation and for an upgrade. */
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { elements, fields, text } from '../../shared/base/json.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
@@ -12,6 +11,7 @@ import { type Effect, effectOf, type Try } from './lookups.ts';
 import { withoutPasswords } from './passwords.ts';
 import { withCopiedPipes } from './pipes.ts';
 import { type Cluster, pathOf, withStandIn } from './stand-in.ts';
+import { TemporaryFolder } from './temporary-folder.ts';
 
 export interface Release {
   readonly name: string;
@@ -46,9 +46,8 @@ const UNKNOWN_KIND = /no matches for kind "(\w+)" in version "([^"]+)"/g;
 
 /** @throws InputError */
 export async function render(release: Release, variables: Environment): Promise<Rendering> {
-  await using atEnd = new AsyncDisposableStack();
-  const folder = await mkdtemp(join(tmpdir(), 'kubernetes-vault-check-'));
-  atEnd.defer(() => rm(folder, { recursive: true }));
+  using temporary = new TemporaryFolder();
+  const folder = temporary.path;
   const helm = helmTemplate(release, variables, folder);
   const { chart, chartFlags, namespace } = release;
   const valueFlags = await withCopiedPipes(release.valueFlags, folder);

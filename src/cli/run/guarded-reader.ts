@@ -8,7 +8,7 @@ import { Secret } from '../../shared/base/secret.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { UNKNOWN } from '../check/admission.ts';
-import type { Caller } from '../check/caller-login.ts';
+import { type Caller, isLoggedOut } from '../check/caller-login.ts';
 import { type CallerRenderer, isKvRead } from '../check/caller-render.ts';
 import { type Consent, missingFlag, type PathFlag } from './guards.ts';
 
@@ -103,6 +103,8 @@ async function revoke(access: Caller['access'], answer: SecretAnswer): Promise<s
   if (!isVaultError(result)) return 'is revoked';
   // Vault's default policy can't revoke a lease, but it can renew one for a second.
   const isDenied = result.kind === 'denied';
+  if (isDenied && !isNewToken && (await isLoggedOut(access)))
+    return "can't be revoked, because Vault no longer accepts your token. If that has expired, the lease has ended with it";
   if (isDenied && (await endLease(access, answer).catch(vaultFailure)) === true)
     return 'ends in a second';
   const reason = isDenied ? `Vault denies ${request.path}` : `the request failed (${result.kind})`;

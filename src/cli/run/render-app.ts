@@ -14,6 +14,8 @@ import { type Consent, isRiskyVariable } from './guards.ts';
 import { expand, type Variable, variablesOf } from './variables.ts';
 
 export interface RenderOptions extends Consent {
+  /** The value of `-n`. */
+  readonly namespace?: string | undefined;
   /** The variables, files, volumes and sources of `envFrom` to leave out. */
   readonly skip?: readonly string[] | undefined;
 }
@@ -21,6 +23,8 @@ export interface RenderOptions extends Consent {
 interface RenderDeps {
   readonly renderer: CallerRenderer;
   readonly reader: GuardedReader;
+  /** The caller's namespace, which may come from a kubeconfig. */
+  readonly namespace: string;
   /** The variables that the command inherits. */
   readonly shell: Environment;
   readonly say: (line: string) => void;
@@ -35,7 +39,7 @@ interface Context extends RenderDeps {
 /** @throws InputError */
 export async function renderApp(
   app: App,
-  { skip = [], allowVariable = [] }: RenderOptions,
+  { skip = [], allowVariable = [], namespace }: RenderOptions,
   deps: RenderDeps,
 ): Promise<{ variables: Environment; files: RenderedFile[] }> {
   const planned = variablesOf(app, skip);
@@ -51,6 +55,8 @@ export async function renderApp(
   const files = await renderFiles(app, variables, context);
   for (const warning of deps.renderer.warnings) deps.say(warning);
   if (problems.length === 0) return { variables: Object.fromEntries(variables), files };
+  if (namespace === undefined)
+    problems.push(`Your namespace is ${deps.namespace}. For another one, add -n NAME.`);
   const advice = 'To run without a variable, file or volume, add --skip NAME.';
   throw new InputError([...new Set(problems), advice].join('\n'));
 }

@@ -59,7 +59,7 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
     ? withToken(deps.variables, caller)
     : withoutTokens(deps.variables);
   const rendered = await Promise.race([
-    renderApp(app, command, { renderer, reader, shell, say }),
+    renderApp(app, command, { renderer, reader, namespace, shell, say }),
     supervisor.interrupted,
   ]);
   if (typeof rendered === 'string') {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
@@ -37,6 +37,7 @@ const developer = await loginWith('developer', block('hcl'));
 const root = { VAULT_TOKEN: vault.rootToken };
 
 interface Options {
+  readonly input?: string;
   readonly flags?: string;
   readonly variables?: object;
   readonly hasTerminal?: boolean;
@@ -47,7 +48,8 @@ function start(manifest: string | object, words: string[], options: Options = {}
   const home = new ScratchFolder('run');
   const list = { kind: 'List', items: [manifest].flat() };
   home.write('web.yaml', typeof manifest === 'string' ? manifest : JSON.stringify(list));
-  const ours = ['run', 'web.yaml', '-n', 'shop', ...(options.flags?.split(' ') ?? [])];
+  const { input = 'web.yaml -n shop' } = options;
+  const ours = ['run', ...input.split(' '), ...(options.flags?.split(' ') ?? [])];
   const line = [process.execPath, builtProgram('kubernetes-vault'), ...ours, '--', ...words];
   const inTerminal = ['script', '-qec', `exec '${line.join("' '")}'`, '/dev/null'];
   const [program = '', ...args] = options.hasTerminal ? inTerminal : line;
@@ -227,6 +229,35 @@ test('a lease that it may not revoke is reported, and the exit code stays', asyn
     /not revoked, because Vault denies sys\/leases\/revoke. It expires within \d/,
   );
   assert.equal(ending, 0);
+});
+
+test('a lease that has ended with the token is not said to live on', async () => {
+  const variables = await loginWith('otp', 'path "ssh/creds/web" { capabilities = ["update"] }');
+  const words = ['sh', '-c', 'echo started; cat'];
+  const { child, printed, ended } = start(webWith({ secrets: LEASE }), words, {
+    ...issuing,
+    variables,
+  });
+  await printed('stdout', 'started');
+  await vault.request('POST', 'auth/token/revoke', { token: variables.VAULT_TOKEN });
+  child.stdin.end();
+  assert.match((await ended).stderr, /no longer accepts your token.*has ended with it\n$/);
+});
+
+test('without -n, a failure says which namespace was assumed', async () => {
+  const { stderr } = await run(block('yaml'), 'true', { input: 'web.yaml' });
+  assert.match(stderr, /Your namespace is default. For another one, add -n/);
+});
+
+test('a signal while Helm renders leaves no copy of piped values', async () => {
+  const tools = new ScratchFolder('helm');
+  // It prints until its parent is gone.
+  tools.write('helm', '#!/bin/sh\nkill -INT $PPID; while echo; do :; done');
+  chmodSync(`${tools.path}/helm`, 0o755);
+  const options = { input: 'web ./chart -f -', variables: { PATH: tools.path } };
+  const { child, ended } = start(web, ['true'], options);
+  child.stdin.end('password: hunter2');
+  assert.equal((await ended).ending, 'SIGINT');
 });
 
 test('arguments, standard input and a signal reach the command, and its signal ends the run', async () => {
