@@ -205,9 +205,9 @@ noticedBy('unit/controller/rollouts/writes', {}, [
   },
   {
     title: 'writes a record after its term',
-    file: 'src/controller/rollouts/reconciler.ts',
-    from: 'if (this.#term.isValid(clock.now()))\n      await',
-    to: 'await',
+    file: 'src/controller/rollouts/recorder.ts',
+    from: 'if (!term.isValid(clock.now())) return;',
+    to: '',
   },
   {
     title: 'claims annotations without the guard',
