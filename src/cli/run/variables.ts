@@ -3,7 +3,7 @@ import { KUBELET_ENV_FILE } from '../../pod/secrets/plan/annotations.ts';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import { envFileKey } from '../../pod/secrets/plan/references.ts';
 import { fields } from '../../shared/base/json.ts';
-import type { EnvVar } from '../../shared/wire/kubernetes.ts';
+import type { EnvVar, StringMap } from '../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../check/admission.ts';
 import type { App } from './choose.ts';
 
@@ -90,7 +90,7 @@ function dataOf(kind: string, name: string, { objects }: App): Map<string, strin
   const object = objects.findLast((one) => one.kind === kind && one.metadata?.name === name);
   if (object === undefined) return undefined;
   const decode = (field: string, encoding: BufferEncoding) =>
-    Object.entries(fields(object[field])).map(
+    Object.entries(fields(object[field]) as StringMap).map(
       ([key, value]) => [key, Buffer.from(String(value ?? ''), encoding).toString()] as const,
     );
   const data = decode('data', kind === 'Secret' ? 'base64' : 'utf8');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
-import { createServer, request } from 'node:http';
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { webWith } from '../../support/check.ts';
@@ -198,7 +198,7 @@ test('it revokes leases and tokens if a later value fails, or the command is not
 });
 
 test('after a signal, it waits for a credential that is on its way, and revokes it', async () => {
-  await using proxy = createServer(async (incoming, response) => {
+  const forward = async (incoming: IncomingMessage, response: ServerResponse) => {
     const { method, url, headers } = incoming;
     if (url === '/v1/ssh/creds/web') {
       running.child.kill('SIGINT');
@@ -208,7 +208,11 @@ test('after a signal, it waits for a credential that is on its way, and revokes 
       answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers)),
     );
     incoming.pipe(outgoing);
-  }).listen(0, '127.0.0.1');
+  };
+  await using proxy = createServer((...exchange) => void forward(...exchange)).listen(
+    0,
+    '127.0.0.1',
+  );
   await once(proxy, 'listening');
   const VAULT_ADDR = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
   const options = { ...issuing, variables: { ...root, VAULT_ADDR } };
