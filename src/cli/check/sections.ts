@@ -4,7 +4,7 @@ import { titleOf } from '../model/workloads.ts';
 import { excused } from './excuses.ts';
 import type { Finding } from './finding.ts';
 import type { Rendering } from './render.ts';
-import { annotationsWithoutPod } from './rules/annotations.ts';
+import { annotationsWithoutPod, unusedValues } from './rules/annotations.ts';
 import { lossesInYaml } from './rules/yaml.ts';
 import type { CheckedWorkload } from './workloads.ts';
 
@@ -27,7 +27,7 @@ type Subject = Pick<CheckedWorkload, 'title' | 'findings' | 'excuses' | 'isListe
 const MAX_FINDING_LENGTH = 1_000;
 
 export function sectionsFor(
-  { objects, sources = [] }: Rendering,
+  { values, objects, sources = [] }: Rendering,
   workloads: readonly CheckedWorkload[],
   options: SectionOptions,
 ): Section[] {
@@ -39,7 +39,8 @@ export function sectionsFor(
     return withPods.has(title) ? [] : { title, findings: annotationsWithoutPod(object) };
   });
   const losses = sources.flatMap(({ file, text }) => lossesInYaml(file, text, namespace));
-  const further = Map.groupBy([...losses, ...withoutPods], ({ title }) => title);
+  const inValues = { title: 'The release', findings: unusedValues(values, objects) };
+  const further = Map.groupBy([...losses, ...withoutPods, inValues], ({ title }) => title);
   const others = [...further.keys()]
     .filter((title) => !workloads.some((one) => one.title === title))
     .map(

@@ -25,7 +25,7 @@ export function callsForRealSecret({ result }: Verdict): boolean {
   return result === NEEDS_REAL_SECRET || result === MAY_NEED_REAL_SECRET;
 }
 
-const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;
+export const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;
 
 export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
   const { values, objects } = rendering;

@@ -32,7 +32,9 @@ import {
   blockedConnections,
   lateConfigMap,
   missingConfigMap,
+  misspeltSecrets,
   neededGrant,
+  neededRole,
   unservedNamespace,
 } from './rules/cluster.ts';
 import {
@@ -82,6 +84,8 @@ const RULES: readonly Rule[] = [
   unservedNamespace,
   blockedConnections,
   neededGrant,
+  neededRole,
+  misspeltSecrets,
   policyRemarks,
 ];
 

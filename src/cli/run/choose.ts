@@ -40,6 +40,7 @@ export interface App {
 /** These warnings of `check` don't apply on a laptop. */
 const ABOUT_THE_CLUSTER = [
   'needs-grant',
+  'needs-role',
   'network-policy',
   'unserved-namespace',
   'late-configmap',

@@ -161,5 +161,5 @@ test('BAO_TOKEN goes to BAO_ADDR, without the settings of the other server', asy
 
 test('a pod with a KV secret that the caller may not read gets a warning', async () => {
   const pod = webWith({ role: 'web', env: 'A = secret/apps/bank/db#a' });
-  assert.match(await check([pod]), /^0 Deployment shop\/web: has warnings/);
+  assert.match(await check([pod]), /^0 Deployment shop\/web: has warnings.*\[not-tried]/s);
 });

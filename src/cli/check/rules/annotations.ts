@@ -31,11 +31,11 @@ export function notStrings({ pod }: WrittenPod): Finding[] {
 }
 
 /** Finds the annotations that ask for something, wherever they are in the object. A selector asks for nothing. */
-function requestsIn(object: ManifestObject): { key: string; path: string }[] {
+function requestsIn(object: unknown): { key: string; path: string; value: string }[] {
   return placesIn(object, (_, step) => typeof step === 'string' && REQUESTS.includes(step))
-    .map(({ path }) => {
+    .map(({ path, value }) => {
       const start = path.lastIndexOf(ANNOTATION_PREFIX);
-      return { key: path.slice(start), path: path.slice(0, start).replace(/\.$/, '') };
+      return { key: path.slice(start), path: path.slice(0, start).replace(/\.$/, ''), value };
     })
     .filter(({ path }) => !/^status\b|selector/i.test(path));
 }
@@ -46,14 +46,18 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
   // In a custom resource, they may belong to another of its pods.
   if (podPath === undefined) return [];
   const rightPath = [...podPath, 'metadata.annotations'].join('.');
+  // A copy of the pod's own annotation is harmless, as from kustomize's commonAnnotations.
   const misplaced = requestsIn(original).filter(
-    ({ key, path }) => path !== rightPath && !(key in annotationsOf(pod)),
+    ({ key, path, value }) => path !== rightPath && value !== annotationsOf(pod)[key],
   );
   // The policy also knows the annotations that ask for nothing, but looks only at those of the workload itself.
   if (misplaced.length === 0)
     return warnings.misplacedAnnotations.map((one) => warning('misplaced-annotation', one));
   return misplaced.map(({ key, path }) => {
-    const mayBeMeant = isServed(planned) || (LOGINS.includes(key) && path.endsWith('labels'));
+    const mayBeMeant =
+      isServed(planned) ||
+      key in annotationsOf(pod) ||
+      (LOGINS.includes(key) && path.endsWith('labels'));
     return (mayBeMeant ? warning : mistake)(
       'misplaced-annotation',
       `${key} is misplaced, and has no effect ${path ? `in ${path}` : 'beside metadata'}: move it to the map ${rightPath}`,
@@ -75,6 +79,26 @@ export function annotationsWithoutPod(object: ManifestObject): Finding[] {
       `${key} is ${path ? `in ${path}` : 'beside metadata'}, and not in the annotations of a pod with containers: move it there, or check the chart or kustomization that makes the pod`,
     ),
   );
+}
+
+/** Helm silently ignores a value that the chart doesn't have. */
+export function unusedValues(values: unknown, objects: readonly ManifestObject[]): Finding[] {
+  const written = requestsIn(values);
+  if (written.length === 0) return [];
+  const rendered = requestsIn(objects);
+  // The chart may have evaluated a template, so only the text before it is compared.
+  const isRendered = (key: string, value: string) => {
+    const start = value.replace(/\{\{.*/s, '').trim();
+    return rendered.some((one) => one.key === key && one.value.includes(start));
+  };
+  return written
+    .filter(({ key, value }) => !isRendered(key, value))
+    .map(({ key, path }) =>
+      warning(
+        'unused-value',
+        `${key} ${path ? `in ${path}` : 'at the top level'} reaches no pod: check the value's key, and that the part of the chart that uses it is switched on`,
+      ),
+    );
 }
 
 /** A prefix that doesn't resemble ours, as in `example.com/vault-env`. */

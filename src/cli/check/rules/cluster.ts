@@ -2,13 +2,19 @@
 import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
 import { withoutDataSegment } from '../../../pod/secrets/read/denial.ts';
 import { text } from '../../../shared/base/json.ts';
+import { nearestName } from '../../../shared/base/nearest-name.ts';
 import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
+import { namedSecrets } from '../../../shared/kube/named-secrets.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import { formatGrant, mergeGrants } from '../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../shared/wire/kubernetes.ts';
+import { annotationsOf } from '../../model/workloads.ts';
 import { UNKNOWN } from '../admission.ts';
 import { type Finding, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
 import { isLeftAlone } from '../uses.ts';
+import { NEARLY_PREFIX } from '../verdicts.ts';
 import { configMapOf, type PlannedPod } from './rule.ts';
 
 export function missingConfigMap({ inputs, configMaps, namespace }: PlannedPod): Finding[] {
@@ -126,4 +132,31 @@ export function neededGrant({ policy, files, namespace, folder }: PlannedPod): F
       `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has: ${formatGrant(grant)}`,
     ),
   ];
+}
+
+/** Only the namespace role exists without anyone's help, and has rights that the check knows. */
+export function neededRole({ policy, pod }: PlannedPod): Finding[] {
+  if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
+  const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
+  return [
+    warning(
+      'needs-role',
+      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod may use it, and what it may read`,
+    ),
+  ];
+}
+
+/** Such as `from-valut.db`. The verdicts already cover a prefix that only has the wrong case or punctuation. */
+export function misspeltSecrets({ pod, objects }: PlannedPod): Finding[] {
+  return namedSecrets(pod.spec).flatMap((name) => {
+    const prefix = /^f[^.]{8,10}\./.exec(text(name) ?? '')?.[0];
+    if (!prefix || prefix === FROM_VAULT_PREFIX || NEARLY_PREFIX.test(name)) return [];
+    if (!nearestName(prefix, [FROM_VAULT_PREFIX])) return [];
+    if (objects.some(({ kind, metadata }) => kind === 'Secret' && metadata?.name === name))
+      return [];
+    return warning(
+      'misspelt-secret',
+      `${name} names a real Secret, which is not in the input. For a virtual Secret, write ${name.replace(prefix, FROM_VAULT_PREFIX)}`,
+    );
+  });
 }

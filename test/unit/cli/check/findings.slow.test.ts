@@ -84,6 +84,8 @@ const mounting = (secrets: string, subPath: string, name = 'kubernetes-vault') =
       volumes: [{ name, ...VOLUMES[name] }],
     },
   );
+const referringTo = (name: string) =>
+  webWith({ env }, { env: [{ name: 'B', valueFrom: { secretKeyRef: { name, key: 'b' } } }] });
 const VOLUMES: Record<string, Fields> = {
   'kubernetes-vault': { emptyDir: { medium: 'Memory' } },
   some: { secret: { secretName: 'from-vault.db', items: [{ key: 'k', path: 'key' }] } },
@@ -194,6 +196,18 @@ expectHeading('has warnings', [
     /shadowed-variable/,
   ],
   ['a path outside the folder', webWith({ env: 'A = kv/db#a' }), /needs-grant/],
+  ['a named AppRole', webWith({ env: 'A = kv/db#a', approle: 'api' }), /role api .*needs-role/],
+  ['an existing role', webWith({ env: 'A = kv/db#a', role: 'api' }), /role api .*needs-role/],
+  [
+    'a misspelt virtual Secret',
+    referringTo('form-vault.db'),
+    /write from-vault.db \[misspelt-secret/,
+  ],
+  [
+    'other lines on the workload than on its pod',
+    job(annotations, { env: 'B = ./db#b' }),
+    /misplaced/,
+  ],
   ['a misspelt setting', webWith({ env, foldr: '/etc/a' }), /unknown-annotation/],
   ['a setting without a request', webWith({ renew: 'true' }), /ignored-annotation/],
   [
@@ -256,6 +270,11 @@ expectHeading('no mistake found', [
     "a URL's fragment, and a line of comment",
     webWith({ env: `# {{ .Values.a }} $TIER\nA = ${TEMPLATE}#top` }),
   ],
+  ['a real Secret with a dot', referringTo('prod-vault.tls')],
+  [
+    'a real Secret with a name like a virtual one',
+    [referringTo('form-vault.db'), { kind: 'Secret', metadata: { name: 'form-vault.db' } }],
+  ],
   ['a subPath of a file', mounting('a = ./db', 'a')],
   ['a subPath in a folder', mounting('a/ = ./db', 'a/b')],
   ['a subPath of an item', mounting('a = ./db', 'key', 'some')],
@@ -296,4 +315,18 @@ test('the excuses also apply to a finding from Vault', () => {
   assert.ok(passes(webWith({ env: `A = ./\${TIER}#a` })));
   assert.ok(passes(job(hook('test'), { env })));
   assert.ok(!passes(webWith({ env, refresh: '$EVERY' })));
+});
+
+test('an annotation in the values that reaches no object is a warning', () => {
+  const checkValue = (lines: string, options: Partial<ReportOptions> = { strict: true }) => {
+    const values = { worker: { annotations: { [ENV]: lines } } };
+    return report({ ...renderingOf(webWith({ env })), values }, { namespace: 'shop', ...options });
+  };
+  const unused = 'B = ./db#b';
+  assert.match(checkValue(unused).text, /warning: .* in worker.annotations reaches no pod/);
+  assert.ok(!checkValue(unused).isServed);
+  assert.ok(checkValue(unused, {}).isServed);
+  assert.ok(checkValue(unused, { strict: true, accept: ['unused-value'] }).isServed);
+  assert.ok(checkValue(env).isServed);
+  assert.ok(checkValue('A = ./{{ .Values.secret }}#a').isServed);
 });

@@ -28,7 +28,7 @@ for (const [expected, annotations, options] of [
     },
   ],
   [CLEAN, { env, 'on-change': 'restart' }],
-  [CLEAN, { env: 'A = kv/a#a', approle: 'web' }],
+  [/^0 .*\n {2}warning: .*\[needs-role\]\n$/, { env: 'A = kv/a#a', approle: 'web' }],
   [CLEAN, { env: 'A = kv/shop/prod/a#a' }, { folder: 'kv/{namespace}/prod' }],
   [CLEAN, { env: 'A = ./$(CLUSTER)#a' }, { env: { CLUSTER: 'prod' } }],
   [/^0 .*add --env CLUSTER=/s, { env: 'A = ./$(CLUSTER)#a' }],
