@@ -6,10 +6,12 @@ import { test } from 'node:test';
 import { Command } from 'commander';
 import { addInput } from '../../src/bin/command-line/input-flags.ts';
 import { readInput } from '../../src/cli/check/inputs.ts';
+import { report } from '../../src/cli/check/report.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 
 const named = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n`;
+const CUT = 'pod.boostport.com/vault-secrets: key = ./db #key';
 const folder = new ScratchFolder('inputs');
 process.chdir(folder.path);
 for (const [file, text] of Object.entries({
@@ -21,6 +23,10 @@ for (const [file, text] of Object.entries({
   'base/e.yaml': named('e'),
   'base/kustomization.yaml': '{ namePrefix: prod-, resources: [e.yaml] }',
   'broken/kustomization.yaml': 'secretGenerator: [{ name: db, literals: [hunter2] }]',
+  'cut/values.yaml': CUT,
+  'cut/kustomization.yaml': 'resources: [base]',
+  'cut/base/kustomization.yaml': 'resources: [g.yaml]',
+  'cut/base/g.yaml': `${named('g')}  annotations:\n    ${CUT}`,
   'chart/Chart.yaml': '{ apiVersion: v2, name: chart, version: 1.0.0 }',
   'chart/values.yaml': 'replicas: 1',
   'chart/templates/f.yaml': named('{{ .Release.Name }}-{{ .Release.Namespace }}'),
@@ -30,11 +36,15 @@ for (const [file, text] of Object.entries({
 }
 const TOOLS = [findBinary('kubectl'), findBinary('helm')].map(dirname).join(':');
 
-async function namesIn(words: string, PATH = TOOLS): Promise<string> {
+function read(words: string, PATH = TOOLS) {
   const command = new Command().argument('[input...]');
   const inputOf = addInput(command);
   const { args } = command.parse(words.split(' '), { from: 'user' });
-  const { objects } = await readInput(inputOf(args), { PATH, HOME: folder.path });
+  return readInput(inputOf(args), { PATH, HOME: folder.path });
+}
+
+async function namesIn(words: string, PATH?: string): Promise<string> {
+  const { objects } = await read(words, PATH);
   return [...new Set(objects.map(({ metadata }) => metadata?.name))].join();
 }
 
@@ -69,3 +79,9 @@ for (const [words, message] of [
 
 test('a kustomization needs kubectl or kustomize', () =>
   assert.rejects(namesIn('base', folder.path), /on the PATH/));
+
+for (const words of ['cut', 'web chart -f cut/values.yaml']) {
+  test(`check ${words} finds a field that YAML drops before the rendering`, async () => {
+    assert.match(report(await read(words), { namespace: 'shop' }).text, /yaml-comment/);
+  });
+}

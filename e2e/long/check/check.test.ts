@@ -40,11 +40,6 @@ async function compare(row: Row, t: TestContext): Promise<void> {
   const outcome = await project.tryOnNode(wants, failure);
   if (failure) t.diagnostic(outcome);
   assert.match(outcome, failure ?? /^works$/);
-  if (row.gap) {
-    assert.equal(verdict, 'passes', 'the gap is closed, so remove it from the row');
-    t.todo(row.gap);
-    return;
-  }
   assert.equal(verdict, row.check, `check ${verdict}, but the row says "${row.check}":\n${report}`);
 }
 

@@ -37,8 +37,6 @@ export interface Row extends Manifests {
   /** An existing namespace. By default, each row gets its own, whose name replaces the word `shop`. */
   readonly namespace?: string;
   readonly check: Verdict;
-  /** Why `check` still passes this row, though it shouldn't. The test is then reported as a todo. */
-  readonly gap?: string;
   /** What the author expects the app to get. Default: the database's password in `DB_PASSWORD`. */
   readonly wants?: Values;
   /** `works`, or a pattern for the evidence that it doesn't: `refused: ERROR`, `wrong: NAMES` or a Warning Event. */

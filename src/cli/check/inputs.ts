@@ -12,6 +12,7 @@ import { buildKustomization, KUSTOMIZATION_FILES } from './kustomize.ts';
 import { isStandardInput } from './pipes.ts';
 import { type Release, type Rendering, render } from './render.ts';
 import type { Target } from './uses.ts';
+import { filesOfKustomization, valuesFilesIn } from './written-files.ts';
 
 export interface Input
   extends Pick<Release, 'chartFlags' | 'valueFlags'>,
@@ -22,8 +23,6 @@ export interface Input
   readonly kustomize?: readonly string[] | undefined;
   readonly recursive?: boolean | undefined;
 }
-
-const VALUES = '--values=';
 
 /** The caller's namespace, whatever the manifests say. No kubeconfig is needed. */
 export function namespaceOf({ namespace }: Input, variables: Environment): string {
@@ -66,15 +65,16 @@ export async function readInput(input: Input, variables: Environment): Promise<R
   for (const path of paths)
     groups.push([labelOf(path), await sourcesAt(path, recursive, variables)]);
   const objects = groups.flatMap((group) => objectsIn(...group));
-  const sources = groups.flatMap(([, some]) => some);
+  const sources = [
+    ...groups.flatMap(([, some]) => some),
+    ...[...kustomize, ...paths.map(folderOf)].flatMap(filesOfKustomization),
+  ];
   return { values: {}, objects, sources, lookups: undefined, deadValues: [], failure: undefined };
 }
 
 /** Without operands, `-f` names manifests, as for kubectl. */
 function pathsOf({ operands, valueFlags }: Input): readonly string[] {
-  const files = valueFlags
-    .filter((flag) => flag.startsWith(VALUES))
-    .flatMap((flag) => flag.slice(VALUES.length).split(','));
+  const files = valuesFilesIn(valueFlags);
   // A release's name may come before standard input.
   const isNamedPipe =
     operands.length === 2 &&
@@ -96,7 +96,7 @@ async function sourcesAt(
   isRecursive: boolean,
   variables: Environment,
 ): Promise<Source[]> {
-  const folder = KUSTOMIZATION_FILES.includes(basename(path)) ? dirname(path) : path;
+  const folder = folderOf(path);
   if (isKustomization(folder)) return [await buildKustomization(folder, variables)];
   try {
     const sources: Source[] = [];
@@ -131,6 +131,9 @@ function isClearlyPath(operand: string): boolean {
   return isManifestName(operand) || (/^\.|[/\\]/.test(operand) && existsSync(operand));
 }
 
+/** A kustomization's own file stands for its folder. */
+const folderOf = (path: string): string =>
+  KUSTOMIZATION_FILES.includes(basename(path)) ? dirname(path) : path;
 const labelOf = (path: string): string => (isStandardInput(path) ? 'standard input' : path);
 const has = (folder: string, file: string): boolean => existsSync(join(folder, file));
 const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();

@@ -12,6 +12,7 @@ import { withoutPasswords } from './passwords.ts';
 import { withCopiedPipes } from './pipes.ts';
 import { type Cluster, pathOf, withStandIn } from './stand-in.ts';
 import { TemporaryFolder } from './temporary-folder.ts';
+import { valuesOf } from './written-files.ts';
 
 export interface Release {
   readonly name: string;
@@ -68,6 +69,7 @@ export async function render(release: Release, variables: Environment): Promise<
   });
   return {
     ...rendered,
+    sources: [...rendered.sources, ...valuesOf(chart, valueFlags)],
     values,
     deadValues: failure ? [] : deadValues,
     failure: failure && withoutPasswords(failure, [...chartFlags, ...valueFlags], values),

@@ -10,6 +10,7 @@ import { type Caller, logInAsCaller, type VaultDeps } from './caller-login.ts';
 import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from './caller-render.ts';
 import { type Finding, mistake, note, unchecked, warning } from './finding.ts';
 import { isInFolder } from './rules/cluster.ts';
+import { subPathsWithoutField } from './rules/lines.ts';
 import type { CheckedWorkload } from './workloads.ts';
 
 export interface Trial {
@@ -57,7 +58,7 @@ export async function tryVault(
 }
 
 async function tryWorkload(
-  { files, environment, folder }: CheckedWorkload,
+  { workload, files, environment, folder }: CheckedWorkload,
   caller: Caller,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
   const renderer = new CallerRenderer(caller, files, environment);
@@ -69,6 +70,10 @@ async function tryWorkload(
     ),
     ...outputs.flatMap((output) => findingFor(output, renderer) ?? []),
   ];
+  if (outputs.every(({ error }) => error === undefined)) {
+    const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);
+    findings.push(...subPathsWithoutField(workload.pod, files, paths));
+  }
   // A secret may contain the words <no value> itself. Only a missing field makes the two renderings differ.
   for (const second of await renderer.render(guard, files.flatMap(withBlankNoValue))) {
     const first = findOutput(outputs, second);

@@ -163,3 +163,16 @@ test('a pod with a KV secret that the caller may not read gets a warning', async
   const pod = webWith({ role: 'web', env: 'A = secret/apps/bank/db#a' });
   assert.match(await check([pod]), /^0 Deployment shop\/web: has warnings.*\[not-tried]/s);
 });
+
+test("a subPath must name one of the secret's fields", async () => {
+  const volumeMounts = ['a', 'b'].map((subPath) => ({
+    name: 'db',
+    subPath,
+    mountPath: `/${subPath}`,
+  }));
+  const web = webWith({}, { volumeMounts });
+  Object.assign(web.spec.template.spec, {
+    volumes: [{ name: 'db', secret: { secretName: 'from-vault.hunter2' } }],
+  });
+  assert.deepEqual((await check([web])).match(/the subPath \w+/g), ['the subPath b']);
+});

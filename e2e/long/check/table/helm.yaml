@@ -62,7 +62,6 @@
       pod.boostport.com/vault-secrets: password = ./db #password
   wants: { ./password: s3cret }
   check: warns
-  gap: check reads the text of Helm's output, but not that of the values
   node: 'wrong: ./password'
 
 - name: the value for the Deployment's annotations

@@ -149,5 +149,4 @@
       resources: [web.yaml]
   wants: { ./password: s3cret }
   check: warns
-  gap: check reads the text of kustomize's output, but not that of its files
   node: 'wrong: ./password'

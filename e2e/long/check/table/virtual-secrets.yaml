@@ -60,7 +60,6 @@
     volumeMounts: [{ name: db, subPath: passwd, mountPath: /etc/app/password }]
   wants: { /etc/app/password: s3cret }
   check: warns
-  gap: check doesn't compare a subPath with the fields that it has read
   node: 'wrong: /etc/app/password'
 
 - name: a name of its own

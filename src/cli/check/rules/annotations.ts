@@ -103,7 +103,7 @@ export function unusedValues(values: unknown, objects: readonly ManifestObject[]
 
 /** A prefix that doesn't resemble ours, as in `example.com/vault-env`. */
 const FOREIGN_KEY = /^(?!.*b[ost]{2,5}p).*\//i;
-/** A name that resembles one of ours, unlike `pod.boostport.com/app`. */
+/** A name that resembles one of ours, unlike `app` or `owner`. */
 const SIMILAR_KEY = /v[aul]+t|\/(env|secrets?|templates?|(app)?role)$/i;
 
 export function unknownAnnotations(planned: PlannedPod): Finding[] {

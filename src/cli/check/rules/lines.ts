@@ -100,17 +100,33 @@ const OUR_VOLUME = '/kubernetes-vault';
 /** Each path begins with the name of its volume. */
 function deliveredPaths({ path, source }: PlannedFile): string[] {
   if (source.kind === 'volume') return source.files.flatMap(deliveredPaths);
-  return [path.startsWith('/') ? path : join(OUR_VOLUME, path)];
+  return [withVolume(path)];
+}
+
+function withVolume(path: string): string {
+  return path.startsWith('/') ? path : join(`${OUR_VOLUME}/`, path);
 }
 
 export function emptySubPaths(planned: PlannedPod): Finding[] {
   const { pod, files, mistakes, inputs } = planned;
   const isPlanComplete = mistakes.length === 0 && (!inputs.templates || configMapOf(planned));
   if (files.length === 0 || !isPlanComplete) return [];
-  const paths = [
-    ...files.flatMap(deliveredPaths),
-    ...RESERVED_FILES.map((one) => join(OUR_VOLUME, one)),
-  ];
+  return subPathsOutside(pod, files.flatMap(deliveredPaths));
+}
+
+/** A folder has a file for each field, so only Vault knows their names. */
+export function subPathsWithoutField(
+  pod: PlannedPod['pod'],
+  files: readonly PlannedFile[],
+  rendered: readonly string[],
+): Finding[] {
+  const planned = files.flatMap(deliveredPaths);
+  const named = planned.filter((path) => !path.endsWith('/'));
+  return named.length < planned.length ? subPathsOutside(pod, [...named, ...rendered]) : [];
+}
+
+function subPathsOutside(pod: PlannedPod['pod'], delivered: readonly string[]): Finding[] {
+  const paths = [...delivered, ...RESERVED_FILES].map(withVolume);
   const isDelivered = (path: string) => paths.some((one) => overlap(one, path));
   return allContainers(pod.spec).flatMap((container) =>
     (container.volumeMounts ?? []).flatMap((mount) => {
