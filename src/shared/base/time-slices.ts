@@ -36,7 +36,7 @@ export async function* readInSlices<Chunk>(
     yield chunk;
     busyMs += clock.now() - since;
     if (busyMs < SLICE_MS) continue;
-    await pause(clock, 0);
+    await new Promise((resolve) => setImmediate(resolve));
     busyMs = 0;
   }
 }

@@ -7,13 +7,19 @@ import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const ITEMS = Array.from({ length: 500 }, (_, at) => at);
 
-test('timers fire while a stream that never waits is read', async () => {
+test('the event loop turns after each slice of a stream that never waits', async () => {
   const clock = virtualClock();
-  const longestStallMs = chargeForReadings(clock, 1);
-  const read = Readable.from(readInSlices(clock, Readable.from(ITEMS))).toArray();
-  await clock.advanceAsync(1);
-  assert.deepEqual(await read, ITEMS);
-  assert.ok(longestStallMs() < 50);
+  let [inThisTurn, most] = [0, 0];
+  const reset = () => {
+    inThisTurn = 0;
+  };
+  for await (const _ of readInSlices(clock, Readable.from(ITEMS))) {
+    clock.advance(1);
+    inThisTurn += 1;
+    most = Math.max(most, inThisTurn);
+    setImmediate(reset);
+  }
+  assert.equal(most, 20);
 });
 
 test('no further slice starts once the signal has aborted', async () => {
