@@ -32,7 +32,7 @@ const { architecture } = platformOf(undefined, process.arch);
 /** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
 const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
 
-export const [ACCESS_FILE = '', FIVE_COMMANDS = '', PULL_SECRET = ''] = blocksIn(
+export const [ACCESS_FILE = '', PULL_SECRET = '', FIVE_COMMANDS = ''] = blocksIn(
   passage({ page: 'README.md', heading: 'Install' }),
   'sh',
 );
