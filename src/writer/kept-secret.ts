@@ -180,6 +180,8 @@ export class KeptSecret {
   }
 
   #isOurs({ writtenBy, uid }: LiveSecret): boolean {
+    const { restored } = this.#entry;
+    if (restored?.secret === this.name && restored.writtenBy === writtenBy) return true;
     // `kubectl replace` drops the annotation, but the Secret stays the same object.
     return writtenBy === undefined
       ? uid === this.#remembered?.uid

@@ -32,6 +32,8 @@ export interface Entry {
   readonly takeOverIfEqual?: boolean;
   /** `NAMESPACE/NAME` of the list's ConfigMap. The chart of 1.0.0-rc.1 doesn't set it, and never runs two writers. */
   readonly list?: string;
+  /** Only `inOwnNamespace` sets this: the restored Secret as `NAMESPACE/NAME`, and the release that wrote its original. */
+  readonly restored?: { readonly secret: string; readonly writtenBy: string };
 }
 
 /** Identifies everything in an entry that shows in its Secret. It says nothing about the values in Vault. */

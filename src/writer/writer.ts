@@ -15,6 +15,7 @@ import { pause } from '../shared/base/clock.ts';
 import { type Api, connectToApi } from './api.ts';
 import { EntryKeeper, type KeeperDeps } from './entry-keeper.ts';
 import { type Entry, isReplaced } from './list.ts';
+import { inOwnNamespace } from './restored-entry.ts';
 
 /** Each entry that is refreshed at the same time takes a connection to Vault and one to the API server. */
 const MAX_CONCURRENT_REFRESHES = 4;
@@ -123,7 +124,8 @@ export class Writer implements PodSecrets {
 
   #useList(text: string): void {
     const entries: readonly Entry[] = JSON.parse(text);
-    const keepers = entries.map((entry): [string, EntryKeeper] => {
+    const keepers = entries.map((listed): [string, EntryKeeper] => {
+      const entry = inOwnNamespace(listed, this.#deps.environment['POD_NAMESPACE']);
       const json = JSON.stringify(entry);
       return [json, this.#keepers.get(json) ?? new EntryKeeper(this.#deps, entry)];
     });

@@ -340,6 +340,58 @@ test('a certificate outlasts a restart, unless it was replaced in between', asyn
   assert.equal(new X509Certificate((await afterStart())['tls.crt'] ?? '').issuer, 'CN=test');
 });
 
+/** Copies an object from `shop` to `copy` as Velero does, with its managed fields and with its subjects mapped. */
+async function restoreInCopy(api: string, resource: string, name: string): Promise<void> {
+  const at = (namespace: string): string => `/${api}/namespaces/${namespace}/${resource}`;
+  const object = await kube.request<KubeObject>('GET', `${at('shop')}/${name}`);
+  const { labels, annotations, managedFields } = object.metadata;
+  for (const subject of object.subjects ?? []) subject.namespace = 'copy';
+  await kube.request('POST', at('copy'), { ...object, metadata: { name, labels, annotations } });
+  const body = { metadata: { managedFields } };
+  await kube.request('PATCH', `${at('copy')}/${name}`, body, 'application/merge-patch+json');
+}
+
+test("the last release's writer, restored into another namespace, gets its own values and certificate", async () => {
+  const keys = { key: './api#key', crt: 'pki/issue/web#certificate common_name=a.test' };
+  const secrets = { moved: { keys } };
+  const writtenIn = async (namespace: string, dist?: string): Promise<Record<string, string>> => {
+    const list = `/api/v1/namespaces/${namespace}/configmaps/moved-writer`;
+    const { data } = await kube.request<KubeObject>('GET', list);
+    const volume = dirname(folder.write(`moved/${LIST}`, data[LIST]));
+    await kube.writeServiceAccountDir(namespace, 'moved-writer', volume);
+    const environment = { POD_NAMESPACE: namespace, VAULT_KV_FOLDER: 'secret/shop' };
+    await using writer = await startWriterProcess(approle, volume, kube, dist, environment);
+    await writer.ready();
+    return await contentOf('moved', namespace);
+  };
+  for (const key of ['shop', 'copy']) await put(`shop/${key}/api`, { key });
+  await install('moved', secrets);
+  const original = await writtenIn('shop', await formerDist());
+
+  await kube.request('POST', '/api/v1/namespaces', { metadata: { name: 'copy' } });
+  await restoreInCopy('api/v1', 'secrets', 'moved');
+  await restoreInCopy('apis/apps/v1', 'deployments', 'moved-writer');
+  for (const resource of ['serviceaccounts', 'configmaps'])
+    await restoreInCopy('api/v1', resource, 'moved-writer');
+  for (const resource of ['roles', 'rolebindings'])
+    await restoreInCopy('apis/rbac.authorization.k8s.io/v1', resource, 'moved-writer.shop');
+  const copy = await writtenIn('copy');
+  assert.equal(copy['key'], 'copy');
+  assert.notEqual(copy['crt'], original['crt']);
+
+  const inCopy = [...ACCESS, '--namespace=copy'];
+  await helmSucceeds(
+    'install',
+    'moved',
+    SECRETS_CHART,
+    valuesFile(secrets),
+    '--take-ownership',
+    ...inCopy,
+  );
+  assert.deepEqual(await writtenIn('copy'), copy);
+  assert.deepEqual(await writtenIn('shop'), original);
+});
+
 test("another manager's server-side apply of stringData is repaired once, and the manager is named", async () => {
   const source = (field: string): string => `pki/issue/web#${field} common_name=a.test`;
   const keys = { 'tls.crt': source('certificate'), 'tls.key': source('private_key') };

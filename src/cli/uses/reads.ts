@@ -9,6 +9,7 @@ import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../writer/list.ts';
+import { inOwnNamespace } from '../../writer/restored-entry.ts';
 import { parseSources, type Source } from '../../writer/sources.ts';
 import { restoreReferences } from '../inject/restore-references.ts';
 import { annotationsOf } from '../model/workloads.ts';
@@ -73,7 +74,7 @@ function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | u
         unresolved(app, `the entry ${entry.name} has a mistake: ${sources.message}`);
         return [];
       }
-      return entry.namespaces.flatMap((target) =>
+      return inOwnNamespace(entry, namespace).namespaces.flatMap((target) =>
         sources.map((source) => ({ ...source, secret: `${target}/${entry.name}` })),
       );
     });

@@ -14,6 +14,7 @@ export async function startWriterProcess(
   volume: string,
   apiServer: { readonly address: string; readonly port: number },
   dist?: string,
+  environment: Readonly<Record<string, string>> = {},
 ) {
   const container = await InitContainer.listening({
     dist,
@@ -25,6 +26,7 @@ export async function startWriterProcess(
       KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: volume,
       KUBERNETES_SERVICE_HOST: apiServer.address,
       KUBERNETES_SERVICE_PORT: String(apiServer.port),
+      ...environment,
     },
   });
   await container.push(await approle.push('shop'));
