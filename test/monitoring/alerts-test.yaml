@@ -61,7 +61,8 @@ tests:
               summary: No kubernetes-vault controller is being scraped
               description: >-
                 New pods may not get a Vault credential. Check that the controllers are running, and that
-                Prometheus can read their metrics (certificate, network policy).
+                Prometheus can read their metrics (certificate, network policy). If you have removed or
+                relabeled the cluster, this alert ends a day later.
 
   - name: two controllers run, and none acts
     interval: 15s
@@ -516,6 +517,31 @@ tests:
           - { labels: '{alertname="KubernetesVaultAbsent",cluster="gone"}', value: 1 }
           - { labels: '{alertname="KubernetesVaultNoLeader",cluster="ill"}', value: 1 }
           - { labels: '{alertname="KubernetesVaultVaultUnavailable",cluster="ill"}', value: 1 }
+
+  - name: the label is added to a running scrape, whose controller is later replaced, and then stops
+    interval: 1m
+    input_series:
+      - { series: 'kubernetesvault_build_info{instance="earlier"}', values: 1 stale }
+      - { series: 'kubernetesvault_build_info{instance="a"}', values: 1x2 stale }
+      - { series: 'kubernetesvault_build_info{cluster="prod",instance="a"}', values: _x3 1x5 stale }
+      - { series: 'kubernetesvault_build_info{cluster="prod",instance="b"}', values: _x9 1x5 stale }
+    alert_rule_test:
+      - { eval_time: 7m, alertname: KubernetesVaultAbsent }
+      - { eval_time: 14m, alertname: KubernetesVaultAbsent }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing",cluster="prod"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{alertname="KubernetesVaultAbsent"}', value: 1 }]
+
+  - name: a cluster without the label stops beside one that has it
+    interval: 1m
+    input_series:
+      - { series: 'kubernetesvault_build_info{instance="a",pod="one"}', values: 1 stale }
+      - { series: 'kubernetesvault_build_info{cluster="well",instance="a",pod="other"}', values: 1x5 }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="KubernetesVaultAbsent"}', value: 1 }]
 
   - name: leases stay overdue through a lapse, secrets catch up, and a round of 75,000 sidecars is late only later
     interval: 1m

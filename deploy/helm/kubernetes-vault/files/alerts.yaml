@@ -5,9 +5,14 @@ groups:
     rules:
       - alert: KubernetesVaultAbsent
         # absent() is silent while any cluster reports, so the first part finds those that have stopped.
+        # Series without the label also stop when it is added. The second `unless` sees the same target under two values, and
+        # as its result has no labels, it never hides a cluster that has a name.
         expr: |
           max by (cluster) (max_over_time(kubernetesvault_build_info[1d]))
             unless max by (cluster) (kubernetesvault_build_info)
+            unless max(count by (instance, pod) (
+              max by (cluster, instance, pod) (max_over_time(kubernetesvault_build_info[1d]))
+            ) > 1)
           or absent(kubernetesvault_build_info)
         for: 2m
         labels:
@@ -16,7 +21,8 @@ groups:
           summary: No kubernetes-vault controller is being scraped
           description: >-
             New pods may not get a Vault credential. Check that the controllers are running, and that
-            Prometheus can read their metrics (certificate, network policy).
+            Prometheus can read their metrics (certificate, network policy). If you have removed or
+            relabeled the cluster, this alert ends a day later.
 
       - alert: KubernetesVaultNoLeader
         expr: sum by (cluster) (kubernetesvault_election_acting) == 0
