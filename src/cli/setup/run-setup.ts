@@ -20,6 +20,7 @@ import { AccessFileError, loadOptions } from './options/load-options.ts';
 import { type SetupCommand, SetupError, type SetupOptions } from './options/options.ts';
 import { optionWarnings } from './options/rules.ts';
 import type { SetupPlan } from './plan.ts';
+import { policySizeWarnings } from './policy-size.ts';
 import { removalScript } from './script/remove-script.ts';
 import { setupScript } from './script/script.ts';
 import { setupTerraform } from './terraform/terraform.ts';
@@ -46,17 +47,17 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
       : await readCluster(deps.connect());
     const name =
       options.cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', cluster.id);
+    const choice = choiceIn(variables);
+    const invocation = invocationOf(command, options);
+    const plan = { ...options, invocation, cluster: { ...cluster, name, choice }, vault };
     if (!options.remove) {
-      for (const warning of optionWarnings(options)) say(`warning: ${warning}`);
+      const tooLarge = policySizeWarnings(plan, options.output === 'terraform');
+      for (const warning of [...optionWarnings(options), ...tooLarge]) say(`warning: ${warning}`);
       for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
       const finding = await checkPodConnection(vault, variables, clock);
       if (finding !== undefined) say(finding);
     }
-    const choice = choiceIn(variables);
-    const invocation = invocationOf(command, options);
-    print(
-      render({ ...options, invocation, cluster: { ...cluster, name, choice }, vault }, options),
-    );
+    print(render(plan, options));
     return 0;
   } catch (error) {
     // Editors and CI systems find FILE:LINE only at the start of a line.

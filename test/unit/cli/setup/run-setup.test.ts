@@ -29,6 +29,10 @@ const CLUSTER = [
 const ca = await createTestCa();
 const { certPem: cert, keyPem: key } = await ca.issue('vault', ['vault.vault']);
 const otherCa = await createTestCa('for people');
+const ROLES = Array.from(
+  { length: 9_999 },
+  (_, at) => `database/creds/shop.warehouse-${10_000 + at}`,
+);
 const FILES: Environment = {
   'ca.crt': `${ca.caPem}\n${key}`,
   'other.crt': otherCa.caPem,
@@ -36,6 +40,7 @@ const FILES: Environment = {
   'access.yaml': `folder: '{namespace}'
 namespaces: [shop]
 grants: [{ namespaces: [shop], read: [secret/shared/mail] }]`,
+  'roles.yaml': `grants: [{ namespaces: [shop], read: [${ROLES.join(', ')}] }]`,
   'wrong.yaml': 'kv: secret\nfolders: apps',
 };
 const server = createServer({ cert, key }, (_, response) => response.end('{}'));
@@ -84,6 +89,13 @@ test('the variables of OpenBao count too', async () => {
   const { script, said } = await setUp([FOR_PODS], variables);
   assert.equal(said, '');
   assert.match(script, /NAMESPACE_IN_VAULT='a\/b'/);
+});
+
+test('a grant of 9,999 database roles is accepted, with a warning about its policy', async () => {
+  const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
+  const { code, said } = await setUp([FOR_PODS, '-f', 'roles.yaml'], variables);
+  assert.equal(code, 0, said);
+  assert.match(said, /^.*warning: the policy \S+-controllers is too large.*\n$/);
 });
 
 const WARNINGS: readonly [what: string, flag: string, more: Environment, says: RegExp][] = [
