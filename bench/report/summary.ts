@@ -107,7 +107,7 @@ This page shows what kubernetes-vault costs a pod, a cluster and Vault.
 
 ${sections.some(processorOf) ? 'Unless a section names another processor, everything' : 'Everything'} ran on one machine with ${machine('cores')} ${machine('processor')} cores, including Kubernetes ${machine('kube-apiserver')} and OpenBao ${machine('OpenBao')}.
 Times and ratios both depend on the machine. \`make bench\` writes this page and [the full report](../../bench/README.md), which
-has the methods, the spread between runs, and the targets met and missed.
+has the methods, the spread between runs, and the targets met and missed. A CPU figure of 1 ms/s equals \`1m\`.
 
 ${origin.join('\n')}
 
@@ -124,19 +124,15 @@ ${markdown(tables.get('recovery') ?? [])}${measuredAt('recovery')}
 
 ${besideExternalSecrets(tables.get('external-secrets'), measuredAt('external-secrets'))}## The init container
 
-The init container here is asked for secrets, and the sidecar keeps a token and three secrets
-fresh. A CPU figure of 1 ms/s equals \`1m\` in a pod's resources, a thousandth of a core.
+The init container here is asked for secrets, and the sidecar keeps a token and three secrets fresh.
 
 ${headlines(INIT_CONTAINER)}${measuredAt('init', 'token-life')}
 
 ## The controller
 
-Vault and the API server are real here, but the pods are simulated. The table shows what the leader uses. Give each controller
-the same resources, because any standby can become the leader.
+Vault and the API server are real here, but the pods are simulated. The tables show what the leader uses, and how long pods wait.
 
 ${markdown([['The leader is', 'CPU', 'Memory'], ...loads])}
-
-The next table shows how long pods wait.
 
 ${headlines(SPEED)}${measuredAt(...[...LOADS, ...SPEED].map(([, scenario]) => scenario))}
 
@@ -152,8 +148,8 @@ ${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}${me
 
 ## Renewing tokens in the controllers
 
-With \`tokens.keepAlive\`, the leader renews the tokens of pods that have no sidecar. That takes memory, and it slows down the
-logins of those pods. [The page on tokens](tokens.md) explains why.
+With \`tokens.keepAlive\`, the leader renews the tokens of pods that have no sidecar. That
+[slows down their logins](tokens.md#what-it-costs).
 
 ${headlines(KEEP_ALIVE)}${measuredAt('keep-alive')}
 `;
@@ -182,15 +178,12 @@ The parentheses compare with the Injector: below 1× is better. CPU time is that
 
 ${markdown(podCosts(peers))}
 
-Both tools let you change what a pod reserves. Without a sidecar, a pod reserves nothing extra if its app requests more than the
-init container.
+Both tools let you change [what a pod reserves](../reference/sizing.md#what-sidecars-reserve).
 
 Much of the time is what Kubernetes needs for any init container. With an init container that does nothing, one pod takes
 ${floor(ONE_POD)}, and ${many} pods take ${floor(manyPods)}. A sidecar also waits for [the kubelet's startup probe](../adr/0018-native-sidecar.md#when-the-app-starts).
 
 A default pod that admits no connections, as behind a NetworkPolicy, runs after ${cell(peers, ONE_POD, CLOSED_POD)}.
 
-If the app can read a changed file while it runs, keep the default. If it reads its secrets only at its start,
-[use rollouts](../how-to/rollouts.md), which also save the sidecar’s memory. The Injector can run without its sidecar too. That
-is not measured here, because such a pod never gets a changed secret.`;
+The Injector can run without its sidecar too. That is not measured here, because such a pod never gets a changed secret.`;
 }
