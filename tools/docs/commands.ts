@@ -23,7 +23,9 @@ export function wordsOf(command: Command): string[] {
 
 export function withCommands(page: string): string {
   const commands = allCommands();
-  const sections = [...commands.map(section), exitCodes(commands)].join('\n');
+  const sections = [...commands.map((one) => section(one, commands)), exitCodes(commands)].join(
+    '\n',
+  );
   return replacePart(replacePart(page, 'cluster', clusterFlags(commands)), 'commands', sections);
 }
 
@@ -67,12 +69,23 @@ function repeatsKey(command: Command, { long, short }: Option): boolean {
   return command.name() === 'setup' && isKey && short === undefined;
 }
 
-function section(command: Command): string {
+/** These commands take many flags of another, whose section explains them. */
+const SHARES_FLAGS_WITH: Readonly<Record<string, string>> = {
+  run: 'check',
+  'doctor pod': 'doctor',
+};
+
+const namesOf = (options: readonly Option[]) => options.map(({ long }) => `\`${long}\``).join(', ');
+
+function section(command: Command, commands: readonly Command[]): string {
   const keys = command.options.filter((option) => repeatsKey(command, option));
-  const keyFlags = keys.map(({ long }) => `\`${long}\``).join(', ');
-  const flags = command.options.filter(
+  const others = command.options.filter(
     (option) => !(choosesCluster(option) || keys.includes(option)),
   );
+  const model = SHARES_FLAGS_WITH[titleOf(command)];
+  const explained = commands.find((one) => titleOf(one) === model)?.options.map(flagRow) ?? [];
+  const shared = others.filter((option) => explained.includes(flagRow(option)));
+  const flags = others.filter((option) => !shared.includes(option));
   const notes = notesOf(command).filter((text) => !text.startsWith(EXIT_CODES));
   const usage = fenced('text', [command.createHelp().commandUsage(command)]);
   const parts = [
@@ -80,8 +93,11 @@ function section(command: Command): string {
     `${summaryOf(command)}.`,
     ...(command.registeredArguments.length > 0 ? [usage] : []),
     ...(flags.length > 0 ? [flagTable(flags)] : []),
+    ...(shared.length > 0
+      ? [`These flags work as for [\`${model}\`](#${model}): ${namesOf(shared)}.`]
+      : []),
     ...(keys.length > 0
-      ? [`These flags set [the keys of the same name](setup.md#keys): ${keyFlags}.`]
+      ? [`These flags set [the keys of the same name](setup.md#keys): ${namesOf(keys)}.`]
       : []),
     ...notes.map(paragraph),
   ];
