@@ -20,7 +20,7 @@ const REMEDY =
 
 /**
  * Learns Vault's rate limit quotas from its refusals, and keeps the controller within them. It holds nothing back until
- * Vault has answered 429. docs/reference/rate-limits.md describes how Vault counts.
+ * Vault has answered 429. docs/adr/0039-rate-limits.md describes how Vault counts.
  */
 export class Throttle {
   readonly #clock: Clock;
