@@ -42,6 +42,7 @@ const EXPLANATIONS: readonly (readonly [string, string])[] = [
   ['- name: kubernetes-vault', "It runs before the pod's own init containers."],
   ['HOST_IP', 'Fields of the pod that the annotations can use, as in $(POD_NAME).'],
   ['VAULT_ADDR', 'The only Vault from which the init container accepts a credential.'],
+  ['APP_VARIABLES', 'What the policy for repairs may fill in again.'],
   ['runAsNonRoot', 'These lines meet the Pod Security Standard "restricted".'],
   ['runAsUser', "The app's user, because only the owner can read a file with the mode 0400."],
 ];

@@ -10,6 +10,7 @@ export const POLICIES = {
   'agent-annotations.yaml': 'agent-annotations/policy.yaml',
   'warnings.yaml': 'warnings.yaml',
   'event-warnings.yaml': 'event-warnings/policy.yaml',
+  'repair.yaml': 'repair/policy.yaml',
 } as const;
 
 /** An entry of the policy's `variables`. */

@@ -170,12 +170,14 @@
         : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
         : variables.refresh != variables.ourAnnotations.refresh
           ? ['vault-refresh is raised to ' + variables.minRefresh + ', the shortest time that this cluster allows'] : [])
-# The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file.
+# The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file,
+# or has lost its source, which the policy kubernetes-vault-repair may yet put back.
 - name: shadowedVariables
   expression: |-
     variables.injectedApps.filter(c, size(variables.envNames) > 0 && (variables.asksUs || variables.isInjected)).map(c,
       c.env.transformList(i, name,
-        [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.?fileKeyRef.?key.orValue('') == name) ||
+        [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.hasValue() &&
+          (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ||
           !(name in variables.envNames) ? []
         : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
           (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')

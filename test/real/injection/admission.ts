@@ -45,16 +45,18 @@ export function admissionOn(plane: Plane) {
   return { admin, admitted, warningsOf, inEffect };
 }
 
-/** A webhook that applies a JSON patch to each new pod with these labels. */
+/** A webhook that applies a JSON patch to each new pod with these labels. A function gets the pod, and returns the patch. */
 export async function mutatingWebhook(
   plane: Plane,
   matchLabels: object,
-  patch: object,
+  patch: readonly object[] | ((pod: KubeObject) => readonly object[]),
+  { operations = ['CREATE'], reinvocationPolicy = 'Never' } = {},
 ): Promise<AsyncDisposable> {
   const server = await answeringServer(
     ({ body }) => {
       const { request, ...review } = JSON.parse(body);
-      const change = { patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) };
+      const steps = typeof patch === 'function' ? patch(request.object) : patch;
+      const change = { patchType: 'JSONPatch', patch: btoa(JSON.stringify(steps)) };
       return json({ ...review, response: { uid: request.uid, allowed: true, ...change } });
     },
     { https: true },
@@ -64,8 +66,9 @@ export async function mutatingWebhook(
     sideEffects: 'None',
     admissionReviewVersions: ['v1'],
     clientConfig: { url: server.origin, caBundle: btoa(server.ca ?? '') },
+    reinvocationPolicy,
     objectSelector: { matchLabels },
-    rules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
+    rules: [{ operations, apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
   };
   const path = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
   await plane.request('POST', path, { metadata: { generateName: 'patch-' }, webhooks: [webhook] });

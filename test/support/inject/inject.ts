@@ -5,9 +5,13 @@ import { type InjectCommand, runInject } from '../../../src/cli/inject/run-injec
 import { CHART } from '../chart/helm.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 
-const POLICIES = ['policy', 'agent-annotations/policy', 'warnings', 'event-warnings/policy'].map(
-  (name) => parse(readFileSync(join(CHART, `files/injection/${name}.yaml`), 'utf8')),
-);
+const POLICIES = [
+  'policy',
+  'agent-annotations/policy',
+  'warnings',
+  'event-warnings/policy',
+  'repair/policy',
+].map((name) => parse(readFileSync(join(CHART, `files/injection/${name}.yaml`), 'utf8')));
 
 /** A List of the chart's policies with these settings, each a value whose JSON is valid CEL. */
 export function policyWith(settings: Readonly<Record<string, unknown>>): KubeObject {

@@ -8,10 +8,12 @@
 {{ include "kubernetes-vault.injection.object" (list $ . $name dict) }}
 {{- end }}
 {{- end }}
+{{- range $suffix := list "event-warnings" "repair" }}
 {{- range list "policy" "binding" }}
-{{- $text := $.Files.Get (printf "files/injection/event-warnings/%s.yaml" .) }}
+{{- $text := $.Files.Get (printf "files/injection/%s/%s.yaml" $suffix .) }}
 ---
-{{ include "kubernetes-vault.injection.object" (list $ $text (printf "%s-event-warnings" $name) dict) }}
+{{ include "kubernetes-vault.injection.object" (list $ $text (printf "%s-%s" $name $suffix) dict) }}
+{{- end }}
 {{- end }}
 
 {{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" }}

@@ -300,12 +300,27 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"secret/apps","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "secret/apps/{namespace}"
+  MutatingAdmissionPolicy kubernetes-vault-repair:
+    - watched = request.namespace.matches("^.*$")
+    - image = "kubernetes-vault-init:VERSION"
+    - env = {"VAULT_ADDR":"https://vault.vault:8200"}
+    - caConfigMap = ""
+    - caKey = "ca.crt"
+    - clientCertificateSecret = ""
+    - resources = {"limits":{"memory":"128Mi"},"requests":{"cpu":"10m","memory":"64Mi"}}
+    - 'securityContext = {"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn(["ALL"])}), "readOnlyRootFilesystem": dyn(true), "runAsNonRoot": dyn(true), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}'
+    - matchingLimits = {"cpu":"250m","ephemeral-storage":"64Mi","memory":"128Mi"}
+    - minRefresh = "30s"
+    - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"secret/apps","loginMount":"prod-accounts","mount":"prod-pods"}
+    - mesh = ""
   MutatingAdmissionPolicyBinding kubernetes-vault:
     policyName: kubernetes-vault
   MutatingAdmissionPolicyBinding kubernetes-vault-agent-annotations:
     policyName: kubernetes-vault-agent-annotations
   MutatingAdmissionPolicyBinding kubernetes-vault-event-warnings:
     policyName: kubernetes-vault-event-warnings
+  MutatingAdmissionPolicyBinding kubernetes-vault-repair:
+    policyName: kubernetes-vault-repair
   NetworkPolicy kubernetes-vault:
     podSelector:
       matchLabels:

@@ -28,7 +28,7 @@ const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicie
 const BINDINGS = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings';
 const NAME = 'kv-kubernetes-vault.kubernetes-vault';
 const AGENT_NAME = `${NAME}-agent-annotations`;
-const EVENTS_NAME = `${NAME}-event-warnings`;
+const LATER_NAMES = [`${NAME}-event-warnings`, `${NAME}-repair`];
 const UNSUPPORTED = agentPod({ 'agent-configmap': 'agent' });
 
 const folder = new ScratchFolder('upgrade');
@@ -106,13 +106,13 @@ test('during and after a rollback, both kinds of pods are what they were', async
 
 test("injection.agentAnnotations=false removes the injector's policy and its warnings, and no other", async () => {
   await helm.run('upgrade', CHART, ...values);
-  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, EVENTS_NAME]);
+  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, ...LATER_NAMES]);
   await helm.run('upgrade', CHART, '--reuse-values', '--set=injection.agentAnnotations=false');
   assert.deepEqual(
     [await namesAt(POLICIES), await namesAt(BINDINGS)],
     [
-      [NAME, EVENTS_NAME],
-      [NAME, EVENTS_NAME],
+      [NAME, ...LATER_NAMES],
+      [NAME, ...LATER_NAMES],
     ],
   );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
@@ -172,6 +172,7 @@ function withoutAdditions(pod: KubeObject): KubeObject {
     'kubernetes-vault-state',
     'STATE_PATH',
     'POD_UID',
+    'APP_VARIABLES',
     'KEEPS_EMPTY_VALUES',
     'COPY_NEEDS_VERSION',
     'LOG_LEVEL',

@@ -5,5 +5,6 @@ resources:
   - policy.yaml
   - agent-annotations
   - event-warnings
+  - repair
   - warnings.yaml
   - bindings.yaml

@@ -696,6 +696,15 @@ spec:
             string(app.container.spec.?ports.orValue([]).filter(port, port.?name.orValue('') == string(app.action.port))
               .map(port, port.containerPort)[?0].orValue(app.action.port)) +
             (has(app.probe.httpGet) ? ' ' + app.action.?path.orValue('/') : ''))).join('\n')
+    # The variables that get a fileKeyRef, in their order, with one line for each container: `web=USER,PASSWORD`.
+    - name: appVariables
+      expression: |-
+        size(variables.problems) > 0 || size(variables.envNames) + size(variables.envReferences) == 0 ? ''
+        : variables.containers.map(c, string(c.name) + '=' + (
+          (c.name in variables.meshContainers || (size(variables.listedContainers) > 0 && !(c.name in variables.listedContainers)) ? []
+            : variables.envNames.filter(name, !(name in c.env))) +
+          variables.envReferences.filter(r, r.container == c.name).map(r, string(r.variable))
+        ).join(',')).join('\n')
     # The init container's variables: docs/reference/init-container.md. Those that are empty are left out.
     - name: initEnv
       expression: |-
@@ -735,6 +744,8 @@ spec:
           'VERSIONS_PATH': variables.keepsVersions ? '/var/run/kubernetes-vault/versions' : '',
           // This one is for the next run of `inject`, which has to find the apps' mounts.
           'APP_FOLDER': 'folder' in variables.ourAnnotations ? variables.folder : '',
+          // This one is for the policy kubernetes-vault-repair. A process can't start with a variable of over 128 KiB.
+          'APP_VARIABLES': size(variables.appVariables) <= 60 * 1024 ? variables.appVariables : '',
           'KEEPS_EMPTY_VALUES': variables.definesEmptyDefaults && size(variables.envNames) + size(variables.envReferences) > 0 ? 'true' : '',
           'RUNS_TO_COMPLETION': variables.isSidecar && variables.pod.spec.?restartPolicy.orValue('') in ['Never', 'OnFailure'] ? 'true' : '',
           'APP_START_SECONDS': variables.startSeconds > 0 ? string(variables.startSeconds) : '',
