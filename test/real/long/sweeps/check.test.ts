@@ -4,31 +4,57 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
-import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
+import { blocksIn } from '../../../support/docs/markdown.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
-const page = readFileSync('docs/reference/check.md', 'utf8');
-const section = sectionOf(page, 'An example');
+const FILES = {
+  'postgresql/Chart.yaml': `apiVersion: v2
+name: postgresql
+version: 1.0.0
+`,
+  'postgresql/templates/server.yaml': `apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  serviceName: db-postgresql
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata:
+      labels: { app: db }
+    spec:
+      containers:
+        - name: postgres
+          image: postgres:17
+          env:
+            - { name: POSTGRES_USER, value: shop }
+            - name: POSTGRES_PASSWORD
+              valueFrom: { secretKeyRef: { name: "{{ .Values.auth.existingSecret }}", key: password } }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: db-postgresql }
+spec:
+  selector: { app: db }
+  ports: [{ port: 5432 }]
+`,
+  'db-values.yaml': `auth:
+  existingSecret: from-vault.db
+`,
+};
+const COMMAND = 'check db ./postgresql -n shop -f db-values.yaml';
 const LOOKUP = 'lookup "v1" "Secret" .Release.Namespace .Values.auth.existingSecret';
 const OWN_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "db"';
 const OTHER_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "old"';
 const SETTINGS = 'apiVersion: example.com/v1\nkind: Settings\nmetadata: { name: db }';
 
-/** Types the manual's command, for the manual's chart with one more piece of template. */
+/** Checks a minimal chart with one more piece of template. */
 function check(template: string, flags: string[] = [], variables = {}, input = ''): string {
   const folder = new ScratchFolder('check');
-  for (const block of blocksIn(page, 'yaml')) {
-    const file = /^# (\S+\.yaml)\n/.exec(block)?.[1];
-    if (file) folder.write(file, block);
-  }
+  for (const [file, text] of Object.entries(FILES)) folder.write(file, text);
   folder.write('postgresql/templates/more.yaml', `${SETTINGS}\nspec: "${template}"`);
-  const args = [
-    builtProgram('kubernetes-vault'),
-    ...commandsIn(section).trim().split(' ').slice(1),
-    ...flags,
-  ];
+  const args = [builtProgram('kubernetes-vault'), ...COMMAND.split(' '), ...flags];
   const env = { HOME: folder.path, PATH: dirname(findBinary('helm')), ...variables };
   const { status, stdout, stderr } = spawnSync(process.execPath, args, {
     cwd: folder.path,
@@ -40,20 +66,34 @@ function check(template: string, flags: string[] = [], variables = {}, input = '
   return `${status} ${stdout}${stderr}`.trim();
 }
 
-test("the manual's chart is served, also with a lookup of its own objects, whatever the user's cluster and Helm's other flags", () => {
+test("the chart is served, also with a lookup of its own objects, whatever the user's cluster and Helm's other flags", () => {
   const flags =
     '--version 1.0.0 --wait --wait=legacy --create-namespace --timeout 5m --username me --kube-context=prod --devel';
   const printed = check(`{{ ${OWN_LOOKUP} | len }}`, flags.split(' '), {
     HELM_KUBECONTEXT: 'prod',
   });
-  assert.equal(printed, `0 ${blocksIn(section, 'text')[0]?.trim()}`);
+  assert.equal(printed, '0 from-vault.db: served\n  StatefulSet db');
 });
 
-test('a lookup that fails the upgrade is reported as in the manual', () => {
+test('a lookup that fails the upgrade is reported, with the values for a real Secret', () => {
   const printed = check(
     `{{ if .Release.IsUpgrade }}{{ required "no password" (${LOOKUP}).data }}{{ end }}`,
   );
-  assert.equal(printed, `1 ${blocksIn(section, 'text')[1]?.trim()}`);
+  assert.equal(
+    printed,
+    `1 from-vault.db: needs a real Secret
+  helm upgrade: the chart reads it with lookup, which finds nothing
+
+Under Argo CD or helm template, lookup finds no real Secret either, so the app may have no password.
+Install this chart with Helm or Flux, or choose values with which it doesn't look up from-vault.db.
+
+Use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md). Give your chart each name below instead, and add
+this to the values of the chart vault-secrets, in the namespace shop:
+
+secrets:
+  db:
+    from: secret/apps/shop/db`,
+  );
 });
 
 for (const [what, template, expected, ...flags] of [
