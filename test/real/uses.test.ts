@@ -236,6 +236,10 @@ test('a change arrives by a rollout only if the controllers can start one', asyn
   await add('on-delete', 'DaemonSet', { updateStrategy: { type: 'OnDelete' } });
   await add('paused', 'Deployment', { paused: true });
   await add('recreate', 'Deployment', { strategy: { type: 'Recreate' } });
+  const withdrawn = await create('withdrawn', workload('StatefulSet', podAskingFor({})), {
+    namespace: 'ways',
+  });
+  await create('withdrawn-0', web, { namespace: 'ways', ...ownedBy(withdrawn) });
   const { users }: Found = JSON.parse(
     await uses(admin, './api', '-n', 'ways', '--folder=kv/apps', '-o', 'json'),
   );
@@ -247,6 +251,7 @@ test('a change arrives by a rollout only if the controllers can start one', asyn
       'operated rollout',
       'paused new-pod',
       'recreate new-pod',
+      'withdrawn new-pod',
     ],
   );
 });

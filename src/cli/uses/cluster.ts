@@ -2,8 +2,8 @@
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import { findBlockingSetting } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
-import { isExempt } from '../../shared/kube/workloads/workload-kind.ts';
 import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
 import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
 import { configMapsIn, type PodModel } from '../model/pod-model.ts';
@@ -77,7 +77,7 @@ function keyOf({ metadata }: KubeObject): string {
 
 function isBlocked(workload: KubeObject): boolean {
   const facts = kindOf({ kind: workload.kind ?? '' }).decode?.(workload);
-  return isExempt(workload) || facts?.blockedBy !== undefined;
+  return facts !== undefined && findBlockingSetting(workload, facts) !== undefined;
 }
 
 /** Kubernetes gives a new pod the pull secrets of its service account, unless the pod has its own. */

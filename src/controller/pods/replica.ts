@@ -5,6 +5,7 @@ import { successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasValidName, type Owner, ownerOf, revisionOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { DEPLOYMENT } from '../../shared/kube/workloads/deployment.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -84,15 +85,6 @@ export function decodeReplica(
 /** Whether the pod asks for secrets, and has not ended. */
 export function concernsHealing(facts: PodFacts): boolean {
   return !hasEnded(facts) && (facts.unserved !== undefined || facts.initContainer !== undefined);
-}
-
-/**
- * Whether the annotation `vault-on-change` is exactly `rollout`. The admission policy that restricts which workloads
- * the controllers may patch accepts no other spelling.
- * @param metadata the metadata of a pod or a pod template
- */
-export function asksForRollouts(metadata: ObjectMeta = {}): boolean {
-  return metadata.annotations?.[ANNOTATION.onChange] === 'rollout';
 }
 
 export function isReady(pod: Replica): boolean {

@@ -6,6 +6,7 @@ import { allStatuses } from '../../shared/kube/containers.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
+import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import type {
   ContainerEnd,
   ContainerStatus,
@@ -13,7 +14,7 @@ import type {
   PodStatus,
 } from '../../shared/wire/kubernetes.ts';
 import type { ParsedVersionReport } from '../../shared/wire/versions.ts';
-import { asksForRollouts, decodeReplica, type Replica } from '../pods/replica.ts';
+import { decodeReplica, type Replica } from '../pods/replica.ts';
 import type { Holder } from '../pods/verdict.ts';
 import { asHolder, type PodWithTokenClaim } from '../tokens/claim.ts';
 import type { GrantedLease, GrantedVersion } from './granted-paths.ts';

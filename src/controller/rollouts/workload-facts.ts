@@ -5,9 +5,12 @@ import { bounded, MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import {
+  type BlockingSetting,
+  findBlockingSetting,
+} from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import {
-  isExempt,
   isStatusCurrent,
   type KindFacts,
   RESTARTED_AT,
@@ -16,14 +19,8 @@ import {
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ManagedFields, PodTemplate, StringMap } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
-import { asksForRollouts, type Labels } from '../pods/replica.ts';
+import type { Labels } from '../pods/replica.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
-
-/**
- * `not-asked` means that the pod template lacks `vault-on-change: rollout`, so the guard would refuse the patch. `exempt`
- * stands for the annotation `vault-keep-pods`.
- */
-export type BlockingSetting = 'exempt' | 'not-asked' | NonNullable<KindFacts['blockedBy']>;
 
 export interface WorkloadFacts extends Omit<KindFacts, 'blockedBy'> {
   readonly uid: string;
@@ -140,10 +137,4 @@ function findRefusal(workload: Workload): number | undefined {
       type === 'ReplicaFailure' && status === 'True' && !message?.includes('exceeded quota: '),
   );
   return refusal && (time(refusal.lastTransitionTime) ?? Infinity);
-}
-
-function findBlockingSetting(workload: Workload, own: KindFacts): BlockingSetting | undefined {
-  if (isExempt(workload)) return 'exempt';
-  if (own.blockedBy === 'workload-ref') return own.blockedBy;
-  return asksForRollouts(workload.spec?.template?.metadata) ? own.blockedBy : 'not-asked';
 }

@@ -1,4 +1,3 @@
-import { asksForRollouts } from '../../../controller/pods/replica.ts';
 import {
   GUARD_GUIDE,
   remedyForRefusedPatch,
@@ -15,6 +14,7 @@ import { listAll } from '../../../shared/kube/collections.ts';
 import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
 import { type Owner, ownerOf } from '../../../shared/kube/owner.ts';
 import { decodePod } from '../../../shared/kube/pod-facts.ts';
+import { asksForRollouts } from '../../../shared/kube/workloads/blocking-setting.ts';
 import { canRollOut, kindOf, rbacRuleFor } from '../../../shared/kube/workloads/kinds.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';

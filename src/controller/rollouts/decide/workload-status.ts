@@ -1,9 +1,10 @@
 /** What the leader concludes about one workload. evaluate.ts decides it, and conditions.ts puts it into words. */
+
+import type { BlockingSetting } from '../../../shared/kube/workloads/blocking-setting.ts';
 import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
 import type { Unfollowed } from '../../../shared/wire/versions.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
-import type { BlockingSetting } from '../workload-facts.ts';
 
 /** The reasons appear in logs and on the status page. */
 export interface Cause<Reason extends string> {

@@ -1,7 +1,5 @@
 /** What rollouts and healing need to know about a kind of workload. Each kind has a file, and kinds.ts lists them. */
 
-import { parseBoolean } from '../../base/user-text.ts';
-import { ANNOTATION } from '../../wire/annotations.ts';
 import type { ObjectMeta, PodTemplate } from '../../wire/kubernetes.ts';
 
 export interface WorkloadKind<Json = Workload> {
@@ -116,12 +114,4 @@ export function isStatusCurrent({ metadata, status }: Workload): boolean {
   // When Argo rejects a spec, it notes the new generation, and leaves the rest of the status as it was.
   const isRejected = status?.conditions?.some(({ type }) => type === 'InvalidSpec');
   return !isRejected && String(status?.observedGeneration) === String(metadata?.generation);
-}
-
-/** The annotation `vault-keep-pods` also counts in the pod template, and with a mistyped value, because its author wants to say no. */
-export function isExempt({ metadata, spec }: Workload): boolean {
-  return [metadata, spec?.template?.metadata].some((one) => {
-    const value = one?.annotations?.[ANNOTATION.keepPods];
-    return value !== undefined && parseBoolean(value) !== false;
-  });
 }
