@@ -58,7 +58,7 @@ function parseSource(
   const { format, noValue } = styleOf(entry);
   try {
     const isTemplate = text.includes('{{') && option === '';
-    const line = isTemplate ? undefined : parseLine(`key [${option}] = ${text}`, '{{', []).source;
+    const line = isTemplate ? undefined : parseLine(`key [${option}] = ${text}`, '{{').source;
     const source = withFullPaths(
       line?.kind === 'secret'
         ? { ...line, format }

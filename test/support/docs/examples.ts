@@ -111,7 +111,7 @@ function parseExample({ kind, text, namespace }: Example): SecretRequest[] {
   if (kind === 'template') return [...parseTemplate(expanded).requests];
   const { files, problems } =
     kind === 'files'
-      ? parseSecrets(expanded, '{{', [])
+      ? parseSecrets(expanded, '{{', { setting: 'vault-folder', reserved: [] })
       : parseLines(expanded, 'variable', parseVariableLine);
   if (problems.length > 0) throw new Error(`${text.trim()}: ${problems.join('; ')}`);
   return files.flatMap(({ source }) =>

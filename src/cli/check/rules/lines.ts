@@ -1,7 +1,7 @@
 /** The rules for lines and templates that may be valid, but don't do what their author meant. */
 
 import { join } from 'node:path/posix';
-import { RESERVED_FILES } from '../../../pod/secrets/plan/annotations.ts';
+import { ANNOTATED_FOLDER } from '../../../pod/secrets/plan/annotations.ts';
 import { overlap } from '../../../pod/secrets/plan/grammar.ts';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import { text } from '../../../shared/base/json.ts';
@@ -126,7 +126,7 @@ export function subPathsWithoutField(
 }
 
 function subPathsOutside(pod: PlannedPod['pod'], delivered: readonly string[]): Finding[] {
-  const paths = [...delivered, ...RESERVED_FILES].map(withVolume);
+  const paths = [...delivered, ...ANNOTATED_FOLDER.reserved].map(withVolume);
   const isDelivered = (path: string) => paths.some((one) => overlap(one, path));
   return allContainers(pod.spec).flatMap((container) =>
     (container.volumeMounts ?? []).flatMap((mount) => {

@@ -9,7 +9,13 @@ import { decodeUnicode, type Environment } from '../../../shared/base/user-text.
 import type { AnnotationName } from '../../../shared/wire/annotations.ts';
 import type { Mistake } from '../../../shared/wire/mistakes.ts';
 import { agentFiles, agentRootOf } from './agent-files.ts';
-import { type ParsedSecrets, parseLines, parseSecrets, type SecretFile } from './grammar.ts';
+import {
+  type OutputFolder,
+  type ParsedSecrets,
+  parseLines,
+  parseSecrets,
+  type SecretFile,
+} from './grammar.ts';
 import { parseVariableLine } from './variable-line.ts';
 import type { Volumes } from './volumes.ts';
 
@@ -29,8 +35,10 @@ type Annotations = ReadonlyMap<string, string>;
 /** The kubelet reads the app's variables from this file (`fileKeyRef`) each time a container starts. */
 export const KUBELET_ENV_FILE = '.vault-env';
 
-/** The init container writes these files itself in an annotated pod, so no secret may use their names. */
-export const RESERVED_FILES = ['vault-token', KUBELET_ENV_FILE];
+export const ANNOTATED_FOLDER: OutputFolder = {
+  setting: 'vault-folder',
+  reserved: ['vault-token', KUBELET_ENV_FILE],
+};
 
 /**
  * Reads the files and variables that the pod's annotations request. A variable is represented as a file whose path is
@@ -52,13 +60,8 @@ export function readAnnotations(
       ownAnnotations.get(name)?.trimStart() ?? '',
       environment,
     );
-    // An annotated pod chooses its folder with vault-folder, and not with the variable.
     for (const problem of problems)
-      report(
-        `the annotation ${name}`,
-        problem.replace(/to CREDENTIALS_PATH$/, 'to vault-folder'),
-        mistakes?.get(problem),
-      );
+      report(`the annotation ${name}`, problem, mistakes?.get(problem));
     return files;
   };
   const variables = parseOwnAnnotation('vault-env');
@@ -91,9 +94,10 @@ function parseAnnotation(
     return value ?? match;
   });
   if (unknownReference === undefined) {
+    const reserved = annotation === 'vault-secrets' ? ANNOTATED_FOLDER.reserved : [];
     return isEnv
       ? parseLines(expanded, 'variable', parseVariableLine)
-      : parseSecrets(expanded, '{{', annotation === 'vault-secrets' ? RESERVED_FILES : []);
+      : parseSecrets(expanded, '{{', { ...ANNOTATED_FOLDER, reserved });
   }
   const known = '$(POD_NAME), $(POD_NAMESPACE), $(POD_SERVICE_ACCOUNT), $(POD_IP) or $(HOST_IP)';
   return {

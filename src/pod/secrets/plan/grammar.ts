@@ -47,14 +47,19 @@ export interface ParsedSecrets {
   readonly mistakes?: ReadonlyMap<string, Mistake>;
 }
 
+/** The folder that the files are written to. */
+export interface OutputFolder {
+  /** The variable or annotation that chooses it. */
+  readonly setting: string;
+  /** The init container writes these files itself, so no secret may use their names. */
+  readonly reserved: readonly string[];
+}
+
 export const MAX_LINES = 100;
-/** The init container writes these files itself, so no secret may use their names. */
-const DEFAULT_RESERVED_FILES: readonly string[] = [
-  'vault-token',
-  'vault-secret-id',
-  'vault-wrapped-secret-id',
-  'ca.crt',
-];
+const CREDENTIALS_FOLDER: OutputFolder = {
+  setting: 'CREDENTIALS_PATH',
+  reserved: ['vault-token', 'vault-secret-id', 'vault-wrapped-secret-id', 'ca.crt'],
+};
 /** Matches `FILE [OPTIONS] = SOURCE`. */
 const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
 /** Matches `PATH?QUERY#FIELD`, where the query and the field are optional. */
@@ -83,9 +88,9 @@ const FOLDED_MESSAGE =
 export function parseSecrets(
   text: string,
   delimiter: string,
-  reserved = DEFAULT_RESERVED_FILES,
+  folder = CREDENTIALS_FOLDER,
 ): ParsedSecrets {
-  return parseLines(text, 'file', (line) => [parseLine(line, delimiter, reserved)]);
+  return parseLines(text, 'file', (line) => [parseLine(line, delimiter, folder)]);
 }
 
 /**
@@ -138,13 +143,14 @@ export class LineError extends Error {
 
 /**
  * Parses one line of the form `FILE [OPTIONS] = SOURCE`, where the source is a Vault path or a template.
+ * @param folder leave it out if the line names a variable or a key, for which no name is reserved
  * @param defaultField the field to use if the path is not followed by `#FIELD`
  * @throws LineError
  */
 export function parseLine(
   line: string,
   delimiter: string,
-  reserved: readonly string[],
+  folder: OutputFolder = { ...CREDENTIALS_FOLDER, reserved: [] },
   defaultField?: string,
 ): SecretFile {
   const { file: name = '', options = '', source = '' } = LINE.exec(cleanText(line))?.groups ?? {};
@@ -153,7 +159,7 @@ export function parseLine(
     throw new LineError(`write FILE = PATH, such as db.json = ${EXAMPLE_FOLDER}db`);
   }
   if (FOLDED_LINES.test(source.replace(QUOTED_ARGUMENT, ''))) throw new LineError(FOLDED_MESSAGE);
-  const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, reserved);
+  const problem = STRAY_QUOTE.test(file) ? 'has a stray quote' : fileProblem(file, folder);
   if (problem !== undefined) throw new LineError(`the file ${sanitize(file)} ${problem}`);
   const { mode, ...sourceOptions } = parseOptions(options);
   if (!source.includes(delimiter)) {
@@ -177,8 +183,11 @@ export function parseLine(
 }
 
 /** Returns why a file must not be written at this path, or undefined if the path is allowed. */
-export function fileProblem(path: string, reserved = DEFAULT_RESERVED_FILES): string | undefined {
-  if (path.startsWith('/')) return 'is absolute: name it relative to CREDENTIALS_PATH';
+export function fileProblem(
+  path: string,
+  { setting, reserved } = CREDENTIALS_FOLDER,
+): string | undefined {
+  if (path.startsWith('/')) return `is absolute: name it relative to ${setting}`;
   const [first = '', ...others] = path.replace(/\/$/, '').split('/');
   if (reserved.includes(first)) return 'has the name of a file that the init container writes';
   const isValid = isFileName(first) && others.every(isFileName);

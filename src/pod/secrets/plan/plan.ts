@@ -9,9 +9,9 @@ import type { Delimiters } from '../template/scan.ts';
 import { parseTemplate, TemplateError } from '../template/template.ts';
 import { agentRootOf, usesPlainFiles } from './agent-files.ts';
 import {
+  ANNOTATED_FOLDER,
   KUBELET_ENV_FILE,
   type PlanDeps,
-  RESERVED_FILES,
   type ReportProblem,
   readAnnotations,
 } from './annotations.ts';
@@ -137,7 +137,7 @@ function planFiles(
   const templatesSettingName = annotated
     ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
     : 'TEMPLATES_PATH';
-  const reserved = annotated ? RESERVED_FILES : undefined;
+  const output = annotated ? ANNOTATED_FOLDER : undefined;
   const reportTemplates = (problem: string) => report(templatesSettingName, problem);
   const folder = reader.text('TEMPLATES_PATH');
   const emptyMessage = annotated
@@ -147,7 +147,7 @@ function planFiles(
   for (const file of readTemplates(volumes, folder, reportTemplates, emptyMessage)) {
     const isTaken = planned.some(({ path }) => overlap(path, file.path));
     const problem =
-      fileProblem(file.path, reserved) ?? (isTaken && `is written by ${linesSettingName}, too`);
+      fileProblem(file.path, output) ?? (isTaken && `is written by ${linesSettingName}, too`);
     if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
     else
       planned.push(

@@ -28,7 +28,7 @@ export function parseVariableLine(line: string): SecretFile[] {
   const names = nameList.split(/[ \t,]+/, MAX_LINES + 1);
   const isList = names.length > 1;
   return names.map((name) => {
-    const variable = parseLine(name + rest, '{{', [], isList ? name : undefined);
+    const variable = parseLine(name + rest, '{{', undefined, isList ? name : undefined);
     const { source } = variable;
     if (source.kind === 'secret' && (source.field ?? '*') === '*') {
       const mistake = {
