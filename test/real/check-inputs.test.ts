@@ -1,12 +1,14 @@
 /** What `check` takes as its input, with the real kubectl and Helm. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { Command } from 'commander';
 import { addInput } from '../../src/bin/command-line/input-flags.ts';
-import { readInput } from '../../src/cli/check/inputs.ts';
+import { namespaceOf, readInput } from '../../src/cli/check/inputs.ts';
 import { report } from '../../src/cli/check/report.ts';
+import { builtProgram } from '../support/installation/programs.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 
@@ -27,6 +29,9 @@ for (const [file, text] of Object.entries({
   'cut/kustomization.yaml': 'resources: [base]',
   'cut/base/kustomization.yaml': 'resources: [g.yaml]',
   'cut/base/g.yaml': `${named('g')}  annotations:\n    ${CUT}`,
+  'both/kustomization.yaml': 'resources: [one, two]',
+  'both/one/kustomization.yaml': '{ namePrefix: one-, resources: [../../base] }',
+  'both/two/kustomization.yaml': '{ namePrefix: two-, resources: [../../base] }',
   'chart/Chart.yaml': '{ apiVersion: v2, name: chart, version: 1.0.0 }',
   'chart/values.yaml': 'replicas: 1',
   'chart/templates/f.yaml': named('{{ .Release.Name }}-{{ .Release.Namespace }}'),
@@ -40,7 +45,8 @@ function read(words: string, PATH = TOOLS) {
   const command = new Command().argument('[input...]');
   const inputOf = addInput(command);
   const { args } = command.parse(words.split(' '), { from: 'user' });
-  return readInput(inputOf(args), { PATH, HOME: folder.path });
+  const [input, variables] = [inputOf(args), { PATH, HOME: folder.path }];
+  return readInput({ ...input, namespace: namespaceOf(input, variables) }, variables);
 }
 
 async function namesIn(words: string, PATH?: string): Promise<string> {
@@ -76,6 +82,25 @@ for (const [words, message] of [
 ] as const) {
   test(`check ${words} is refused`, () => assert.rejects(namesIn(words), message));
 }
+
+test('a base that two overlays share is read once', async () => {
+  const { sources = [] } = await read('both');
+  assert.equal(sources.filter(({ file }) => file.endsWith('base/e.yaml')).length, 1);
+});
+
+function checkWithPipe(operand: string, env: NodeJS.ProcessEnv = {}) {
+  const args = [builtProgram('kubernetes-vault'), 'check', operand, '-'];
+  return spawnSync(process.execPath, args, { env, input: named('piped'), encoding: 'utf8' });
+}
+
+test("before standard input, a path is read, and a bare word is a release's name", () => {
+  assert.match(checkWithPipe('./repository').stderr, /repository has no objects/);
+  assert.equal(checkWithPipe('repository').status, 0);
+});
+
+test('check needs no readable kubeconfig', () => {
+  assert.equal(checkWithPipe('web', { KUBECONFIG: folder.write('kubeconfig', '{') }).status, 0);
+});
 
 test('a kustomization needs kubectl or kustomize', () =>
   assert.rejects(namesIn('base', folder.path), /on the PATH/));

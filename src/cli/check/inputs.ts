@@ -12,7 +12,7 @@ import { buildKustomization, KUSTOMIZATION_FILES } from './kustomize.ts';
 import { isStandardInput } from './pipes.ts';
 import { type Release, type Rendering, render } from './render.ts';
 import type { Target } from './uses.ts';
-import { filesOfKustomization, valuesFilesIn } from './written-files.ts';
+import { filesOfKustomizations, valuesFilesIn } from './written-files.ts';
 
 export interface Input
   extends Pick<Release, 'chartFlags' | 'valueFlags'>,
@@ -24,12 +24,15 @@ export interface Input
   readonly recursive?: boolean | undefined;
 }
 
-/** The caller's namespace, whatever the manifests say. No kubeconfig is needed. */
+/**
+ * The caller's namespace, whatever the manifests say. No kubeconfig is needed.
+ * @throws InputError if there is one that can't be read
+ */
 export function namespaceOf({ namespace }: Input, variables: Environment): string {
   try {
     return namespace ?? currentNamespace(variables);
-  } catch {
-    return 'default';
+  } catch (error) {
+    throw new InputError(`${messageOf(error)}, or name the namespace with -n`);
   }
 }
 
@@ -44,7 +47,7 @@ export function isChart({ operands, chartFlags }: Input): boolean {
 }
 
 /** @throws InputError */
-export async function readInput(input: Input, variables: Environment): Promise<Rendering> {
+export async function readInput(input: Input & Target, variables: Environment): Promise<Rendering> {
   const {
     operands: [name = '', chart = ''],
     kustomize = [],
@@ -52,10 +55,7 @@ export async function readInput(input: Input, variables: Environment): Promise<R
   } = input;
   if (isChart(input)) {
     if (kustomize.length > 0) throw new InputError('name either a chart or a kustomization');
-    return await render(
-      { ...input, name, chart, namespace: namespaceOf(input, variables) },
-      variables,
-    );
+    return await render({ ...input, name, chart }, variables);
   }
   const paths = pathsOf(input);
   if (paths.length + kustomize.length === 0)
@@ -67,7 +67,7 @@ export async function readInput(input: Input, variables: Environment): Promise<R
   const objects = groups.flatMap((group) => objectsIn(...group));
   const sources = [
     ...groups.flatMap(([, some]) => some),
-    ...[...kustomize, ...paths.map(folderOf)].flatMap(filesOfKustomization),
+    ...filesOfKustomizations([...kustomize, ...paths.map(folderOf)]),
   ];
   return { values: {}, objects, sources, lookups: undefined, deadValues: [], failure: undefined };
 }
@@ -79,7 +79,7 @@ function pathsOf({ operands, valueFlags }: Input): readonly string[] {
   const isNamedPipe =
     operands.length === 2 &&
     isStandardInput(operands[1] ?? '') &&
-    !isManifestName(operands[0] ?? '');
+    !isClearlyPath(operands[0] ?? '');
   const paths = operands.length === 0 ? files : operands.slice(isNamedPipe ? 1 : 0);
   const chart = paths.find((path) => has(path, 'Chart.yaml') && !isKustomization(path));
   if (chart)

@@ -1,7 +1,6 @@
 /** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
 
-import { sanitize } from '../../shared/base/sanitize.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { formatInputError, InputError } from '../manifests/input-error.ts';
 import type { VaultDeps } from './caller-login.ts';
 import { type Input, isChart, namespaceOf, readInput } from './inputs.ts';
 import { type ReportOptions, report } from './report.ts';
@@ -22,7 +21,7 @@ interface CheckDeps extends VaultDeps {
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
 export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
-  const command = { ...given, namespace: namespaceOf(given, deps.variables) };
+  const command = { ...given, namespace: namespaceOrDefault(given, deps) };
   try {
     const rendering = await readInput(command, deps.variables);
     const workloads = checkWorkloads(rendering.objects, command);
@@ -40,13 +39,18 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     return isServed ? EXIT.served : EXIT.notServed;
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    // Nothing is cut off, because a chart's message often ends with the remedy.
-    const lines = error.message
-      .split(/\n+/)
-      .map((line) => `  ${sanitize(line, [], Number.POSITIVE_INFINITY)}\n`);
     const subject = isChart(command) ? 'the chart was' : 'the manifests were';
-    deps.complain(`error: ${subject} not checked\n${lines.join('')}`);
+    deps.complain(formatInputError(`${subject} not checked`, error));
     return EXIT.badInput;
+  }
+}
+
+/** A check needs no cluster, so a broken kubeconfig must not fail it. */
+function namespaceOrDefault(input: Input, { variables }: CheckDeps): string {
+  try {
+    return namespaceOf(input, variables);
+  } catch {
+    return 'default';
   }
 }
 

@@ -9,7 +9,7 @@ import { UNKNOWN } from './admission.ts';
 import { type Caller, logInAsCaller, type VaultDeps } from './caller-login.ts';
 import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from './caller-render.ts';
 import { type Finding, mistake, note, unchecked, warning } from './finding.ts';
-import { isInFolder } from './rules/cluster.ts';
+import { isInFolder, type OwnFolder } from './own-folder.ts';
 import { subPathsWithoutField } from './rules/lines.ts';
 import type { CheckedWorkload } from './workloads.ts';
 
@@ -58,11 +58,11 @@ export async function tryVault(
 }
 
 async function tryWorkload(
-  { workload, files, environment, folder }: CheckedWorkload,
+  { workload, files, environment, folder, layout }: CheckedWorkload,
   caller: Caller,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
   const renderer = new CallerRenderer(caller, files, environment);
-  const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, folder);
+  const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, { folder, layout });
   const outputs = await renderer.render(guard);
   const findings = [
     ...renderer.warnings.map((one) =>
@@ -106,7 +106,7 @@ function findingFor(output: Output, renderer: CallerRenderer): Finding | undefin
 async function readOnlyKv(
   renderer: CallerRenderer,
   requested: RequestedSecret,
-  folder: string,
+  own: OwnFolder,
 ): Promise<void> {
   const { request } = requested;
   const name = renderer.nameOf(request);
@@ -123,10 +123,10 @@ async function readOnlyKv(
     await renderer.read(requested);
   } catch (error) {
     if (!(error instanceof DeniedError)) throw error;
-    if (!isInFolder(request.path, folder))
+    if (!isInFolder(request.path, own))
       throw new NotTriedError(error.message, isKv ? notTried : unchecked);
     throw new InputError(
-      `${error.message}: ask your platform team for access to ${folder}, or name another layout with --folder`,
+      `${error.message}: ask your platform team for access to ${own.folder}, or name another layout with --folder`,
     );
   }
 }

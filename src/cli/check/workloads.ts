@@ -15,9 +15,10 @@ import {
   type Workload,
   workloadsIn,
 } from '../model/workloads.ts';
-import { admit } from './admission.ts';
+import { type Admission, admit } from './admission.ts';
 import { type Excuse, excusesFor } from './excuses.ts';
 import { type Finding, mistake, warning } from './finding.ts';
+import type { OwnFolder } from './own-folder.ts';
 import {
   ignoredAnnotations,
   injectorAnnotations,
@@ -48,11 +49,11 @@ import {
 import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
 import { DEFAULT_LAYOUT, type Target } from './uses.ts';
 
-export interface CheckedWorkload {
+export interface CheckedWorkload extends OwnFolder {
   readonly workload: Workload;
   readonly title: string;
-  /** The namespace's folder in Vault. */
-  readonly folder: string;
+  /** Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. */
+  readonly admission?: Admission;
   /** The variables of our container. */
   readonly environment: Environment;
   readonly files: readonly PlannedFile[];
@@ -103,13 +104,14 @@ export function checkWorkloads(
   return copies.flatMap(({ original, copy }) =>
     workloadsIn(copy, () => target.namespace).map((workload) => {
       const { title, namespace, pod } = workload;
-      const folder = namespaceFolder(target.folder ?? DEFAULT_LAYOUT, namespace);
+      const layout = target.folder ?? DEFAULT_LAYOUT;
+      const folder = namespaceFolder(layout, namespace);
       const configMaps = configMapsIn(objects, namespace);
-      const written = { ...workload, original, objects, configMaps, target, folder };
+      const written = { ...workload, original, objects, configMaps, target, folder, layout };
       const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
       const result = applyRules(written, isListed);
       const excuses = excusesFor(written, result.environment);
-      return { workload, title, folder, isListed, excuses, ...result };
+      return { workload, title, folder, layout, isListed, excuses, ...result };
     }),
   );
 }
@@ -117,19 +119,19 @@ export function checkWorkloads(
 function applyRules(
   written: WrittenPod,
   isListed: boolean,
-): Pick<CheckedWorkload, 'environment' | 'files' | 'findings' | 'isServed'> {
-  const { target, folder } = written;
+): Pick<CheckedWorkload, 'admission' | 'environment' | 'files' | 'findings' | 'isServed'> {
+  const { target, folder, layout } = written;
   const findings = notStrings(written);
   const unplanned = { environment: {}, files: [], findings, isServed: false };
   // The API server refuses such a pod before any policy sees it.
   if (findings.some(({ severity }) => severity === 'mistake')) return unplanned;
   try {
-    const admission = admit(written, target.folder ?? DEFAULT_LAYOUT, target.env);
+    const admission = admit(written, layout, target.env);
     const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
     // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
     findings.push(...RULES.flatMap((rule) => rule(planned)));
     const { environment } = admission.inputs;
-    return { environment, files: planned.files, findings, isServed: isServed(planned) };
+    return { admission, environment, files: planned.files, findings, isServed: isServed(planned) };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (isListed || namesSecretFromVault(written.pod))

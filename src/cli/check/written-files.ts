@@ -15,8 +15,15 @@ export function valuesOf(chart: string, flags: readonly string[]): Source[] {
   return [join(chart, 'values.yaml'), ...valuesFilesIn(flags)].flatMap(readIfFile);
 }
 
-/** Follows the resources, components and patches. kustomize has built the folder, so there is no cycle. */
-export function filesOfKustomization(folder: string): Source[] {
+/** Follows the resources, components and patches. A base that several overlays share is read once. */
+export function filesOfKustomizations(folders: readonly string[]): Source[] {
+  const seen = new Set<string>();
+  return folders.flatMap((folder) => filesOfKustomization(folder, seen));
+}
+
+function filesOfKustomization(folder: string, seen: Set<string>): Source[] {
+  if (seen.has(resolve(folder))) return [];
+  seen.add(resolve(folder));
   const [own] = KUSTOMIZATION_FILES.flatMap((name) => readIfFile(join(folder, name)));
   if (own === undefined) return [];
   const { resources, bases, components, patchesStrategicMerge, patches } = fields(
@@ -28,7 +35,7 @@ export function filesOfKustomization(folder: string): Source[] {
     const name = text(path);
     if (name === undefined) return [{ file: own.file, text: text(patch) ?? '' }];
     const target = resolve(folder, name);
-    return [...readIfFile(target), ...filesOfKustomization(target)];
+    return [...readIfFile(target), ...filesOfKustomization(target, seen)];
   });
   return [own, ...named];
 }

@@ -4,9 +4,8 @@ import { parseReferences, type References } from '../../pod/secrets/plan/referen
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { Container } from '../../shared/wire/kubernetes.ts';
 import { LIST_KEY } from '../../writer/list.ts';
-import { admit } from '../check/admission.ts';
 import { isTestHook } from '../check/mentions.ts';
-import { DEFAULT_LAYOUT, type Target } from '../check/uses.ts';
+import type { Target } from '../check/uses.ts';
 import { type CheckedWorkload, checkWorkloads } from '../check/workloads.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
@@ -50,12 +49,15 @@ const ABOUT_THE_CLUSTER = [
 /** @throws InputError */
 export function chooseApp(all: readonly ManifestObject[], options: Choice & Target): App {
   const checked = chooseWorkload(checkWorkloads(all, options), options.workload);
-  const { workload, title, files, environment, findings } = checked;
+  const { workload, title, files, environment, findings, admission } = checked;
+  const refusal = (problems: readonly string[]): InputError =>
+    new InputError(problems.map((problem) => `${title}: ${problem}`).join('\n'));
+  if (admission === undefined) throw refusal(findings.map(({ message }) => message));
   const { namespace, pod } = workload;
   const objects = all.filter(
     ({ metadata }) => (metadata?.namespace ?? options.namespace) === namespace,
   );
-  const { policy, inputs } = admit(workload, options.folder ?? DEFAULT_LAYOUT, options.env);
+  const { policy, inputs } = admission;
   const templates = configMapsIn(all, namespace).get(inputs.templates);
   const problems = [
     ...findings.filter(({ severity }) => severity === 'mistake').map(({ message }) => message),
@@ -66,8 +68,7 @@ export function chooseApp(all: readonly ManifestObject[], options: Choice & Targ
   if (templates?.data?.[LIST_KEY]) problems.push('it writes real Secrets, and runs no app');
   if (problems.length === 0 && files.length === 0)
     problems.push('it gets nothing from Vault: kubernetes-vault check says why');
-  if (problems.length > 0)
-    throw new InputError(problems.map((problem) => `${title}: ${problem}`).join('\n'));
+  if (problems.length > 0) throw refusal(problems);
 
   const references = parseReferences(environment['SECRET_REFERENCES'] ?? '');
   const annotated = policy.hasAnnotatedSecrets ? policy.apps.map(({ name }) => name) : [];

@@ -42,6 +42,9 @@ export async function renderApp(
   { skip = [], allowVariable = [], namespace }: RenderOptions,
   deps: RenderDeps,
 ): Promise<{ variables: Environment; files: RenderedFile[] }> {
+  const known = skippableNames(app);
+  for (const name of skip.filter((one) => !known.includes(one)))
+    deps.say(`warning: --skip ${name} matches no variable, file, volume or source of envFrom`);
   const planned = variablesOf(app, skip);
   const problems = planned
     .filter(({ name }) => !skip.includes(name))
@@ -59,6 +62,15 @@ export async function renderApp(
     problems.push(`Your namespace is ${deps.namespace}. For another one, add -n NAME.`);
   const advice = 'To run without a variable, file or volume, add --skip NAME.';
   throw new InputError([...new Set(problems), advice].join('\n'));
+}
+
+function skippableNames(app: App): string[] {
+  const sources = app.container.envFrom ?? [];
+  return [
+    ...variablesOf(app, []).map(({ name }) => name),
+    ...app.files.map(({ path, source }) => (source.kind === 'volume' ? source.name : path)),
+    ...sources.flatMap(({ configMapRef, secretRef }) => (configMapRef ?? secretRef)?.name ?? []),
+  ];
 }
 
 function refusalOf(variable: Variable, allowed: readonly string[]): string | undefined {

@@ -6,7 +6,7 @@ import { type Caller, logInAsCaller, type VaultDeps } from '../check/caller-logi
 import { CallerRenderer } from '../check/caller-render.ts';
 import { type Input, namespaceOf, readInput } from '../check/inputs.ts';
 import { DEFAULT_LAYOUT } from '../check/uses.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { formatInputError, InputError } from '../manifests/input-error.ts';
 import { type Choice, chooseApp } from './choose.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { writePrivateFolder } from './private-folder.ts';
@@ -29,8 +29,7 @@ export async function runApp(command: RunCommand, deps: RunDeps): Promise<number
     return passOn(await runAndCleanUp(command, deps));
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    const lines = error.message.split(/\n+/).map((line) => `  ${printable(line)}\n`);
-    deps.complain(`error: the command was not started\n${lines.join('')}`);
+    deps.complain(formatInputError('the command was not started', error));
     return NOT_STARTED;
   }
 }
@@ -38,7 +37,7 @@ export async function runApp(command: RunCommand, deps: RunDeps): Promise<number
 async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending> {
   const say = (line: string) => deps.complain(`kubernetes-vault: ${printable(line)}\n`);
   const namespace = namespaceOf(command, deps.variables);
-  const { objects, failure } = await readInput(command, deps.variables);
+  const { objects, failure } = await readInput({ ...command, namespace }, deps.variables);
   if (failure) throw new InputError(failure);
   const app = chooseApp(objects, { ...command, namespace });
   say(`${app.title}, container ${app.container.name}`);

@@ -175,6 +175,30 @@ test('a variable of the shell stands in for a lease, and for what is skipped', a
   assert.equal(stdout, 'a b\n');
 });
 
+test('a name in --skip that matches nothing gets a warning', async () => {
+  const app = webWith(
+    { env: 'A = ./no#a', secrets: 'file = ./no' },
+    {
+      envFrom: [{ configMapRef: { name: 'settings' } }],
+      volumeMounts: [{ name: 'volume', mountPath: '/etc/no' }],
+    },
+  );
+  Object.assign(app.spec.template.spec, {
+    volumes: [{ name: 'volume', secret: { secretName: 'from-vault.no' } }],
+  });
+  const flags = '--skip A --skip file --skip settings --skip volume --skip typo';
+  const { stderr, ending } = await run(app, 'true', { flags });
+  assert.deepEqual([ending, stderr.match(/warning: --skip \w+/g)], [0, ['warning: --skip typo']]);
+});
+
+test('an unreadable kubeconfig stops the run, unless -n names the namespace', async () => {
+  const variables = { KUBECONFIG: new ScratchFolder('kubeconfig').write('config', '{ hunter2') };
+  const { stderr, ending } = await run(web, 'true', { input: 'web.yaml', variables });
+  assert.equal(ending, 2);
+  assert.match(stderr, /cannot read the kubeconfig.* -n/);
+  assert.equal((await run(web, 'true', { variables })).ending, 0);
+});
+
 const LEASE = 'a = ssh/creds/web#key ip=127.0.0.1';
 const TOKEN = 't = auth/token/create#client_token ttl=1h';
 const issuing = {

@@ -1,6 +1,5 @@
 /** The rules for what a pod needs around it. They only warn, because the cluster may have what the input lacks. */
 import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
-import { withoutDataSegment } from '../../../pod/secrets/read/denial.ts';
 import { text } from '../../../shared/base/json.ts';
 import { nearestName } from '../../../shared/base/nearest-name.ts';
 import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
@@ -13,6 +12,7 @@ import { annotationsOf } from '../../model/workloads.ts';
 import { UNKNOWN } from '../admission.ts';
 import { type Finding, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
+import { asInGrant, isInFolder } from '../own-folder.ts';
 import { isLeftAlone } from '../uses.ts';
 import { NEARLY_PREFIX } from '../verdicts.ts';
 import { configMapOf, type PlannedPod } from './rule.ts';
@@ -112,16 +112,12 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
   );
 }
 
-export function isInFolder(path: string, folder: string): boolean {
-  return [path, withoutDataSegment(path)].some((one) => one.startsWith(`${folder}/`));
-}
-
-export function neededGrant({ policy, files, namespace, folder }: PlannedPod): Finding[] {
+export function neededGrant({ policy, files, namespace, folder, layout }: PlannedPod): Finding[] {
   if (policy.loginMethod !== 'namespace') return [];
   const grant = mergeGrants(
     files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
-      if (isInFolder(path, folder) || path.includes(UNKNOWN)) return [];
-      const access = { [args ? 'write' : 'read']: [withoutDataSegment(path)] };
+      if (isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)) return [];
+      const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
       return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
     }),
   );

@@ -14,15 +14,14 @@ import type { PodModel } from '../../model/pod-model.ts';
 import { annotationsOf, type Workload } from '../../model/workloads.ts';
 import type { Admission } from '../admission.ts';
 import type { Finding } from '../finding.ts';
+import type { OwnFolder } from '../own-folder.ts';
 import type { Target } from '../uses.ts';
 
-export interface WrittenPod extends Workload, PodModel {
+export interface WrittenPod extends Workload, PodModel, OwnFolder {
   /** The object that has the pod, as it is in the input. */
   readonly original: ManifestObject;
   readonly objects: readonly ManifestObject[];
   readonly target: Target;
-  /** The namespace's folder in Vault. */
-  readonly folder: string;
 }
 
 export interface Plan {

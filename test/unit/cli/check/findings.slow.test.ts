@@ -330,3 +330,15 @@ test('an annotation in the values that reaches no object is a warning', () => {
   assert.ok(checkValue(env).isServed);
   assert.ok(checkValue('A = ./{{ .Values.secret }}#a').isServed);
 });
+
+test('data/ counts as part of the API only where the mount can end', () => {
+  const grantFor = (path: string, folder: string): string | undefined =>
+    /needs a grant.*read: \[(.*?)\]/.exec(
+      check(webWith({ env: `A = ${path}#a` }), { folder }).text,
+    )?.[1];
+  assert.equal(grantFor('secret/apps/data/shop/x', 'secret/apps'), 'secret/apps/data/shop/x');
+  assert.equal(grantFor('other/kv/data/x', 'secret/apps'), 'other/kv/x');
+  assert.equal(grantFor('secret/data/apps/shop/x', 'secret/apps'), undefined);
+  assert.equal(grantFor('teams/kv/data/apps/shop/x', 'teams/kv/apps'), undefined);
+  assert.equal(grantFor('teams/kv/data/shop/x', 'teams/kv/{namespace}'), undefined);
+});
