@@ -73,7 +73,9 @@ test('a secret that Vault begins to deny is named in an Event, the metric, the s
     SECRETS_REFRESH: '1s',
   });
   const doctor = () => examined(home, { args: ['pod', pod.name] });
-  assertFinds((await doctor()).findings, /^ok pod\.secrets/);
+  const { findings } = await doctor();
+  assertFinds(findings, /^ok pod\.secrets/);
+  assertFinds(findings, /^(ok|skipped) pod\.network/);
   // The leader's next round is then 30 s away, so only the kubelet's Event can bring it back in time.
   await until('the leader has asked', async () => {
     const { time, expiring } = await status();

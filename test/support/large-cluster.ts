@@ -11,7 +11,7 @@ import type { ControllerVault } from '../../src/bin/controller/vault.ts';
 import { ReverseConnections } from '../../src/controller/delivery/reverse-connections.ts';
 import { WatchProgress } from '../../src/controller/election/fitness/watch-progress.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
-import { OldKubeletMonitor } from '../../src/controller/freshness/old-kubelets.ts';
+import { VariablesMonitor } from '../../src/controller/freshness/variables.ts';
 import { createLog } from '../../src/shared/base/logger.ts';
 import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { kubeletVersions } from '../../src/shared/kube/kubelet-versions.ts';
@@ -74,8 +74,8 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     listWriters: never,
   });
   const healer = startHealing(context, vault, policy, ignore, rollouts);
-  const oldKubelets = new OldKubeletMonitor(versionOf, ignore);
-  const workers = [healer, delivery, tokens, freshness, oldKubelets, rollouts];
+  const appVariables = new VariablesMonitor(versionOf, ignore);
+  const workers = [healer, delivery, tokens, freshness, appVariables, rollouts];
   const term = { signal: new AbortController().signal, isValid: () => true };
   for (const worker of workers) worker?.lead(term);
 

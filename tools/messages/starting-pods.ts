@@ -12,7 +12,10 @@ import {
   waitReasonOf,
 } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
-import { oldKubeletWarning } from '../../src/controller/freshness/old-kubelets.ts';
+import {
+  oldKubeletWarning,
+  unreadableVariablesWarning,
+} from '../../src/controller/freshness/variables.ts';
 import { TIMEOUT_WORDS, TIMEOUTS } from '../../src/shared/base/timeouts.ts';
 import { oldKubeletProblem } from '../../src/shared/wire/old-kubelet.ts';
 import type { Result } from '../../src/shared/wire/push-answer.ts';
@@ -202,6 +205,7 @@ export const STARTING_PODS: readonly Section[] = [
         pod,
         detail: 'vault-refresh has no effect without a sidecar',
       }),
+      ...writtenBy('unreadable-variables', ({ write }) => write(unreadableVariablesWarning(pod))),
       ...writtenBy('old-kubelet', ({ write }) =>
         write(oldKubeletWarning(pod, oldKubeletProblem('v1.34.3', 'vault-env') ?? '')),
       ),

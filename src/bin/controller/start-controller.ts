@@ -1,5 +1,5 @@
 import { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
-import { OldKubeletMonitor } from '../../controller/freshness/old-kubelets.ts';
+import { VariablesMonitor } from '../../controller/freshness/variables.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
@@ -65,8 +65,8 @@ export async function startController(
   );
   const oldestChecks = () => ({ ...rollouts?.oldestChecks(), sidecars: freshness.oldestCheck() });
   registerCheckMetrics(context.metrics, oldestChecks);
-  const oldKubelets = starting.use(new OldKubeletMonitor(kubeletVersionOf, reporting.write));
-  const workers = [healer, delivery, tokens, freshness, oldKubelets, rollouts];
+  const appVariables = starting.use(new VariablesMonitor(kubeletVersionOf, reporting.write));
+  const workers = [healer, delivery, tokens, freshness, appVariables, rollouts];
   const onTerm = (term: Term) => {
     for (const worker of workers) worker?.lead(term);
   };

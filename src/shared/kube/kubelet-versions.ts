@@ -13,7 +13,7 @@ export interface VariablesOnNode {
 }
 
 /** The volumes in which the admission policy keeps a file of variables. */
-const ORIGIN_BY_VOLUME = new Map<unknown, VariableOrigin>([
+export const ORIGIN_BY_VOLUME = new Map<unknown, VariableOrigin>([
   ['kubernetes-vault', 'vault-env'],
   ['kubernetes-vault-env', 'secretKeyRef'],
 ]);

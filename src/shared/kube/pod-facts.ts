@@ -2,8 +2,9 @@ import { time } from '../base/json.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus } from '../wire/kubernetes.ts';
 import { saysSecretIsUnserved } from '../wire/released-sentences.ts';
-import { decodeInit, type InitFacts, settingIn } from './init-facts.ts';
+import { decodeInit, type InitFacts, isStartedSidecar, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
+import { hasUnreadableVariables } from './sandbox.ts';
 import { type UnservedRequest, unservedRequest } from './unserved-request.ts';
 
 /** The fields of a pod that decide about its credential. */
@@ -28,6 +29,8 @@ export interface PodFacts extends InitFacts {
   readonly mirror: boolean;
   /** The pod has a node, and variables from Vault. */
   readonly variables?: VariablesOnNode;
+  /** Our container has written the variables, but the kubelet can't read them, so the app doesn't start. */
+  readonly hasUnreadableVariables?: true;
   /** The pod asks for secrets, and has no container that would fetch them. */
   readonly unserved?: UnservedRequest;
   /** The controllers will not keep its token alive, so its secret_id needs no tag. `decodePodWithTokenClaim` sets it. */
@@ -46,6 +49,12 @@ export function hasEnded({ phase }: PodFacts): boolean {
   return phase === 'Succeeded' || phase === 'Failed';
 }
 
+/** Our init container has succeeded, or has started as a sidecar. */
+export function isServed({ initState }: InitFacts): boolean {
+  if (initState.kind === 'ended') return initState.exitCode === 0;
+  return initState.kind === 'running' && isStartedSidecar(initState);
+}
+
 const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /** Returns undefined without a UID, name or namespace. */
@@ -58,6 +67,7 @@ export function decodePod({ metadata = {}, spec = {}, status = {} }: Pod): PodFa
   const isDefault = init.usesNamespaceRole && vaultRole === undefined;
   const unserved = init.initState.kind === 'absent' && unservedRequest(metadata, spec);
   const variables = init.initState.kind !== 'absent' && variablesOnNode(spec);
+  const isUnreadable = variables && isServed(init) && hasUnreadableVariables(spec, status);
   return {
     uid,
     namespace,
@@ -73,6 +83,7 @@ export function decodePod({ metadata = {}, spec = {}, status = {} }: Pod): PodFa
     mirror: MIRROR_ANNOTATION in annotations,
     ...init,
     ...(variables && { variables }),
+    ...(isUnreadable && { hasUnreadableVariables: true }),
     ...(unserved && { unserved }),
     ...warningsOf(metadata, unserved ? unserved.reference?.secret : undefined),
   };

@@ -152,7 +152,7 @@ test("the controllers' own namespace gets no role", async () => {
   assert.equal(vaultProxy.callsTo(/teams\/role\/billing/).length, 0);
 });
 
-// Proves: kubeletVersions OldKubeletMonitor
+// Proves: kubeletVersions VariablesMonitor
 test("a pod with variables is told its kubelet's version, and is reported if it starts on an old one", async () => {
   await using _leader = await localLeader(home);
   const { image, pushes } = exchanging();

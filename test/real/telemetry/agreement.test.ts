@@ -37,6 +37,7 @@ const EXCUSED: readonly (readonly [RegExp, string])[] = [
   [/^A pod starts: (delivered|after a wait)|: recovered$/, 'nothing is wrong'],
   [/^A rollout takes its course:/, 'nothing is wrong'],
   [/^A pod starts: (manifest-warning|old-kubelet)$/, 'it is advice, and no state of the pod'],
+  [/^A pod starts: unreadable-variables$/, 'the delivery is over, and the kubelet reports the pod'],
   [/^A pod heals: (replaced|expiring|revoked|no-replacement)$/, 'the pod is gone'],
   [/^The kubelet repeats/, 'the causes are those of the section before it'],
   [/^A leader steps aside:/, 'another controller takes over, so only repeated changes alert'],

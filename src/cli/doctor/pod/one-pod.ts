@@ -1,21 +1,17 @@
-import type { PushTarget } from '../../../controller/delivery/eligibility.ts';
 import { decodeRolloutPod } from '../../../controller/rollouts/rollout-pod.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
-import type { ConnectionProblem } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
-import { hostPort, unfitPodIp } from '../../../shared/base/ip.ts';
 import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { describeReason } from '../../../shared/kube/events/reasons.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';
-import { isStartedSidecar } from '../../../shared/kube/init-facts.ts';
+import { hasSucceeded } from '../../../shared/kube/init-facts.ts';
 import { kubeletVersions } from '../../../shared/kube/kubelet-versions.ts';
-import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
+import { isServed, type PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../../shared/kube/policy-probe.ts';
 import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { oldKubeletProblem } from '../../../shared/wire/old-kubelet.ts';
@@ -26,7 +22,7 @@ import { checkElectionForPod, examineElection } from '../cluster/election.ts';
 import { examineKubernetes } from '../cluster/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
-import { httpProbe, type TlsProbe, tlsProbe } from '../probe.ts';
+import type { TlsProbe } from '../probe.ts';
 import { examineNamespaceRoles } from '../vault/namespace-roles.ts';
 import { examineVault } from '../vault/vault.ts';
 import { examineAppRole } from '../vault/vault-policy.ts';
@@ -38,9 +34,8 @@ import {
   eligibilityIfRunning,
   examineUnserved,
   type FoundPod,
-  ineligibleFinding,
-  nativeSidecar,
 } from './pod-steps.ts';
+import { examinePort } from './port.ts';
 import { examinePodSecrets } from './secrets.ts';
 import { examineTokenAndLeases } from './tokens.ts';
 
@@ -81,10 +76,8 @@ async function examineSteps(
     ...(await examinePodSecrets(deps, found)),
     ...(isServed(pod)
       ? await examineTokenAndLeases(deps, found)
-      : [
-          ...(await examineDelivery(deps, client, found)),
-          ...(await examineConnections(deps, own, found)),
-        ]),
+      : await examineDelivery(deps, client, found)),
+    ...(await examineConnections(deps, own, found)),
   ];
 }
 
@@ -126,11 +119,6 @@ export async function findPod(
   return [it.ok(`${namespace}/${name} exists, in phase ${sanitize(pod.phase)}`), found];
 }
 
-function isServed({ initState }: PodFacts): boolean {
-  if (initState.kind === 'ended') return initState.exitCode === 0;
-  return initState.kind === 'running' && isStartedSidecar(initState);
-}
-
 /**
  * Checks everything from Vault to the leader. Vault comes before the election, because a
  * controller without a Vault token is unfit to lead. A pod that logs in by itself needs none of this.
@@ -159,125 +147,45 @@ async function examineDelivery(
   return [...findings, checkElectionForPod(election)];
 }
 
-/** The policies come before the port, so that the report's first line names the cause of a silent port. */
+/**
+ * A sidecar needs the same connections as a waiting pod, for its refreshes and its next credential. The policies come
+ * before the port, so that the report's first line names the cause of a silent port.
+ */
 async function examineConnections(
   deps: DoctorDeps,
   client: KubeClient,
   found: FoundPod,
 ): Promise<Finding[]> {
   const { pod } = found;
+  if (hasSucceeded(pod.initState)) return [];
+  const isWaiting = !isServed(pod);
   if (pod.vaultRole !== undefined) {
     return await examineNetwork(deps, client, found, { port: undefined, seen: 'unknown' });
   }
   // Only the leader sees whether a reverse connection arrives.
-  const lastEvent = pod.connectsToControllers
-    ? await examineLastEvent(client, pod, deps.clock.wallClock())
-    : undefined;
+  const lastEvent =
+    isWaiting && pod.connectsToControllers
+      ? await examineLastEvent(client, pod, deps.clock.wallClock())
+      : undefined;
   const hasNotConnected = saysPodHasNotConnected(lastEvent?.reason ?? '');
   const [finding, probe] = await examinePort(deps, found, hasNotConnected);
   const eligible = eligibilityIfRunning(pod, deps.eligibility);
-  if (eligible.kind !== 'eligible') return [finding];
+  if (eligible.kind !== 'eligible') return isWaiting ? [finding] : [];
   const { port, connectsFrom } = eligible.pod;
   const reversePort = connectsFrom && deps.settings.namespaceRoles?.reversePort;
-  const seen = deps.inPod ? portSeen(probe) : 'unknown';
+  const seen = deps.inPod ? portSeen(probe, isWaiting) : 'unknown';
   const push = { port, reversePort, seen, hasNotConnected };
-  return [...(await examineNetwork(deps, client, found, push)), finding];
+  const network = await examineNetwork(deps, client, found, push);
+  if (isWaiting) return [...network, finding];
+  // A push has reached this pod, so only a certain obstacle to the next one is worth a line.
+  return network.filter(({ subject, result }) => subject !== 'push' || result !== 'warning');
 }
 
-function portSeen(probe: TlsProbe | undefined): PortSeen {
+function portSeen(probe: TlsProbe | undefined, isWaiting: boolean): PortSeen {
   if (probe === undefined) return 'unknown';
   if (probe.kind !== 'no-connection') return 'answers';
-  // A refusal can come from a plugin that rejects connections, but mostly nothing listens yet.
-  return probe.problem === 'refused' ? 'unknown' : 'silent';
-}
-
-async function examinePort(
-  deps: DoctorDeps,
-  { pod, json }: FoundPod,
-  hasNotConnected: boolean,
-): Promise<[Finding, TlsProbe?]> {
-  const { eligibility, inPod, clock } = deps;
-  const it = about('pod.port');
-  const [ip] = pod.ips;
-  if (pod.initState.kind !== 'running') return [it.skipped('its init container is not running')];
-  if (ip === undefined || unfitPodIp(ip, eligibility.allowLoopback) !== undefined) {
-    return [it.skipped('it has no usable IP')];
-  }
-  const eligible = eligibilityIfRunning(pod, eligibility);
-  if (eligible.kind !== 'eligible') return [it.skipped('the controller would not connect to it')];
-  // The eligibility was checked with a placeholder for the address.
-  const target = { ...eligible.pod, ip };
-  const probe = await tlsProbe(target, clock);
-  const port = checkPort(target, probe, inPod, hasNotConnected);
-  if (port.result !== 'ok' || nativeSidecar(json, pod.initContainer)) return [port, probe];
-  // The spec does not show a KEEP_RENEWING from a ConfigMap, but only with it is there a /readyz.
-  const ready = await httpProbe(new URL(`https://${hostPort(ip, target.port)}/readyz`), {}, clock);
-  const keepsRenewing = ready.kind === 'answered' && ready.body === 'ok';
-  return [
-    keepsRenewing ? ineligibleFinding(it, 'sidecar-not-native', pod.initContainer) : port,
-    probe,
-  ];
-}
-
-const PORT_REMEDY: Readonly<Partial<Record<ConnectionProblem, string>>> = {
-  'no-such-name': 'check the pod IP',
-  'no-route': "check the pod network between this machine and the pod's node",
-  refused:
-    'check its log: it is not listening there (yet); LISTEN_PORT and the annotation must agree',
-  'tcp-timeout':
-    'check network policies between the controller and the pod (see pod.network), and the pod network',
-  'tls-timeout': timeoutRemedy('tls-timeout', 'the controller', 'the pod'),
-  reset: 'check service meshes, proxies and network policies in front of the pod',
-  'not-tls':
-    'point the annotations at the init container that runs kubernetes-vault-init, and its port',
-  'not-http': 'check what is listening there',
-};
-
-const CONNECTION_WORDS: Partial<Record<ConnectionProblem, string>> = {
-  refused: 'refuses connections',
-  'tcp-timeout': 'does not answer at all',
-  reset: 'closes connections',
-  'no-route': 'is not routable',
-};
-
-/**
- * Checks the port that the secret_id is pushed to.
- * @param inPod whether this runs in the controller's pod; from elsewhere, pods may not be reachable
- * @param hasNotConnected whether the leader has reported that no reverse connection has come
- */
-export function checkPort(
-  { ip, port, connectsFrom }: PushTarget,
-  probe: TlsProbe,
-  inPod: boolean,
-  hasNotConnected = false,
-): Finding {
-  const it = about('pod.port');
-  const address = hostPort(ip, port);
-  if (probe.kind === 'connected') {
-    const { selfSigned, names, isFor } = probe.certificate;
-    // Our init container has a self-signed certificate for the pod's addresses.
-    if (selfSigned && isFor(ip)) return it.ok(`kubernetes-vault-init answers at ${address}`);
-    const whose = selfSigned ? 'self-signed' : 'issued by a CA';
-    const reason = `something else uses TLS at ${address}: its certificate is ${whose}, for ${names}`;
-    return it.failed(reason, `${PORT_REMEDY['not-tls']}; also check service meshes`);
-  }
-  const { problem, detail } = probe;
-  const remedy = PORT_REMEDY[problem] ?? 'check the network between this machine and the pod';
-  const reason =
-    probe.kind === 'no-connection'
-      ? `${address} ${CONNECTION_WORDS[problem] ?? 'cannot be reached'} (${detail})`
-      : problem === 'tls-timeout'
-        ? `at ${address}, ${detail}`
-        : `${address} accepts connections, but ${problem === 'reset' ? 'closes them' : 'the TLS handshake fails'} (${detail})`;
-  if (connectsFrom && !hasNotConnected && probe.kind === 'no-connection') {
-    return it.warning(
-      reason,
-      `if its last Event says that it has not connected to the controllers either, ${remedy}`,
-    );
-  }
-  if (inPod) return it.failed(reason, remedy);
-  const fromPod = 'if the controller cannot reach it either (run this in its pod)';
-  return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);
+  // A plugin such as kube-router rejects a forbidden connection. But in a waiting pod, mostly nothing listens yet.
+  return probe.problem === 'refused' && isWaiting ? 'unknown' : 'silent';
 }
 
 /**

@@ -62,7 +62,7 @@ export function checkSteps(
     checkAuthorization(eligibility, options),
     ...checkMounts(json, pod.initContainer),
     ...checkImage(json),
-    ...checkRuntime(json),
+    ...checkRuntime(json, pod.hasUnreadableVariables),
   ];
 }
 

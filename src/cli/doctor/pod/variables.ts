@@ -6,7 +6,7 @@ import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';
 import { variableOrigins } from '../../../shared/kube/kubelet-versions.ts';
-import { sandboxProblem } from '../../../shared/kube/sandbox.ts';
+import { sandboxProblem, UNREADABLE_VARIABLES } from '../../../shared/kube/sandbox.ts';
 import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
 import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { listFew } from '../cluster/api-server.ts';
@@ -15,9 +15,11 @@ import { about, type Finding } from '../finding.ts';
 const REMEDY = `use files or ${A_REAL_SECRET}`;
 const REFUSAL = /valueFrom: .*must specify one of/;
 
-export function checkRuntime({ spec }: Pod): Finding[] {
+export function checkRuntime({ spec }: Pod, hasUnreadableVariables = false): Finding[] {
+  const it = about('pod.runtime');
+  if (hasUnreadableVariables) return [it.failed(UNREADABLE_VARIABLES, REMEDY)];
   const problem = spec && variableOrigins(spec).size > 0 && sandboxProblem(spec);
-  return problem ? [about('pod.runtime').warning(problem, REMEDY)] : [];
+  return problem ? [it.warning(problem, REMEDY)] : [];
 }
 
 /** A refused pod never exists, so only its owner's Event shows it. That Event can outlast the problem by an hour. */

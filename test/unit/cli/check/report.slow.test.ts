@@ -95,7 +95,7 @@ for (const [what, expected, ...objects] of [
   ['KEDA', /KEDA/, app(variable()), scaler('web')],
   ["KEDA's jobs", /KEDA/, object('ScaledJob', { jobTargetRef: app(variable()).spec })],
   ['variables under Kata', /runtime kata-qemu/, app(variable(), { runtimeClassName: 'kata-qemu' })],
-  ['variables under gVisor', /runtime gvisor/, app(variable(), { runtimeClassName: 'gvisor' })],
+  ['variables under gVisor', /: served/, app(variable(), { runtimeClassName: 'gvisor' })],
   [
     'a pod that the policy does not search',
     /: over a limit\n.*1,000 containers or volumes/,

@@ -1,4 +1,4 @@
-/** Names the NetworkPolicies that keep a pod waiting, and offers policies that allow what it needs. */
+/** Names the NetworkPolicies that keep a pod waiting or cut its sidecar off, and offers policies that allow what it needs. */
 
 import { networkDoctorCommand } from '../../../../controller/delivery/reporters/doctor-command.ts';
 import { advise, runnable } from '../../../../shared/base/advice.ts';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkPort, examineLastEvent, findPod } from '../../../../../src/cli/doctor/pod/one-pod.ts';
+import { examineLastEvent, findPod } from '../../../../../src/cli/doctor/pod/one-pod.ts';
 import { checkMounts, checkSteps } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
+import { checkPort } from '../../../../../src/cli/doctor/pod/port.ts';
 import type { SeenCertificate, TlsProbe } from '../../../../../src/cli/doctor/probe.ts';
 import { FinalKubeError } from '../../../../../src/shared/kube/api/kube-error.ts';
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
@@ -82,7 +83,10 @@ const PORTS: readonly [TlsProbe, says: RegExp][] = [
     /^failed .* something else uses TLS at .* issued by a CA, for DNS:mesh/,
   ],
   [shown({ isFor: () => false }), /^failed .* something else uses TLS at .* self-signed/],
-  [failing('no-connection', 'refused'), /^failed .* refuses connections \(w\) → check its log/],
+  [
+    failing('no-connection', 'refused'),
+    /^failed .* refuses connections \(w\) → check its log.*network policy/,
+  ],
   [
     failing('no-connection', 'tcp-timeout'),
     /^failed .* does not answer at all \(w\) → check network policies/,

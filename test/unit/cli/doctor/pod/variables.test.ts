@@ -15,11 +15,16 @@ test('a sandbox is reported only for a pod with variables from Vault', () => {
       }),
     );
   assert.match(
-    JSON.stringify(findings('gvisor', 'kubernetes-vault-env')),
-    /pod.runtime.*gvisor.*a real Secret/,
+    JSON.stringify(findings('kata', 'kubernetes-vault-env')),
+    /pod.runtime.*kata.*a real Secret/,
   );
-  assert.deepEqual(findings('nvidia', 'kubernetes-vault-env'), []);
-  assert.deepEqual(findings('gvisor', 'other'), []);
+  assert.deepEqual(findings('gvisor', 'kubernetes-vault-env'), []);
+  assert.deepEqual(findings('kata', 'other'), []);
+});
+
+test('variables that the kubelet can’t read are a failure, whatever the runtime is called', () => {
+  const [finding] = checkRuntime({ spec: { runtimeClassName: 'untrusted' } }, true);
+  assert.deepEqual([finding?.check, finding?.result], ['pod.runtime', 'failed']);
 });
 
 test('a watched workload whose pods have lost their fileKeyRef is named once', async () => {

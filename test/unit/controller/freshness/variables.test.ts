@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OldKubeletMonitor } from '../../../../src/controller/freshness/old-kubelets.ts';
+import { VariablesMonitor } from '../../../../src/controller/freshness/variables.ts';
 import type { KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
 import type { PodNotice } from '../../../../src/shared/kube/events/events-api.ts';
 import { kubeletVersions } from '../../../../src/shared/kube/kubelet-versions.ts';
@@ -8,18 +8,28 @@ import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
-/** A pod with `vault-role`, whose init container has ended, and whose app takes a variable from this volume. */
-function podOn(nodeName: string, name: string, volumeName = 'kubernetes-vault', exitCode = 0) {
+/**
+ * A pod with `vault-role`, whose init container has ended, and whose app takes a variable from each of these volumes.
+ * @param message why the app waits
+ */
+function podOn(
+  nodeName: string,
+  name: string,
+  { volumes = ['kubernetes-vault'], exitCode = 0, message = '' } = {},
+) {
   const annotations = {
     'pod.boostport.com/vault-role': 'web',
     'pod.boostport.com/vault-init-container': 'init',
   };
-  const env = [{ name: 'KEY', valueFrom: { fileKeyRef: { volumeName } } }];
+  const env = volumes.map((volumeName) => ({ valueFrom: { fileKeyRef: { volumeName } } }));
   const facts = decodePod(
     asPod({
       metadata: { uid: name, name, namespace: 'shop', annotations },
-      spec: { nodeName, initContainers: [{ name: 'init' }], containers: [{ env }] },
-      status: { initContainerStatuses: [{ name: 'init', state: { terminated: { exitCode } } }] },
+      spec: { nodeName, initContainers: [{ name: 'init' }], containers: [{ name: 'app', env }] },
+      status: {
+        initContainerStatuses: [{ name: 'init', state: { terminated: { exitCode } } }],
+        containerStatuses: [{ name: 'app', state: { waiting: { message } } }],
+      },
     }),
   );
   return { kind: 'pod', facts: facts ?? assert.fail() } as const;
@@ -34,7 +44,7 @@ function aMonitor(versions: Record<string, string>) {
     asked.push(node);
     return { items: [{ status: { nodeInfo: { kubeletVersion: versions[node] } } }] } as T;
   };
-  const monitor = new OldKubeletMonitor(kubeletVersions({ json }, clock), (n) => notices.push(n));
+  const monitor = new VariablesMonitor(kubeletVersions({ json }, clock), (n) => notices.push(n));
   monitor.take({ kind: 'sync-finished' });
   const lead = () => monitor.lead({ signal: new AbortController().signal, isValid: () => true });
   return { clock, asked, notices, monitor, lead };
@@ -47,9 +57,9 @@ test('the leader warns once about each app that has started with variables on an
   assert.equal(asked.length, 0, 'a standby asks nothing');
   lead();
   monitor.take(podOn('old', 'annotated'));
-  monitor.take(podOn('old', 'referring', 'kubernetes-vault-env'));
-  monitor.take(podOn('old', 'of-another-tool', 'settings'));
-  monitor.take(podOn('old', 'held-back', 'kubernetes-vault', 1));
+  monitor.take(podOn('old', 'referring', { volumes: ['kubernetes-vault-env'] }));
+  monitor.take(podOn('old', 'of-another-tool', { volumes: ['settings'] }));
+  monitor.take(podOn('old', 'held-back', { exitCode: 1 }));
   monitor.take(podOn('new', 'served'));
   await clock.advanceAsync(1);
   const [annotated, referring, other] = notices.map(({ pod, message }) => `${pod.name} ${message}`);
@@ -70,4 +80,25 @@ test("a version that is unknown at first is read again after a minute, with the 
   monitor.take(podOn('old', 'web'));
   await clock.advanceAsync(1);
   assert.equal(notices.length, 1);
+});
+
+test('the leader warns once about each app whose delivered variables the kubelet can’t read', async () => {
+  const { clock, notices, monitor, lead } = aMonitor({ new: 'v1.37.2' });
+  const message = "couldn't parse env file";
+  monitor.take(podOn('new', 'before-the-term', { message }));
+  monitor.take(podOn('new', 'recovered', { message }));
+  monitor.take(podOn('new', 'recovered'));
+  lead();
+  monitor.take(podOn('new', 'web'));
+  await clock.advanceAsync(1);
+  monitor.take(podOn('new', 'web', { message }));
+  monitor.take(podOn('new', 'web', { message }));
+  monitor.take(podOn('new', 'own-file', { message, volumes: ['kubernetes-vault', 'settings'] }));
+  monitor.take(podOn('new', 'undelivered', { message, exitCode: 1 }));
+  monitor.take(podOn('new', 'other-cause', { message: 'secret "db" not found' }));
+  await clock.advanceAsync(1);
+  assert.deepEqual(
+    notices.map(({ pod, reason }) => `${pod.name} ${reason}`),
+    ['before-the-term VaultSecretFailed', 'web VaultSecretFailed'],
+  );
 });
