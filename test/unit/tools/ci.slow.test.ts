@@ -92,11 +92,19 @@ test('the tests begin by naming all that the machine lacks', async () => {
   await execute('sh', ['-c', link], { cwd: folder.path });
   const OS_RELEASE = folder.write('os-release', 'VERSION_CODENAME=noble\n');
   const check = (level: string) =>
-    execute(join(ROOT, 'tools/preflight'), [level], { env: { PATH: folder.path, OS_RELEASE } });
+    execute(join(ROOT, 'tools/preflight'), level.split(' '), {
+      env: { PATH: folder.path, OS_RELEASE },
+    });
   await assert.rejects(check('test'), { stderr: /missing: openssl.*\nmissing: Python.*\n$/ });
   await assert.rejects(check('ci'), { stderr: /openssl.*Debian 12.*iproute2.*chromium/s });
   assert.match(await plan('test'), /^tools\/preflight test\n/);
   assert.match(await plan('ci'), /^tools\/preflight ci\n/);
+  const asksForQemu = async (choice: string) => {
+    const [, level = ''] = /^tools\/preflight (.*)/.exec(await plan('test-long', choice)) ?? [];
+    return /qemu/.test(await check(level).then(() => '', String));
+  };
+  assert.equal(await asksForQemu('PART=raft images'), process.arch === 'x64');
+  assert.equal(await asksForQemu('PART=raft'), false);
 });
 
 test('the report ends with the time of each file, or with the failures if there are any', async () => {
