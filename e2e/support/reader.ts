@@ -1,6 +1,6 @@
 import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { blocksIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { dirname, join } from 'node:path';
+import { blocksIn, filesIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
 import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 
@@ -33,6 +33,8 @@ export class Reader {
   hasOneValuesFile = false;
   /** A kubeconfig that this reader shares with no colleague. */
   kubeconfig: string | undefined;
+  /** A token for Vault that this reader shares with no colleague. */
+  vaultToken: string | undefined;
 
   /** @param colleague another reader, whose programs, variables and substitutions this one shares */
   constructor(colleague?: Reader) {
@@ -65,16 +67,14 @@ export class Reader {
     this.#substitutions.push([example, own]);
   }
 
-  /** Saves the YAML blocks of a passage that have a file's name in their first line. */
+  /** Saves the blocks of a passage that have a file's name in their first line. */
   saves(where: Passage): void {
-    for (const block of blocksIn(passage(where), 'yaml')) {
-      const [, name] = /^# (\S+)\n/.exec(block) ?? [];
-      if (name) this.writes(name, block);
-    }
+    for (const [name, block] of filesIn(passage(where))) this.writes(name, block);
   }
 
   /** Saves a file in the folder. */
   writes(name: string, content: string): void {
+    mkdirSync(dirname(this.path(name)), { recursive: true });
     writeFileSync(this.path(name), this.#substituted(content));
   }
 
@@ -102,7 +102,11 @@ export class Reader {
       '-c',
       `PATH='${this.path('bin')}':$PATH\n${this.#substituted(adapted)}`,
     ];
-    const env = { ...this.#environment, ...(this.kubeconfig && { KUBECONFIG: this.kubeconfig }) };
+    const env = {
+      ...this.#environment,
+      ...(this.kubeconfig && { KUBECONFIG: this.kubeconfig }),
+      ...(this.vaultToken && { VAULT_TOKEN: this.vaultToken, BAO_TOKEN: this.vaultToken }),
+    };
     const options = { cwd: this.#folder, env, timeout: PATIENCE_MS };
     return (await execute('bash', args, options)).stdout;
   }

@@ -41,9 +41,10 @@ export function publicNames(): Set<string> {
     'vault-secrets-value': schemaKeys(
       JSON.parse(read('deploy/helm/vault-secrets/values.schema.json')),
     ),
-    folder: globSync('deploy/**/kustomization.yaml', { cwd: ROOT }).map((file) =>
-      file.replace('/kustomization.yaml', ''),
-    ),
+    folder: globSync('deploy/**/kustomization.yaml', {
+      cwd: ROOT,
+      exclude: ['deploy/examples'],
+    }).map((file) => file.replace('/kustomization.yaml', '')),
     object: globSync(
       'deploy/{base,components,monitoring,quick-start,secured-external-ca}/**/*.yaml',
       // Its objects only serve kustomize, and never reach a cluster.

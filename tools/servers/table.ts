@@ -362,6 +362,23 @@ export const servers = {
   postgres: ofPostgres('POSTGRES', 'postgres'),
   initdb: ofPostgres('INITDB', 'initdb'),
   pgbench: ofPostgres('PGBENCH', 'pgbench'),
+  /** These three are in no group: only the tests of the recipes need them. */
+  psql: {
+    ...ofDebian('PSQL', 'usr/lib/postgresql/15/bin/psql', {
+      package: 'postgresql-client-15',
+      libraries: ['libpq5', 'libreadline8', 'libldap-2.5-0', 'libsasl2-2'],
+    }),
+    // An installed `psql` is a Perl script, which can't be copied into an image.
+    file: 'psql-15',
+  },
+  mariadbd: ofDebian('MARIADBD', 'usr/sbin/mariadbd', {
+    package: 'mariadb-server-core',
+    libraries: ['libaio1', 'libnuma1', 'liburing2'],
+  }),
+  mariadb: ofDebian('MARIADB', 'usr/bin/mariadb', {
+    package: 'mariadb-client-core',
+    libraries: ['libedit2', 'libbsd0', 'libncurses6'],
+  }),
   runc: ofDebian('RUNC', 'usr/sbin/runc', { package: 'runc', libraries: ['libseccomp2'] }),
   ptp: ofDebian('CNI_PTP', 'usr/lib/cni/ptp', { package: 'containernetworking-plugins' }),
   'host-local': ofDebian('CNI_HOST_LOCAL', 'usr/lib/cni/host-local', {

@@ -155,6 +155,7 @@ describe('a user without a clone', {
     await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
     await follow('how-to/private-registry', 'Add a pull secret');
     assert.match(await type(deploy), /DB_PASSWORD: +7 characters/);
+    reader.saves(guide('start/first-app', 'Give a chart its Secret'));
     assert.match(
       await follow('start/first-app', 'Give a chart its Secret'),
       /^password\nusername$/m,

@@ -39,3 +39,13 @@ function levelsOf(lines: readonly string[]): number[] {
 export function commandsIn(page: string): string {
   return blocksIn(page, 'sh').join('');
 }
+
+/** The blocks of YAML and SQL whose first line is a comment with a file's name, by that name. */
+export function filesIn(page: string): Map<string, string> {
+  const files = new Map<string, string>();
+  for (const block of [...blocksIn(page, 'yaml'), ...blocksIn(page, 'sql')]) {
+    const [, name] = /^(?:#|--) (\S+)\n/.exec(block) ?? [];
+    if (name) files.set(name, block);
+  }
+  return files;
+}

@@ -86,7 +86,7 @@ test('the programs, the chart and the manifests name current pages and headings'
 test('the contents list every page once', () => {
   const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
   const listed = linksOf(read('docs/README.md'))
-    .filter((link) => !link.startsWith('#'))
+    .filter((link) => !link.includes('#') && !link.startsWith('../'))
     .map((link) => `docs/${link}`);
   assert.deepEqual(listed.toSorted(), pages.toSorted());
 });

@@ -1,25 +1,17 @@
 apiVersion: apps/v1
 kind: Deployment
-metadata:
-  name: '{{ .Release.Name }}'
+metadata: { name: reports }
 spec:
-  selector:
-    matchLabels:
-      app: '{{ .Release.Name }}'
+  selector: { matchLabels: { app: reports } }
   template:
     metadata:
-      labels:
-        app: '{{ .Release.Name }}'
+      labels: { app: reports }
     spec:
       containers:
         - name: app
-          image: '{{ with .Values.registry }}{{ . }}/{{ end }}{{ .Values.image }}'
-          env:
-            # The sample app lists the files in this folder.
-            - { name: CREDENTIALS_PATH, value: /etc/auth }
-          volumeMounts:
-            - { name: auth, mountPath: /etc/auth, readOnly: true }
+          image: '{{ .Values.registry }}/kubernetes-vault-sample-app:1.0.0-rc.5'
+          env: [{ name: CREDENTIALS_PATH, value: /etc/auth }]
+          volumeMounts: [{ name: auth, mountPath: /etc/auth }]
       volumes:
         - name: auth
-          secret:
-            secretName: '{{ required "set auth.existingSecret" .Values.auth.existingSecret }}'
+          secret: { secretName: '{{ .Values.auth.existingSecret }}' }

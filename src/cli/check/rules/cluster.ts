@@ -23,7 +23,7 @@ export function missingConfigMap({ inputs, configMaps, namespace }: PlannedPod):
   const renamed = [...configMaps.keys()].filter((one) => text(one)?.includes(name));
   const advice =
     renamed.length > 0
-      ? `The input has ${renamed.join(' and ')}: if kustomize or Helm has renamed it, vault-templates needs the new name (docs/reference/check.md#a-configmap-that-kustomize-renames)`
+      ? `The input has ${renamed.join(' and ')}: if kustomize or Helm has renamed it, vault-templates needs the new name (docs/how-to/config-file.md#use-kustomizes-configmapgenerator)`
       : `The pod starts only if the namespace ${namespace} has it`;
   return [
     warning(

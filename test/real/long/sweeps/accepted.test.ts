@@ -14,6 +14,7 @@ import { until } from '../../../support/until.ts';
 import { DEPLOY, kubectl, kustomized, OVERLAYS } from '../../manifests/kubectl.ts';
 
 const plane = await shared(startControlPlane());
+await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
 const admin = plane.laptop();
 
 const rendered = await Promise.all(OVERLAYS.map(kustomized));
@@ -109,7 +110,6 @@ test('the API server accepts the complete objects in the documents, and knows al
       ({ kind, metadata }) =>
         kind !== 'Namespace' || !['shop', 'kubernetes-vault'].includes(metadata.name),
     );
-  await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const create = ['create', '--dry-run=server', '--validate=strict', '-f', '-'];
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   assert.equal((await kubectl(create, admin, list)).stderr, '');

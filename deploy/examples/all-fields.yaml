@@ -1,0 +1,18 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: worker, namespace: shop }
+spec:
+  selector: { matchLabels: { app: worker } }
+  template:
+    metadata:
+      labels: { app: worker }
+      annotations:
+        pod.boostport.com/vault-secrets: app.env = ./worker
+        pod.boostport.com/vault-folder: /secrets
+        pod.boostport.com/vault-on-change: rollout
+    spec:
+      containers:
+        - name: app
+          image: busybox:1.37
+          command: [sh, -c, 'set -a && . /secrets/app.env && exec "$@"', --]
+          args: [sh, -c, 'echo "$QUEUE has a token of ${#TOKEN} characters"; sleep infinity']

@@ -1,0 +1,9 @@
+apiVersion: kustomize.config.k8s.io/v1alpha1
+kind: Component
+patches:
+  - target: { kind: Deployment|StatefulSet|DaemonSet }
+    patch: |
+      kind: any
+      metadata:
+        name: any
+        annotations: { pod.boostport.com/vault-keep-pods: 'true' }

@@ -1,0 +1,1 @@
+token: {{ with secret "./feed" }}{{ .Data.data.token | toJSON }}{{ end }}

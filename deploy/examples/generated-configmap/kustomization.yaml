@@ -1,0 +1,5 @@
+namespace: shop
+resources: [deployment.yaml]
+configurations: [vault-templates.yaml]
+configMapGenerator:
+  - { name: feed, files: [feed.yaml] }

@@ -1,0 +1,21 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: '{{ .Release.Name }}' }
+spec:
+  selector: { matchLabels: { app: '{{ .Release.Name }}' } }
+  template:
+    metadata:
+      labels: { app: '{{ .Release.Name }}' }
+      annotations:
+        pod.boostport.com/vault-env: |
+          PGUSER = database/creds/shop.web#username
+          PGPASSWORD = database/creds/shop.web#password
+        pod.boostport.com/vault-on-change: rollout
+    spec:
+      containers:
+        - name: app
+          image: busybox:1.37
+          command: [sleep, infinity]
+          env:
+            # Stands in for a new image in each upgrade.
+            - { name: REVISION, value: '{{ .Release.Revision }}' }

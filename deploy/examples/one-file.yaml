@@ -1,0 +1,20 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: search, namespace: shop }
+spec:
+  selector: { matchLabels: { app: search } }
+  template:
+    metadata:
+      labels: { app: search }
+      annotations:
+        pod.boostport.com/vault-secrets: license.key = ./search#license
+        pod.boostport.com/vault-on-change: rollout
+    spec:
+      containers:
+        - name: app
+          image: busybox:1.37
+          command: [sleep, infinity]
+          volumeMounts:
+            - { name: kubernetes-vault, subPath: license.key, mountPath: /etc/license.key, readOnly: true }
+      volumes:
+        - { name: kubernetes-vault, emptyDir: { medium: Memory } }

@@ -1,0 +1,78 @@
+/** The first app, and what its developer does later. */
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { blocksIn } from '../../../test/support/docs/markdown.ts';
+import { messageFor } from '../../../test/support/messages.ts';
+import { eventsIn } from '../../support/events.ts';
+import { passage, type Reader } from '../../support/reader.ts';
+import { environmentOf, guide, readyPod } from '../../support/shop.ts';
+import { soon } from './developer.ts';
+
+export const NEWCOMERS = 'newcomers';
+
+export async function firstApp(developer: Reader): Promise<void> {
+  rmSync(developer.path('deploy'), { recursive: true });
+  const printed = await developer.types({ page: 'docs/start/first-app.md' });
+  assert.match(printed, /^password\nusername$/m);
+  assert.equal(
+    (await environmentOf(await readyPod('0 0', NEWCOMERS))).DB_PASSWORD,
+    'a-better-password',
+  );
+}
+
+/** Continues with the Deployment of `firstApp`. */
+export async function changeFreeze(developer: Reader): Promise<void> {
+  const recipe = guide('how-to/rollouts', 'Pause rollouts for a change freeze');
+  const [freeze = '', thaw = ''] = blocksIn(passage(recipe), 'sh');
+  await holdsBack(developer, 3, freeze, thaw);
+
+  developer.saves(recipe);
+  const apply = (components: string): string =>
+    `echo '{ resources: [web.yaml], components: [${components}] }' > kustomization.yaml; kubectl apply -k .`;
+  await holdsBack(developer, 4, apply('change-freeze'), apply(''));
+}
+
+async function holdsBack(
+  developer: Reader,
+  version: number,
+  freeze: string,
+  thaw: string,
+): Promise<void> {
+  const pod = () => readyPod('0 0', NEWCOMERS);
+  const before = await pod();
+  const password = `password-${version}`;
+  await developer.typed(`${freeze}\nvault kv put secret/apps/shop/db password=${password}`);
+  const blocked = messageFor('VaultRolloutBlocked', 'exempt', `version ${version}`);
+  await soon('the rollout is blocked', async () =>
+    blocked.test((await eventsIn(NEWCOMERS)).join('\n')),
+  );
+  assert.equal((await pod()).metadata.uid, before.metadata.uid);
+
+  await developer.typed(thaw);
+  await soon(
+    'the change has rolled out',
+    async () => (await environmentOf(await pod())).DB_PASSWORD === password,
+  );
+}
+
+export async function vaultPolicy(developer: Reader): Promise<void> {
+  const printed = await developer.typed(`secret=secret/apps/shop/trial
+    vault kv put $secret key=good
+    vault kv patch -method=patch $secret key=wrong
+    vault kv rollback -version=1 $secret
+    vault kv delete $secret
+    vault kv undelete -versions=3 $secret
+    vault kv delete -versions=2 $secret
+    vault kv destroy -versions=1,2 $secret
+    vault kv list secret/apps/shop
+    vault kv get $secret
+    vault kv metadata delete $secret`);
+  assert.match(printed, /^key +good$/m);
+  for (const command of [
+    'get secret/apps/shop-eu/db',
+    'put secret/apps/shop-eu/db a=b',
+    'list secret/apps',
+  ]) {
+    await assert.rejects(developer.typed(`vault kv ${command}`), /permission denied/);
+  }
+}
