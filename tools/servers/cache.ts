@@ -35,8 +35,12 @@ export function pathFromEnvironment(server: Server, env: Environment): string | 
 export function pathOfObtained(server: Server, env: Environment): string | undefined {
   const given = pathFromEnvironment(server, env);
   if (given) return given;
-  const installed = server.source.kind === 'debian' ? pathOfInstalled(server.file, env) : undefined;
-  return installed ?? [cachedPath(server, env)].find(isExecutable);
+  return pathOfEquivalent(server, env) ?? [cachedPath(server, env)].find(isExecutable);
+}
+
+/** The installed program, if the server would come from the machine's own release of Debian anyway. */
+export function pathOfEquivalent({ source, file }: Server, env: Environment): string | undefined {
+  return source.kind === 'debian' && !source.suite ? pathOfInstalled(file, env) : undefined;
 }
 
 /** The executable with that name on PATH. */

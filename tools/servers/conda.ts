@@ -1,4 +1,4 @@
-import { renameSync } from 'node:fs';
+import { cpSync, readFileSync, realpathSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { sha256Of } from '../release/checksums.ts';
 import supply from '../supply.json' with { type: 'json' };
@@ -27,31 +27,32 @@ export async function obtainConda(
   const micromamba = pathOfInstalled('micromamba', process.env);
   if (!micromamba) throw new Failure(`micromamba is missing: install it, or ${instead}`);
   const { build, sha256 } = supply.conda[source.pin].x64;
+  const pinned = [source.package ?? source.pin, version, build];
   await step(`Downloading ${name} ${version}: ${takes}`, name, () =>
     placeAtOnce(target, async (content, scratch) => {
       await requireSpace(scratch, server.needsMegabytes, `${name} ${version}`);
       const prefix = join(scratch, 'environment');
       const where = ['--root-prefix', join(scratch, 'root'), '--prefix', prefix];
-      const which = [
-        '--override-channels',
-        '--channel',
-        'conda-forge',
-        `${source.package ?? source.pin}=${version}=${build}`,
-      ];
+      const which = ['--override-channels', '--channel', 'conda-forge', pinned.join('=')];
       const { ok, tail } = await run(micromamba, [
         'create',
         '--yes',
         '--quiet',
+        `--relocate-prefix=${target}`,
         ...where,
         ...which,
       ]);
       if (!ok) throw new Failure(`micromamba could not download ${name} ${version}: ${tail}`);
-      const executable = join(prefix, source.member);
+      // The installed copy can have the path of its libraries written into it, so the package's own is verified.
+      const record = readFileSync(join(prefix, 'conda-meta', `${pinned.join('-')}.json`), 'utf8');
+      const executable = join(JSON.parse(record).extracted_package_dir, source.member);
       const actual = await sha256Of(executable);
       if (actual !== sha256) {
         throw new Failure(`${name} has the wrong SHA-256: expected ${sha256}, actual ${actual}`);
       }
-      renameSync(executable, join(content, file));
+      renameSync(join(prefix, source.member), join(content, file));
+      for (const library of source.libraries ?? [])
+        cpSync(realpathSync(join(prefix, 'lib', library)), join(content, 'lib', library));
     }),
   );
 }

@@ -73,6 +73,17 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   flux: FLUX,
   /** For the long tests under Flux and Argo CD, which renders charts with Helm 3. */
   gitops: ['older-helm', 'redis-server', ...FLUX, 'argo-cd'],
+  /** For the long test of `make push` with Docker. */
+  docker: [
+    'docker',
+    'dockerd',
+    'buildx',
+    'containerd',
+    'containerd-shim-runc-v2',
+    'helm',
+    'runc',
+    'docker-registry',
+  ],
   /** For `make images`. */
   images: ['buildah'],
 };

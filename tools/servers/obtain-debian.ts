@@ -1,10 +1,10 @@
 import { chmodSync, globSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { codeOf } from '../../src/shared/base/errors.ts';
+import { aptGet, suiteOptions } from './apt.ts';
 import { requireSpace } from './disk-space.ts';
 import { Failure } from './failure.ts';
 import { placeAtOnce } from './place.ts';
-import { type Outcome, run } from './run.ts';
+import { run } from './run.ts';
 import type { DebianSource, Server } from './server.ts';
 import { step } from './step.ts';
 
@@ -54,17 +54,19 @@ async function unpackedPackages(
   source: DebianSource,
   scratch: string,
 ): Promise<string> {
-  const { package: wanted, libraries = [] } = source;
+  const { package: wanted, libraries = [], suite } = source;
   const [folder, unpacked] = [join(scratch, 'package'), join(scratch, 'unpacked')];
   mkdirSync(folder);
-  const advice = `install the package ${wanted}, or name the program in ${server.env}`;
+  const instead = `name the program in ${server.env}`;
+  const advice = suite ? instead : `install the package ${wanted}, or ${instead}`;
   const missing = (why: string) =>
     new Failure(`${server.name} is missing: ${advice} (${why.replaceAll('\n', ' ')})`);
+  const options = suite ? await suiteOptions(scratch, suite) : [];
   const download = async () =>
-    aptGet(['download', await packageWithProgram(source), ...libraries], folder);
+    aptGet([...options, 'download', await packageWithProgram(source), ...libraries], folder);
   let outcome = await download();
-  if (!outcome.ok && process.getuid?.() === 0) {
-    await aptGet(['update'], folder);
+  if (!outcome.ok && (suite || process.getuid?.() === 0)) {
+    await aptGet([...options, 'update'], folder);
     outcome = await download();
   }
   const files = readdirSync(folder);
@@ -83,14 +85,4 @@ async function packageWithProgram({ package: name, isMetapackage }: DebianSource
     env: { ...process.env, LC_ALL: 'C' },
   }).catch(() => undefined);
   return /\bDepends: (\S+)/.exec(outcome?.stdout ?? '')?.[1] ?? name;
-}
-
-/** Runs apt-get. Without one, the outcome says so. */
-export async function aptGet(args: readonly string[], cwd: string): Promise<Outcome> {
-  try {
-    return await run('apt-get', ['--quiet', ...args], { cwd });
-  } catch (error) {
-    if (codeOf(error) !== 'ENOENT') throw error;
-    return { ok: false, stdout: '', tail: 'there is no apt-get' };
-  }
 }

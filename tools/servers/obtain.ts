@@ -4,7 +4,7 @@
  */
 import { totalmem } from 'node:os';
 import { dirname } from 'node:path';
-import { cachedPath, isExecutable, pathFromEnvironment, pathOfInstalled } from './cache.ts';
+import { cachedPath, isExecutable, pathFromEnvironment, pathOfEquivalent } from './cache.ts';
 import { obtainConda } from './conda.ts';
 import { Failure } from './failure.ts';
 import { obtainGo } from './go.ts';
@@ -60,10 +60,10 @@ async function obtainInTurn(lane: readonly Server[]): Promise<void> {
 }
 
 async function obtain(server: Server): Promise<void> {
-  const { name, version, source, env, file } = server;
+  const { name, version, source, env } = server;
   const given = pathFromEnvironment(server, process.env);
   if (given) return console.log(`${name}: ${env} names ${given}`);
-  const installed = source.kind === 'debian' ? pathOfInstalled(file, process.env) : undefined;
+  const installed = pathOfEquivalent(server, process.env);
   if (installed) return console.log(`${name}: installed (${installed})`);
   const path = cachedPath(server, process.env);
   if (isExecutable(path)) return console.log(`${name} ${version}: already there (${path})`);

@@ -9,7 +9,7 @@ export interface WheelSource {
   readonly member: string;
 }
 
-/** The executable of a package of conda-forge that needs no other package. */
+/** The executable of a package of conda-forge. */
 export interface CondaSource {
   readonly kind: 'conda';
   /** The executable's entry in tools/supply.json. */
@@ -18,6 +18,8 @@ export interface CondaSource {
   readonly package?: string;
   /** The executable's path in the package. */
   readonly member: string;
+  /** Files in `lib` of the packages that it depends on, if the machine's own libraries won't do. */
+  readonly libraries?: readonly string[];
 }
 
 /** A main package that a Go tools module requires. */
@@ -51,6 +53,8 @@ export interface ModuleCopy {
 export interface DebianSource {
   readonly kind: 'debian';
   readonly package: string;
+  /** Another release of Debian than the machine's, such as `trixie`. An installed program is then not used. */
+  readonly suite?: string;
   /** Whether the package only depends on the one with the program, whose name changes with its version. */
   readonly isMetapackage?: boolean;
   /** The program's path in the package. Without `libraries`, it can be a glob. */

@@ -137,6 +137,21 @@ function ofArgoRollouts(name: string, command: string, takes: string): Server {
   });
 }
 
+/** kube-router without the SDK of AWS, which is slow to build. NetworkPolicies don't need it. */
+function ofKubeRouter(name: string): Server {
+  const module = 'github.com/cloudnativelabs/kube-router/v2';
+  const withoutAws = `package routing
+
+func (nrc *NetworkRoutingController) disableSourceDestinationCheck() {}
+`;
+  return ofGo(name, goModuleVersion(name, module), ['about 2 minutes the first time', 2_000], {
+    folder: name,
+    package: './cmd/kube-router',
+    isUnoptimized: true,
+    copy: { module, replaced: { 'pkg/controllers/routing/aws.go': withoutAws }, kept: [] },
+  });
+}
+
 /** A controller of Flux, with its CRDs. One tools module builds all three. */
 function ofFlux(name: string, takes: string): Server {
   const module = `github.com/fluxcd/${name}`;
@@ -166,6 +181,19 @@ function ofPostgres(env: string, name: string): Server {
     package: 'postgresql-15',
     libraries: ['libpq5', 'libicu72', 'libxml2', 'libldap-2.5-0', 'libsasl2-2'],
   });
+}
+
+/** A program of Docker from Debian 13, because `make push` needs a newer one than Debian 12 has. */
+function ofDocker(env: string, member: string, debianPackage: string): Server {
+  return ofDebian(env, member, { package: debianPackage, suite: 'trixie' });
+}
+
+/** A program from conda-forge. */
+function ofConda(env: string, name: CondaSource['pin'], more: Partial<CondaSource> = {}): Server {
+  const { version } = supply.conda[name];
+  const source: CondaSource = { kind: 'conda', pin: name, member: `bin/${name}`, ...more };
+  const file = basename(source.member);
+  return { name, version, env, file, takes: 'about half a minute', needsMegabytes: 600, source };
 }
 
 /** An older version of a program, for `make e2e-older`. Its variable has a prefix: `OLDER_KUBELET`. */
@@ -212,25 +240,11 @@ export const servers = {
     needsMegabytes: 1_200,
     source: { kind: 'conda', pin: 'vault', member: 'bin/vault' },
   },
-  /** For `make test-claims`, which applies the Terraform file that `setup` prints. */
-  grype: {
-    name: 'grype',
-    version: supply.conda.grype.version,
-    env: 'GRYPE',
-    file: 'grype',
-    takes: 'about half a minute',
-    needsMegabytes: 600,
-    source: { kind: 'conda', pin: 'grype', member: 'bin/grype' },
-  },
-  opentofu: {
-    name: 'opentofu',
-    version: supply.conda.opentofu.version,
-    env: 'TOFU',
-    file: 'tofu',
-    takes: 'about half a minute',
-    needsMegabytes: 600,
-    source: { kind: 'conda', pin: 'opentofu', member: 'bin/tofu' },
-  },
+  /** For `make scan`. */
+  grype: ofConda('GRYPE', 'grype'),
+  /** These three are for `make test-claims`, which applies the Terraform file that `setup` prints. */
+  opentofu: ofConda('TOFU', 'opentofu', { member: 'bin/tofu' }),
+  terraform: ofConda('TERRAFORM', 'terraform'),
   'terraform-provider-vault': {
     name: 'terraform-provider-vault',
     version: provider,
@@ -380,6 +394,21 @@ export const servers = {
     libraries: ['libedit2', 'libbsd0', 'libncurses6'],
   }),
   runc: ofDebian('RUNC', 'usr/sbin/runc', { package: 'runc', libraries: ['libseccomp2'] }),
+  /** The kubelet refuses pods with user namespaces under Debian 12's runc. */
+  'newer-runc': ofConda('NEWER_RUNC', 'runc', { libraries: ['libseccomp.so.2'] }),
+  'kube-router': ofKubeRouter('kube-router'),
+  /** All commands of iptables in one program. kube-router calls them, and ipset. */
+  xtables: ofDebian('XTABLES', 'usr/sbin/xtables-nft-multi', {
+    package: 'iptables',
+    libraries: ['libxtables12', 'libmnl0', 'libnftnl11'],
+  }),
+  ipset: ofDebian('IPSET', 'usr/sbin/ipset', {
+    package: 'ipset',
+    libraries: ['libipset13', 'libmnl0'],
+  }),
+  dockerd: ofDocker('DOCKERD', 'usr/sbin/dockerd', 'docker.io'),
+  docker: ofDocker('DOCKER_CLI', 'usr/bin/docker', 'docker-cli'),
+  buildx: ofDocker('BUILDX', 'usr/libexec/docker/cli-plugins/docker-buildx', 'docker-buildx'),
   ptp: ofDebian('CNI_PTP', 'usr/lib/cni/ptp', { package: 'containernetworking-plugins' }),
   'host-local': ofDebian('CNI_HOST_LOCAL', 'usr/lib/cni/host-local', {
     package: 'containernetworking-plugins',

@@ -1,14 +1,7 @@
-import {
-  appendFileSync,
-  mkdirSync,
-  readdirSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { aptGet, ownAptOptions } from '../../servers/apt.ts';
 import { Failure } from '../../servers/failure.ts';
-import { aptGet } from '../../servers/obtain-debian.ts';
 import { run } from '../../servers/run.ts';
 import { step } from '../../servers/step.ts';
 import type { Platform } from '../platform.ts';
@@ -44,25 +37,12 @@ export async function makeDebianRoot(
 
 /** An apt for one architecture, without installed packages, that writes only into `folder`. */
 async function ownApt({ architecture }: Platform, folder: string) {
-  const [state, cache, downloads] = ['state', 'cache', 'downloads'].map((name) =>
-    join(folder, name),
-  ) as [string, string, string];
-  for (const path of [join(state, 'lists', 'partial'), join(cache, 'archives', 'partial')]) {
-    mkdirSync(path, { recursive: true });
-  }
+  const downloads = join(folder, 'downloads');
   mkdirSync(downloads, { recursive: true });
-  writeFileSync(join(state, 'status'), '');
-  const settings = {
+  const options = ownAptOptions(folder, {
     'APT::Architecture': architecture,
     'APT::Architectures': architecture,
-    'APT::Sandbox::User': 'root',
-    'Acquire::Languages': 'none',
-    'Acquire::Retries': '3',
-    'Dir::Cache': cache,
-    'Dir::State': state,
-    'Dir::State::status': join(state, 'status'),
-  };
-  const options = Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`]);
+  });
   const call = async (...args: readonly string[]) => {
     const { ok, tail } = await aptGet([...options, ...args], downloads);
     if (!ok) throw missing(tail);
