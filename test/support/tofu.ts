@@ -15,21 +15,27 @@ const EXISTING = `terraform {
 provider "vault" {}
 `;
 
-/** A configuration of the real OpenTofu, with the real provider from a local folder. */
+/** Each program looks for a provider in a folder that is named after its own registry. */
+const FOLDERS = { opentofu: 'registry.opentofu.org', terraform: 'registry.terraform.io' };
+type Program = keyof typeof FOLDERS;
+
+/** A configuration of the real OpenTofu or Terraform, with the real provider from a local folder. */
 export class Tofu implements Disposable {
   readonly folder = new ScratchFolder('tofu');
   readonly #vault: OpenBao;
+  readonly #program: Program;
 
-  private constructor(vault: OpenBao) {
+  private constructor(vault: OpenBao, program: Program) {
     this.#vault = vault;
+    this.#program = program;
   }
 
-  static async initialized(vault: OpenBao): Promise<Tofu> {
-    const tofu = new Tofu(vault);
+  static async initialized(vault: OpenBao, program: Program = 'opentofu'): Promise<Tofu> {
+    const tofu = new Tofu(vault, program);
     const { version } = servers['terraform-provider-vault'];
     const platform = `linux_${process.arch === 'x64' ? 'amd64' : process.arch}`;
     const mirror = tofu.folder.file(
-      `plugins/registry.opentofu.org/hashicorp/vault/${version}/${platform}`,
+      `plugins/${FOLDERS[program]}/hashicorp/vault/${version}/${platform}`,
     );
     mkdirSync(mirror, { recursive: true });
     symlinkSync(
@@ -48,6 +54,8 @@ export class Tofu implements Disposable {
   async run(command: string, more: NodeJS.ProcessEnv = {}): Promise<string> {
     const env = {
       HOME: this.folder.path,
+      // Terraform would ask HashiCorp for its latest version.
+      CHECKPOINT_DISABLE: '1',
       TF_CLI_ARGS: '-no-color',
       VAULT_ADDR: this.#vault.addr,
       VAULT_TOKEN: this.#vault.rootToken,
@@ -55,7 +63,7 @@ export class Tofu implements Disposable {
     };
     try {
       const options = { cwd: this.folder.path, env };
-      return (await execute(findBinary('opentofu'), command.split(' '), options)).stdout;
+      return (await execute(findBinary(this.#program), command.split(' '), options)).stdout;
     } catch (error) {
       // Without the quoted source, a test can match only a message that was really printed.
       const lines = String(error)

@@ -1,4 +1,4 @@
-/** The Terraform file of `setup`, applied by the real OpenTofu to a real Vault. */
+/** The Terraform file of `setup`, applied by the real OpenTofu and Terraform to a real Vault. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
@@ -13,6 +13,7 @@ import type { SetupPlan } from '../../src/cli/setup/plan.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
 import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
+import lastRelease from '../support/former/former-version.json' with { type: 'json' };
 import { shared } from '../support/installation/shared.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
@@ -276,6 +277,26 @@ test('the imports take over what the script of the release before grants has mad
   await pod.read('secret/data/apps/shop/db');
   await (await podOf('former', 'shop')).read(MAIL);
   await tofu.run(NO_CHANGES);
+});
+
+test('Terraform applies the file, also over that of the last release, and a running pod notices nothing', async () => {
+  using fresh = await Tofu.initialized(vault, 'terraform');
+  await fresh.apply(setupTerraform(planOf('fresh', ACCESS)), await leastRights('fresh'));
+  await (await podOf('fresh', 'shop')).read(MAIL);
+  const values = parse(await fresh.run('output -raw kubernetes_vault_fresh_values'));
+  assert.equal(values.namespaceRoles.managedBy, 'terraform');
+
+  using upgraded = await Tofu.initialized(vault, 'terraform');
+  const checkout = await formerCheckout(lastRelease, upgraded.folder.path);
+  symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
+  const former = await import(join(checkout, 'src/cli/setup/terraform/terraform.ts'));
+  const plan = planOf('upgraded', ACCESS);
+  await upgraded.apply(former.setupTerraform(plan));
+  const pod = await podOf('upgraded', 'shop');
+  assert.match(await upgraded.apply(setupTerraform(plan)), / 0 destroyed/);
+  await pod.renew();
+  await pod.read(MAIL);
+  await upgraded.run(NO_CHANGES);
 });
 
 test('the imports stop at whatever would cut pods off, or leave a grant behind', async () => {

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { version } from '../../../../../src/shared/base/version.ts';
+import { platformOf } from '../../../../../tools/images/platform.ts';
+import { makeDebianRoot } from '../../../../../tools/images/runtime/debian-root.ts';
+import { groups } from '../../../../../tools/servers/groups.ts';
+import { obtained } from '../../../../../tools/servers/obtained.ts';
+import { execute } from '../../../../support/execute.ts';
+import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
+
+const CHECKOUT = join(import.meta.dirname, '../../../../..');
+const AS_ROOT = { skip: process.getuid?.() !== 0 && 'dockerd needs root' };
+
+test('make push finds Docker and its login, and a pushed image runs', AS_ROOT, async () => {
+  for (const name of groups['docker'] ?? []) await obtained(name, process.env);
+  const folder = new ScratchFolder('base');
+  const platform = platformOf(undefined, process.arch);
+  // The daemon's network has no way out, so it can't pull the base image.
+  const BASE = folder.file('base');
+  await makeDebianRoot(BASE, platform, folder.path);
+  // Other tests are using the programs in dist, so they must not be built again.
+  const commands = `
+    make --old-file=build push REGISTRY="$REGISTRY" PLATFORM=linux/${platform.architecture}
+    docker image prune --all --force >/dev/null
+    helm show chart "oci://$REGISTRY/charts/vault-secrets" --version ${version()}
+    echo "It runs: $(docker run --rm "$REGISTRY/kubernetes-vault:${version()}" --version)"`;
+  const { stdout } = await execute(
+    'tools/in-own-network',
+    [process.execPath, join(import.meta.dirname, 'with-docker.ts'), commands],
+    { cwd: CHECKOUT, env: { ...process.env, BASE, ENGINE: '', MAKEFLAGS: '' } },
+  );
+  assert.match(stdout, /^Building with docker .*^Pushed, .*^name: vault-secrets$/ms);
+  assert.match(stdout, new RegExp(`^It runs: .*${version()}`, 'm'));
+});
