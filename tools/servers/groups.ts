@@ -84,6 +84,8 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'runc',
     'docker-registry',
   ],
+  /** For the long test of a restore. */
+  backups: ['velero-restore-helper', 'velero', 'velero-folder-plugin'],
   /** For `make images`. */
   images: ['buildah'],
 };

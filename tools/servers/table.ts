@@ -8,6 +8,7 @@ const containerdModule = 'github.com/containerd/containerd/v2';
 const actionlint = goModuleVersion('actionlint', 'github.com/rhysd/actionlint');
 const fluxSsa = goModuleVersion('flux-sync', 'github.com/fluxcd/pkg/ssa');
 const vault = 'github.com/hashicorp/vault';
+const velero = 'github.com/vmware-tanzu/velero';
 const provider = supply.conda['terraform-provider-vault'].version;
 const HALF_A_MINUTE = 'about half a minute the first time';
 
@@ -160,6 +161,18 @@ function ofFlux(name: string, takes: string): Server {
     package: module,
     isUnoptimized: true,
     crds: 'config/crd/bases',
+  });
+}
+
+/** A program of Velero, or the tests' plugin for it. One tools module builds all three. */
+function ofVelero(name: string, takes: string, path = `${velero}/cmd/${name}`): Server {
+  const version = goModuleVersion('velero', velero);
+  // Raise the last number when the plugin's main.go changes.
+  return ofGo(name, `${version}-1`, [takes, 4_000], {
+    folder: 'velero',
+    package: path,
+    stamps: [`${velero}/pkg/buildinfo.Version=v${version}`],
+    isUnoptimized: true,
   });
 }
 
@@ -338,6 +351,9 @@ export const servers = {
     'kubectl-argo-rollouts',
     'about a minute after argo-rollouts',
   ),
+  velero: ofVelero('velero', 'about 5 minutes the first time'),
+  'velero-restore-helper': ofVelero('velero-restore-helper', 'a few seconds'),
+  'velero-folder-plugin': ofVelero('velero-folder-plugin', 'a few seconds after velero', '.'),
   /** Argo CD's cache, in no group. The program is a link to a file of redis-tools. */
   'redis-server': ofDebian('REDIS_SERVER', 'usr/bin/redis-server', {
     package: 'redis-server',
