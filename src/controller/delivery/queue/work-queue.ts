@@ -160,7 +160,7 @@ export class WorkQueue {
 
   #take(queue: Pick<FairQueue<QueuedTask>, 'take'>, task: Task): QueuedTask | undefined {
     const slots = SLOTS_FOR_TASK[task].map((slot) => this.#slots[slot]);
-    // The queue would offer each of its namespaces in vain.
+    // The queue would try each of its namespaces, and none could start.
     if (slots.some(({ isFull }) => isFull)) return undefined;
     return queue.take((namespace) => slots.every((one) => one.canAcquire(namespace)));
   }
