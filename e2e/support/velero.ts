@@ -87,7 +87,7 @@ export class Velero {
 
   /** Backs up these namespaces, with each volume that its pod doesn't exclude. */
   backUp(name: string, namespaces: readonly string[]): Promise<Outcome> {
-    const flags = [`--include-namespaces=${namespaces}`, '--default-volumes-to-fs-backup'];
+    const flags = [`--include-namespaces=${namespaces.join()}`, '--default-volumes-to-fs-backup'];
     return this.#run('backup', name, flags);
   }
 

@@ -102,7 +102,7 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     for (const namespace of RESTORED) await put(namespace, 'api', { key: 'hidden-second' });
     await velero.holdVolumes();
     const [outcome, waiting] = await Promise.all([
-      velero.restore('apps', `--from-backup=${BACKUP}`, `--include-namespaces=${RESTORED}`),
+      velero.restore('apps', `--from-backup=${BACKUP}`, `--include-namespaces=${RESTORED.join()}`),
       inspectWaitingPod().finally(() => velero.releaseVolumes()),
     ]);
     assert.deepEqual(outcome, { phase: 'Completed', errors: [], volumes: VOLUMES });
