@@ -1,15 +1,15 @@
 apiVersion: apps/v1
 kind: Deployment
-metadata: { name: reports }
+metadata: { name: '{{ .Release.Name }}' }
 spec:
-  selector: { matchLabels: { app: reports } }
+  selector: { matchLabels: { app: '{{ .Release.Name }}' } }
   template:
     metadata:
-      labels: { app: reports }
+      labels: { app: '{{ .Release.Name }}' }
     spec:
       containers:
         - name: app
-          image: '{{ .Values.registry }}/kubernetes-vault-sample-app:1.0.0-rc.5'
+          image: '{{ with .Values.registry }}{{ . }}/{{ end }}{{ .Values.image | default "kubernetes-vault-sample-app:1.0.0-rc.5" }}'
           env: [{ name: CREDENTIALS_PATH, value: /etc/auth }]
           volumeMounts: [{ name: auth, mountPath: /etc/auth }]
       volumes:
