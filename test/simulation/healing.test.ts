@@ -272,6 +272,19 @@ test('a stuck Job without another attempt is not made to fail', async () => {
   assert.match(world.remedyOf(app), holdsBack('last-attempt', 'delete job migrate'));
 });
 
+test('a pod is replaced only after Velero has restored its volumes', async () => {
+  const app: App = { name: 'db', kind: STATEFUL, missed: 'stuck' };
+  const world = await missedFor(MINUTE, app);
+  const [pod = assert.fail()] = world.podsOf(app);
+  world.change(pod, { isBeingRestored: true });
+  await world.clock.advanceAsync(2 * MINUTE);
+  assert.deepEqual(deletedNames(world), []);
+  assert.match(world.remedyOf(app), holdsBack('restoring', 'db-0'));
+  world.change(pod, { isBeingRestored: false });
+  await world.clock.advanceAsync(2 * MINUTE);
+  assert.deepEqual(deletedNames(world), ['db-0']);
+});
+
 test('a restart is advised only if it keeps the app up', async () => {
   const noSurge = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0 } };
   for (const spec of [

@@ -47,6 +47,7 @@ export interface SimPod {
   version: number;
   endsAt?: number;
   isOnLostNode?: boolean;
+  isBeingRestored?: boolean;
   managedFields?: object[];
 }
 
@@ -241,7 +242,10 @@ function jsonOf(pod: SimPod): KubeObject {
       nodeName: name,
       tolerations: [{ key: 'tolerated', operator: 'Exists' }],
       containers: [{ name: 'app' }],
-      ...(isServed && { initContainers: [{ name: 'kubernetes-vault' }] }),
+      initContainers: [
+        ...(pod.isBeingRestored ? [{ name: 'restore-wait' }] : []),
+        ...(isServed ? [{ name: 'kubernetes-vault' }] : []),
+      ],
     },
     status: {
       phase: isWaiting ? 'Pending' : 'Running',

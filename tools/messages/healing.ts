@@ -33,6 +33,7 @@ const HOLDS: readonly Hold[] = [
   { kind: 'missed-again' },
   { kind: 'last-replica' },
   { kind: 'last-attempt' },
+  { kind: 'restoring', subject: 'web-1' },
   { kind: 'budget', subject: 'web' },
   { kind: 'exempt' },
   { kind: 'unguarded' },

@@ -197,6 +197,7 @@ function blocked(names: Names): Samples<BlockedReason> {
     'over-quota': [{ detail: 'compute' }],
     budget: [{ detail: 'web' }],
     'member-down': [{}],
+    restoring: [{ detail: 'web-1' }],
     aborted: [{ facts: ARGO.facts }],
     'failing-release': [NEW_RELEASE, FROM_GIT, ARGO_RELEASE],
     undone: [{}],

@@ -107,7 +107,7 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     ]);
     assert.deepEqual(outcome, { phase: 'Completed', errors: [], volumes: VOLUMES });
     assert.equal((await readyPod('current', 'db')).metadata.uid, waiting.uid);
-    assert.match(waiting.report, /check the init containers before it/i);
+    assert.match(waiting.report, /waiting for Velero to restore its volumes/);
   });
 
   for (const [namespace, admittedBy] of Object.entries(ADMITTED_BY)) {

@@ -12,6 +12,7 @@ import {
 import { quoted } from '../../shared/base/explanation.ts';
 import { isRbacRefusal } from '../../shared/kube/guard.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { contactIn } from '../../shared/wire/released-sentences.ts';
 
@@ -70,6 +71,7 @@ const SIGNS_OF_FAILURE = {
 
 const OTHER_OBSTACLES = {
   // The pod might not come back as it is.
+  restoring: ({ detail }) => forApp`${WONT} ${describeRestore(detail)}; ${AWAIT_RESTORE}`,
   'tainted-node': () =>
     forPlatform`${ONCE} its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node`,
   'other-release': ({ owner }) =>

@@ -22,6 +22,7 @@ const EXPIRING_POD = {
   ],
   fromWorkload: [
     both.workloadIsExempt, // exempt
+    both.volumesAreBeingRestored, // restoring
     both.replacementWasMissed, // missed-again
     expiring.leasesKeepEndingEarly, // too-often
     expiring.mustNeverRunTwice, // recreate
@@ -53,6 +54,7 @@ const EXPIRING_POD = {
 const MISSED_POD = {
   fromWorkload: [
     both.workloadIsExempt, // exempt
+    both.volumesAreBeingRestored, // restoring
     both.replacementWasMissed, // missed-again
     both.lastDeletionIsUnreplaced, // no-replacement
     both.anotherPodIsEnding, // in-progress

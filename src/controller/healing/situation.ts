@@ -59,6 +59,12 @@ export function workloadIsExempt({ facts }: Situation): Finding {
   return facts?.blockedBy === 'exempt' && { kind: 'exempt' };
 }
 
+/** A missed pod also waits for the others, but an expiring one has no time for that. */
+export function volumesAreBeingRestored({ next, pods, deadline }: Situation): Finding {
+  const restoring = (deadline ? [next] : pods).find((pod) => pod.isBeingRestored);
+  return restoring && { kind: 'restoring', subject: restoring.name };
+}
+
 export function replacementWasMissed({ isMissedAgain }: Situation): Finding {
   return isMissedAgain && { kind: 'missed-again' };
 }

@@ -5,6 +5,7 @@ import { successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasValidName, type Owner, ownerOf, revisionOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
+import { isBeingRestored } from '../../shared/kube/volume-restore.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { DEPLOYMENT } from '../../shared/kube/workloads/deployment.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
@@ -29,6 +30,8 @@ export interface Replica {
   readonly isTerminating: boolean;
   readonly gracePeriodEndsAt: number | undefined;
   readonly hasSecrets: boolean;
+  /** Velero has yet to fill its volumes. */
+  readonly isBeingRestored?: boolean;
   /** This is set if the pod lacks our init container. */
   readonly missed?: Miss;
   /** Disruption budgets select pods by these. Like `daemon`, they are stored only for a pod that may ever be deleted. */
@@ -73,6 +76,7 @@ export function decodeReplica(
     isTerminating: facts.deleting,
     gracePeriodEndsAt: time(metadata.deletionTimestamp),
     hasSecrets: successfulStart(facts) !== undefined,
+    ...(!facts.deleting && isBeingRestored(spec, status) && { isBeingRestored: true }),
   };
   if (!request) return replica;
   const isHelped =

@@ -57,8 +57,8 @@ interface ModelledPod {
   /** When its containers were started: at its creation, or after a reboot. */
   startedAt: number;
   init?: { readonly at: number; readonly message: string; readonly values: string } | undefined;
-  /** A `pending` pod has no node. */
-  state: 'pending' | 'starting' | 'ready' | 'crashing';
+  /** A `pending` pod has no node, and a `restoring` one waits for Velero. */
+  state: 'pending' | 'restoring' | 'starting' | 'ready' | 'crashing';
   stateSince: number;
   restarts: number;
   hasConfig?: boolean;
@@ -363,6 +363,7 @@ export class ModelWorkload {
     const { name, template, createdAt, init, state, stateSince } = pod;
     const { kind, namespace, name: own } = this.spec;
     const hash = this.hashOf(template);
+    const env = [{ name: 'VAULT_ADDR', value: this.spec.logsInAt }];
     const owner =
       kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-${hash}` } : { kind, name: own };
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
@@ -392,9 +393,10 @@ export class ModelWorkload {
       },
       spec: {
         nodeName: state === 'pending' ? undefined : 'node',
-        initContainers: isOurs
-          ? [{ name: 'kubernetes-vault', env: [{ name: 'VAULT_ADDR', value: this.spec.logsInAt }] }]
-          : [],
+        initContainers: [
+          ...(state === 'restoring' ? [{ name: 'restore-wait' }] : []),
+          ...(isOurs ? [{ name: 'kubernetes-vault', env }] : []),
+        ],
         containers: [{ name: 'app', envFrom }],
       },
       status: {
@@ -515,7 +517,7 @@ function certificateReport(seconds: number | undefined): Partial<VersionReport> 
 
 /** The status of the container that runs or fails at the moment. */
 function statusOf({ state, stateSince, restarts, init }: ModelledPod): object {
-  if (state === 'pending') return {};
+  if (state === 'pending' || state === 'restoring') return {};
   const isLate = init?.values.includes('late') === true;
   const endedAt = stateSince - (state === 'ready' ? LATE.downMs : 0);
   const lastRun = {

@@ -23,6 +23,11 @@ import {
 } from '../../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
 import { hasOurContainer, type UnservedRequest } from '../../../shared/kube/unserved-request.ts';
+import {
+  AWAIT_RESTORE,
+  describeRestore,
+  isBeingRestored,
+} from '../../../shared/kube/volume-restore.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../../shared/wire/kubernetes.ts';
@@ -190,6 +195,8 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   const said = failure === undefined ? '' : `; it said: ${failure.message}`;
   if (initState.kind === 'running') return checkRunning(it, initState, said, now);
   if (initState.kind === 'waiting') {
+    if (isBeingRestored(json.spec ?? {}, json.status ?? {}))
+      return it.failed(describeRestore(pod.name), AWAIT_RESTORE);
     const { message, remedy } = explainIneligible({
       reason: 'init-container-not-running',
       detail: name,

@@ -9,7 +9,7 @@ import { hasAllPods, hasFailedWith } from './revisions.ts';
 import { type ObservedWorkload, type Situation, situationOf } from './situation.ts';
 import { recreatesForRotation, whyRolloutWaits } from './waits.ts';
 import { findWarnings } from './warnings.ts';
-import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
+import type { Blocker, Cause, Progress, WorkloadStatus } from './workload-status.ts';
 
 /** @param now milliseconds since the Unix epoch */
 export function evaluate(
@@ -42,9 +42,12 @@ function isFailing({ pods, current }: Situation): boolean {
 }
 
 function progressOf(situation: Situation): Progress {
-  const { blocker, changes } = situation;
-  const outdated = (cause: Blocker | { reason: 'read-again' }): Progress =>
+  const { pods, blocker, changes } = situation;
+  const outdated = (cause: Blocker | Cause<'read-again' | 'restoring'>): Progress =>
     changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...cause };
+  // This comes first, because the advice for other states is often to replace pods.
+  const restoring = pods.find((pod) => pod.isBeingRestored);
+  if (restoring) return outdated({ reason: 'restoring', detail: restoring.name });
   if (blocker && !recreatesForRotation(situation)) return outdated(blocker);
 
   const ongoing = ongoingRollout(situation);

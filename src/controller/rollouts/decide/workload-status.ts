@@ -65,6 +65,7 @@ export type Progress =
       | 'over-quota'
       | 'budget'
       | 'member-down'
+      | 'restoring'
       | 'held-back'
       | 'aborted'
       | 'failing-release'

@@ -8,6 +8,7 @@ import {
   runnable,
 } from '../../../shared/base/advice.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
+import { AWAIT_RESTORE, describeRestore } from '../../../shared/kube/volume-restore.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
@@ -110,6 +111,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'a rollout would stop a member of the StatefulSet while another one is down',
     forApp`find out why that pod is missing or not ready`,
   ],
+  restoring: (pod) => [describeRestore(pod), AWAIT_RESTORE],
   exempt: () => [
     `the workload has the annotation ${ANNOTATION.keepPods}`,
     forApp`remove that annotation when its pods may be replaced again`,

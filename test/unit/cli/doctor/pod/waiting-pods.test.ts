@@ -89,6 +89,11 @@ const STEPS: Record<string, readonly [PodBuilder, says: RegExp, more?: Partial<F
       { json: asPod({ status: { initContainerStatuses: [PULLING] } }) },
     ],
     [
+      POD.waiting(),
+      /^failed .* waiting for Velero to restore its volumes → keep that pod/,
+      { json: asPod({ spec: { initContainers: [{ name: 'restore-wait' }] } }) },
+    ],
+    [
       POD.ended(1),
       /^failed .* exit code 1 → check its log: kubectl logs -n shop web-1 -c vault-init --previous/,
     ],
