@@ -81,9 +81,7 @@ spec:
   variables:
     # ---- 1. SETTINGS
     # include pieces/settings.yaml whole
-    # Whether the controllers roll out workloads.
-    - name: rollouts
-      expression: 'true'
+    # include pieces/rollouts-setting.yaml
 
     # ---- 2. THE POD
     # include pieces/pod.yaml

@@ -37,8 +37,7 @@ spec:
     # ---- 2. THE POD
     # include pieces/pod.yaml
     # include pieces/secret-references.yaml
-    - name: rollouts
-      expression: 'true'
+    # include pieces/rollouts-setting.yaml
     # include pieces/own-request.yaml
     # What the main policy has noted in the init container's variables.
     - name: noted

@@ -1,9 +1,7 @@
 # Whether the policy for the injector's annotations is installed.
 - name: agentAnnotations
   expression: 'true'
-# Whether the controllers roll out workloads.
-- name: rollouts
-  expression: 'true'
+# include pieces/rollouts-setting.yaml
 
 # include pieces/pod.yaml
 

@@ -1,0 +1,3 @@
+# Whether the controllers roll out workloads.
+- name: rollouts
+  expression: 'true'
