@@ -30,6 +30,7 @@ spec:
         object.spec.?volumes.orValue([]).exists(v, v.?name.orValue('') == 'kubernetes-vault-env') ||
         request.operation == 'CREATE' &&
         # include pieces/names-from-vault.cel
+  # keep fromVault rollouts
   variables:
     # ---- 1. SETTINGS. It uses none, but overlays patch them in all policies at once.
     # include pieces/settings.yaml whole

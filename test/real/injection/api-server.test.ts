@@ -313,7 +313,7 @@ test('the API server adds no default to a policy or a binding, which Argo CD wou
   const policies = objects
     .flatMap((one) => one.items ?? one)
     .filter(({ kind }) => kind.includes('AdmissionPolicy'));
-  assert.equal(policies.length, 15);
+  assert.equal(policies.length, 17);
   for (const { apiVersion, kind, metadata, spec } of policies) {
     const path = `/apis/${apiVersion}/${kind.toLowerCase().replace(/y$/, 'ie')}s?dryRun=All`;
     const stored: KubeObject = await plane.request('POST', path, {

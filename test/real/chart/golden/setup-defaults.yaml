@@ -313,6 +313,7 @@ objects:
     - minRefresh = "30s"
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"secret/apps","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
+    - fromVault = "secret/apps/{namespace}"
   MutatingAdmissionPolicyBinding kubernetes-vault:
     policyName: kubernetes-vault
   MutatingAdmissionPolicyBinding kubernetes-vault-agent-annotations:

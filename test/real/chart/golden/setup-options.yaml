@@ -368,6 +368,7 @@ objects:
     - minRefresh = "30s"
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"kv/teams","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
+    - fromVault = "kv/teams/{namespace}"
   MutatingAdmissionPolicyBinding kubernetes-vault:
     policyName: kubernetes-vault
   MutatingAdmissionPolicyBinding kubernetes-vault-agent-annotations:

@@ -697,13 +697,14 @@ spec:
               .map(port, port.containerPort)[?0].orValue(app.action.port)) +
             (has(app.probe.httpGet) ? ' ' + app.action.?path.orValue('/') : ''))).join('\n')
     # The variables that get a fileKeyRef, in their order, with one line for each container: `web=USER,PASSWORD`.
+    # `inject` also sees manifests in which a name is not text.
     - name: appVariables
       expression: |-
         size(variables.problems) > 0 || size(variables.envNames) + size(variables.envReferences) == 0 ? ''
         : variables.containers.map(c, string(c.name) + '=' + (
           (c.name in variables.meshContainers || (size(variables.listedContainers) > 0 && !(c.name in variables.listedContainers)) ? []
             : variables.envNames.filter(name, !(name in c.env))) +
-          variables.envReferences.filter(r, r.container == c.name).map(r, string(r.variable))
+          variables.envReferences.filter(r, r.container == c.name).map(r, type(r.variable) == string ? string(r.variable) : '')
         ).join(',')).join('\n')
     # The init container's variables: docs/reference/init-container.md. Those that are empty are left out.
     - name: initEnv

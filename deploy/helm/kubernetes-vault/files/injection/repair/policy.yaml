@@ -48,6 +48,7 @@ spec:
               (has(c.envFrom) && c.envFrom.exists(e, e.?secretRef.?name.orValue('').startsWith('from-vault.')))) ||
             volumes.exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
               (has(v.projected) && v.projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))))
+  # keep fromVault rollouts
   variables:
     # ---- 1. SETTINGS. It uses none, but overlays patch them in all policies at once.
     # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
@@ -136,7 +137,17 @@ spec:
             !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
           'spec': dyn(c)
         })).flatten()
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
+    # is pointed at a volume in memory, and the init container gets a description of what to write there.
+    #
+    # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.
+    # If it is empty, those names are left alone.
+    - name: fromVault
+      expression: "''"
 
+    # Whether the controllers roll out workloads.
+    - name: rollouts
+      expression: 'true'
     # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
     - name: lines
       expression: |-
