@@ -79,8 +79,12 @@ for (const name of ['shop', 'kubernetes-vault']) {
 /** What older types leave of an object. */
 const dropped = (object: KubeObject): KubeObject =>
   JSON.parse(JSON.stringify(object, (key, value) => (key === 'fileKeyRef' ? undefined : value)));
-const restored = ({ annotations, spec }: KubeObject) =>
-  admitted({ metadata: { name: 'web', annotations }, spec: dropped(spec) });
+const copied = ({ annotations, spec }: KubeObject, labels = {}) =>
+  admitted({ metadata: { name: 'web', annotations, labels }, spec: dropped(spec) });
+const restored = (pod: KubeObject) => copied(pod, { 'velero.io/restore-name': 'nightly' });
+const create = (name: string, pod: KubeObject): Promise<KubeObject> =>
+  plane.request('POST', PODS, inNamespace('shop', { ...pod, metadata: { ...pod.metadata, name } }));
+const byName = (a: KubeObject, b: KubeObject) => a.name.localeCompare(b.name);
 const backupOf = (pods: Record<string, KubeObject>) =>
   Promise.all(
     Object.entries(pods).map(async ([name, pod]) => [name, await admitted(pod)] as const),
@@ -93,6 +97,9 @@ await inEffect('shop');
 const former = {
   usual: await backupOf(USUAL),
   doubtful: await backupOf({ ...AMBIGUOUS, ...WITH_OWN }),
+  annotated: await admitted(USUAL.annotated),
+  unsorted: await admitted(podWith(withApp({ env: [keyRef('Z', 'z'), keyRef('Y', 'y')] }))),
+  running: await create('former', USUAL.both),
 };
 await assert.rejects(restored(await admitted(USUAL.annotated)), REFUSED);
 await helmOn(plane).run('upgrade', CHART, ...values);
@@ -109,6 +116,12 @@ test('a restored pod is exactly what it was', async () => {
 test('so is a pod of rc.4, unless its variables could be its own', async () => {
   for (const [name, pod] of former.usual) assert.deepEqual(await restored(pod), pod, name);
   for (const [name, pod] of former.doubtful) await assert.rejects(restored(pod), REFUSED, name);
+});
+
+test("another program's copy of a pod of rc.4 stays refused if its values could be swapped", async () => {
+  former.unsorted.spec.containers[0].env.sort(byName);
+  await assert.rejects(copied(former.unsorted), REFUSED);
+  assert.deepEqual(await copied(former.annotated), former.annotated);
 });
 
 test("a pod that has lost the app's own reference stays refused", async () => {
@@ -131,14 +144,14 @@ test('once that reference is put back, the others follow', async () => {
 
 test('a copy stays refused if its variables from Vault were sorted, renamed or removed', async () => {
   const edits: ((entries: KubeObject[]) => KubeObject[])[] = [
-    (entries) => entries.toSorted((a, b) => a.name.localeCompare(b.name)),
+    (entries) => entries.toSorted(byName),
     (entries) => entries.map((one) => ({ ...one, name: one.name.replace(/^A$/, 'C') })),
     (entries) => entries.filter(({ name }) => name !== 'USER'),
   ];
   for (const edit of edits) {
     const pod = await admitted(USUAL.both);
     pod.spec.containers[0].env = edit(pod.spec.containers[0].env);
-    await assert.rejects(restored(pod), REFUSED);
+    await assert.rejects(copied(pod), REFUSED);
   }
 });
 
@@ -150,7 +163,7 @@ test('a copy may gain other variables and containers, and lose its annotations',
     name: 'restore-wait',
     env: [{ name: 'A' }],
   });
-  assert.deepEqual((await restored({ spec })).spec, spec);
+  assert.deepEqual((await copied({ spec })).spec, spec);
 });
 
 test('the largest pods fit into the budget for CEL', async () => {
@@ -172,15 +185,15 @@ test('the largest pods fit into the budget for CEL', async () => {
 });
 
 test('a client can update a pod as a whole', async () => {
-  const pod: KubeObject = await plane.request('POST', PODS, inNamespace('shop', USUAL.both));
-  pod.metadata.labels = { role: 'primary' };
-  const updated: KubeObject = await plane.request(
-    'PUT',
-    `${PODS}/${pod.metadata.name}`,
-    dropped(pod),
-  );
-  await plane.request('DELETE', `${PODS}/${pod.metadata.name}`);
-  assert.deepEqual([updated.metadata.labels, updated.spec], [{ role: 'primary' }, pod.spec]);
+  for (const pod of [former.running, await create('current', USUAL.both)]) {
+    pod.metadata.labels = { role: 'primary' };
+    const updated: KubeObject = await plane.request(
+      'PUT',
+      `${PODS}/${pod.metadata.name}`,
+      dropped(pod),
+    );
+    assert.deepEqual([updated.metadata.labels, updated.spec], [{ role: 'primary' }, pod.spec]);
+  }
 });
 
 test('a pod passes a webhook, on creation and on update, unless that webhook asks for the last word', async () => {
