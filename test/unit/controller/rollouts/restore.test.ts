@@ -35,6 +35,21 @@ for (const kind of ['Deployment', 'StatefulSet']) {
   }
 }
 
+// The policy puts our container before Velero's if the backup's pod didn't have it.
+test('a pod that loses its lease during the restore is replaced only afterwards', async () => {
+  const world = new RolloutWorld(60, { heals: true });
+  const web = world.add({ replicas: 2, leaseSeconds: 3_600, spec: { paused: true } });
+  await world.advanceSeconds(100);
+  for (const pod of web.pods) pod.state = 'restoring';
+  world.kv.leases.clear();
+  await world.advanceSeconds(800);
+  assert.equal(world.deleted.length, 0);
+
+  for (const pod of web.pods) pod.state = 'starting';
+  await world.advanceSeconds(800);
+  assert.equal(world.deleted.length, 2);
+});
+
 test("a restore lasts from the pod's creation until its helper has succeeded once", () => {
   const helper = { name: 'restore-wait', image: '', imageID: '', ready: false, restartCount: 0 };
   const spec = { initContainers: [{ name: helper.name }] };
