@@ -110,6 +110,11 @@ export class Velero {
     await applyObjects(ENVIRONMENT);
   }
 
+  /** The next server marks each running restore as failed. */
+  async restartServer(): Promise<void> {
+    await kubectl('delete', 'pods', '-n', namespace, '--selector=deploy=velero', '--now');
+  }
+
   async #run(kind: 'backup' | 'restore', name: string, flags: readonly string[]): Promise<Outcome> {
     await velero(kind, 'create', name, ...flags);
     const status = await untilPhase(`${kind}s`, name, /^(Completed|PartiallyFailed|Failed)/);

@@ -170,6 +170,23 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     assert.equal(await printedBy(REFUSED, 'db-0'), 'hidden-first,north');
     assert.equal(await inApp(REFUSED, 'db-0', 'cat /data/table'), `rows of ${REFUSED}`);
   });
+
+  test('after a failed restore, the pod keeps waiting, and the guide’s remedy brings its data', async () => {
+    const flags = [`--from-backup=${BACKUP}`, '--include-namespaces=current'];
+    await deleteDatabase('current');
+    await velero.holdVolumes();
+    await Promise.all([
+      assert.rejects(velero.restore('interrupted', ...flags), /"phase":"Failed"/),
+      inspectWaitingPod()
+        .then(() => velero.restartServer())
+        .finally(() => velero.releaseVolumes()),
+    ]);
+    assert.match((await inspectWaitingPod()).report, /If the restore has failed/);
+    await deleteDatabase('current');
+    assert.equal((await velero.restore('again', ...flags)).phase, 'Completed');
+    await readyPod('current', 'db');
+    assert.equal(await inApp('current', 'db-0', 'cat /data/table'), 'rows of current');
+  });
 });
 
 async function installLastRelease(): Promise<void> {
@@ -206,6 +223,20 @@ async function deployApps(namespace: string): Promise<void> {
 async function deleteApps(): Promise<void> {
   await deleteNamespaces(...NAMESPACES);
   await kubectl('delete', 'persistentvolumes', ...RESTORED, '--ignore-not-found');
+}
+
+/** Deletes the StatefulSet and its claim, and provides a new volume, as a StorageClass would. */
+async function deleteDatabase(namespace: string): Promise<void> {
+  await kubectl(
+    'delete',
+    '-n',
+    namespace,
+    'statefulsets,persistentvolumeclaims',
+    '--all',
+    '--timeout=2m',
+  );
+  await kubectl('delete', 'persistentvolumes', namespace);
+  await applyObjects(emptyVolume(namespace));
 }
 
 async function put(namespace: string, name: string, data: object): Promise<void> {

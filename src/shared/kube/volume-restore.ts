@@ -9,7 +9,7 @@ import type { PodSpec, PodStatus } from '../wire/kubernetes.ts';
 /** The init container that holds the pod back until the files are there. */
 const RESTORE_HELPER = 'restore-wait';
 
-export const AWAIT_RESTORE = forApp`keep that pod until the restore has ended, or its data will be incomplete (docs/how-to/restore.md)`;
+export const AWAIT_RESTORE = forApp`keep that pod until the restore has ended, or its data will be incomplete. If the restore has failed, repeat it as in docs/how-to/restore.md`;
 
 export function isBeingRestored(spec: PodSpec, status: PodStatus): boolean {
   if (!spec.initContainers?.some(({ name }) => name === RESTORE_HELPER)) return false;

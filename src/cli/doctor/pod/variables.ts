@@ -38,7 +38,7 @@ export async function examineRefusedPods(
   return [...new Set(owners)].map((owner) =>
     about('pods.refused', owner).warning(
       'its pods were refused with "valueFrom: must specify one of". A mutating webhook built for Kubernetes before 1.34 drops the fileKeyRef of variables from Vault',
-      `upgrade that webhook, or ${REMEDY}`,
+      `upgrade that webhook, or set its reinvocationPolicy to Never, so that the admission policy kubernetes-vault-repair can put them back. Without that policy, ${REMEDY}`,
     ),
   );
 }

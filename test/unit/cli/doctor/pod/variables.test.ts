@@ -48,5 +48,8 @@ test('a watched workload whose pods have lost their fileKeyRef is named once', a
     findings.map(({ subject }) => subject),
     ['Job shop/web'],
   );
-  assert.match(JSON.stringify(findings), /pods.refused.*webhook.*a real Secret/);
+  assert.match(
+    JSON.stringify(findings),
+    /pods.refused.*webhook.*reinvocationPolicy.*a real Secret/,
+  );
 });
