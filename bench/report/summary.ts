@@ -7,18 +7,6 @@ import { cell, markdown, mediansIn, type Rows } from './rows.ts';
 /** A figure of the full report: what the summary calls it, its scenario, and its row there. */
 type Headline = readonly [text: string, scenario: string, row: string];
 
-const INIT_CONTAINER: readonly Headline[] = [
-  ['Time from its start until it is ready for the push', 'init', 'process start → listening'],
-  ['Peak memory by then, mostly shared with other pods', 'init', 'peak memory'],
-  ['CPU of the sidecar', 'token-life', 'native sidecar: CPU afterwards'],
-];
-
-/** What the leader is doing, and the scenario with its rows for CPU and memory. */
-const LOADS = [
-  ['Idle among 5,000 pods without a sidecar', 'idle', 'CPU when idle', 'memory when idle'],
-  ['Serving 1,000 pods that start at once', 'burst1000', 'CPU per pod', 'peak memory'],
-] as const;
-
 const SPEED: readonly Headline[] = [
   ['Time to serve 1,000 pods that start at once', 'burst1000', 'first status sent → last push'],
   ['The same, if the pods admit no connections', 'closed1000', 'first status sent → last push'],
@@ -31,34 +19,6 @@ const SPEED: readonly Headline[] = [
     'Time that the admission policies add to a pod without secrets',
     'admission',
     "a workload's pod: added time",
-  ],
-];
-
-const KEEP_ALIVE: readonly Headline[] = [
-  [
-    'Additional memory of each controller, with 50,000 pods',
-    'keep-alive',
-    'additional heap of a controller',
-  ],
-  [
-    'Requests to Vault for renewing their tokens, whose period is a day',
-    'keep-alive',
-    'requests to Vault, afterwards',
-  ],
-  [
-    'Logins that Vault can serve without the setting',
-    'keep-alive',
-    'logins that Vault can serve, without the setting',
-  ],
-  [
-    'Logins with the setting, if all pods of a role have a sidecar',
-    'keep-alive',
-    'with the setting, if all pods have a sidecar',
-  ],
-  [
-    'Logins with the setting, if none has a sidecar',
-    'keep-alive',
-    'with the setting, if none has one',
   ],
 ];
 
@@ -85,16 +45,7 @@ export function summary(report: string): string {
   const origin = head.match(/^>.*/gm) ?? [];
   const measuredAt = (...scenarios: string[]) =>
     head.includes(SEVERAL_RUNS) && scenarios.length > 0 ? commitsOf(scenarios, sections) : '';
-  const headlines = (all: readonly Headline[]) =>
-    markdown([
-      ['Figure', 'Measured'],
-      ...all.map(([text, scenario, row]) => [text, figure(scenario, row)]),
-    ]);
-  const loads = LOADS.map(([text, scenario, cpu, memory]) => [
-    text,
-    figure(scenario, cpu),
-    figure(scenario, memory),
-  ]);
+  const speeds = SPEED.map(([text, scenario, row]) => [text, figure(scenario, row)]);
   const failovers = FAILOVERS.map(([text, row]) => [
     text,
     figure('failover', row),
@@ -107,7 +58,7 @@ This page shows what kubernetes-vault costs a pod, a cluster and Vault.
 
 ${sections.some(processorOf) ? 'Unless a section names another processor, everything' : 'Everything'} ran on one machine with ${machine('cores')} ${machine('processor')} cores, including Kubernetes ${machine('kube-apiserver')} and OpenBao ${machine('OpenBao')}.
 Times and ratios both depend on the machine. \`make bench\` writes this page and [the full report](../../bench/README.md), which
-has the methods, the spread between runs, and the targets met and missed. A CPU figure of 1 ms/s equals \`1m\`.
+has further scenarios, the methods, the spread between runs, and the targets met and missed. A CPU figure of 1 ms/s equals \`1m\`.
 
 ${origin.join('\n')}
 
@@ -115,26 +66,11 @@ ${origin.join('\n')}
 
 ${whatAPodCosts(tables.get('peers') ?? [])}${measuredAt('peers')}
 
-## When a secret is written late
+${besideExternalSecrets(tables.get('external-secrets'), measuredAt('external-secrets'))}## The controller
 
-Pods start before their secrets exist, and each secret is written about six minutes later. The pod with a real Secret has a
-\`secretKeyRef\` to a plain Kubernetes Secret, and doesn't use Vault.
+Vault and the API server are real here, but the pods are simulated.
 
-${markdown(tables.get('recovery') ?? [])}${measuredAt('recovery')}
-
-${besideExternalSecrets(tables.get('external-secrets'), measuredAt('external-secrets'))}## The init container
-
-The init container here is asked for secrets, and the sidecar keeps a token and three secrets fresh.
-
-${headlines(INIT_CONTAINER)}${measuredAt('init', 'token-life')}
-
-## The controller
-
-Vault and the API server are real here, but the pods are simulated. The tables show what the leader uses, and how long pods wait.
-
-${markdown([['The leader is', 'CPU', 'Memory'], ...loads])}
-
-${headlines(SPEED)}${measuredAt(...[...LOADS, ...SPEED].map(([, scenario]) => scenario))}
+${markdown([['Figure', 'Measured'], ...speeds])}${measuredAt(...SPEED.map(([, scenario]) => scenario))}
 
 ## A large cluster
 
@@ -145,13 +81,6 @@ ${largeCluster(mixes)}${measuredAt(...mixes.map(([name]) => name))}
 Three controllers serve 20 new pods a second. The figures are the longest that a pod waited for its push.
 
 ${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}${measuredAt('failover', 'failover-raft')}
-
-## Renewing tokens in the controllers
-
-With \`tokens.keepAlive\`, the leader renews the tokens of pods that have no sidecar. That
-[slows down their logins](tokens.md#what-it-costs).
-
-${headlines(KEEP_ALIVE)}${measuredAt('keep-alive')}
 `;
 }
 

@@ -133,13 +133,14 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   });
 
   test('the settings for production survive an upgrade, and a new pod is served', async () => {
-    const type = (heading: string) => reader.types(guide('start/production', heading), /git pull/);
+    const type = (heading: string) => reader.types(guide('start/production', heading));
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await type('Keep the controllers running');
     await type('Turn on alerts');
     await reader.types(guide('start/install', 'The access file'));
     await type('Decide who may read what');
-    await type('Upgrade');
+    for (const heading of ['Get the new version', 'Update Vault', 'Upgrade the controllers'])
+      await reader.types(guide('how-to/upgrading', heading), /git pull/);
     assert.match(await type('The checklist'), /\b0 failed/);
     await kubectl('get', '-n', CONTROLLERS, 'prometheusrule/kubernetes-vault');
     await restart('shop', 'deployment/web');

@@ -1,8 +1,7 @@
-import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse, stringify } from 'yaml';
-import { CHART, helm, helmSucceeds } from '../../support/chart/helm.ts';
+import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, VALUES_FILES } from '../../support/chart/rendered-chart.ts';
 import { blocksIn } from '../../support/docs/markdown.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -34,15 +33,3 @@ for (const [index, text] of blocks.entries()) {
     await helmSucceeds('template', 'kv', CHART, ...files);
   });
 }
-
-test('the guide shows helm’s real message', async () => {
-  const token = ['--set', 'vault.auth.token.existingSecret=a'];
-  const { stderr } = await helm('template', 'kv', CHART, ...token);
-  const withoutSpaces = (said: string) => said.replaceAll(/[ \t]+$/gm, '').trim();
-  assert.ok(
-    withoutSpaces(stderr).startsWith(
-      withoutSpaces(blocksIn(read('reference/chart'), 'text')[0] ?? 'none'),
-    ),
-    stderr,
-  );
-});

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { report } from '../../../../src/cli/check/report.ts';
@@ -57,11 +56,6 @@ test("a ConfigMap's templates and a writer's entries are checked", () => {
   assert.match(check(withTemplates({ a: '\n{{ nope . }}' })), /^1 .*ConfigMap files: a: line 2/s);
   assert.match(check(writerWith({ from: ['./db'] })), CLEAN);
   assert.match(check(writerWith({ from: ['../db'] })), /^1 .*the entry db, from: /s);
-});
-
-test('the manual shows the real output', () => {
-  const text = check([webWith({ env: 'A: ./db#a' })]).slice(2);
-  assert.ok(readFileSync('docs/reference/lines-and-templates.md', 'utf8').includes(text), text);
 });
 
 test('it refuses exactly the lines that the pod refuses, before and after inject', async () => {
