@@ -56,8 +56,10 @@ export function runOnNode(words: readonly string[]): Promise<number> {
 /** The command and environment that run a command on the first node as its administrator. */
 export function commandOnNode(words: readonly string[]) {
   const KUBECONFIG = files.adminKubeconfig();
+  // kubectl caches a server's kinds by its address, which is the same for all of these clusters.
+  const KUBECACHEDIR = join(stateFolder(), 'kubectl-cache');
   const own = { E2E_OWN_CLUSTER: 'yes', E2E_STATE: stateFolder() };
-  const env = { ...inheritedEnvironment(), ...own, KUBECONFIG, PATH: searchPath() };
+  const env = { ...inheritedEnvironment(), ...own, KUBECONFIG, KUBECACHEDIR, PATH: searchPath() };
   return { words: [...entering(FIRST_NODE), ...words], env };
 }
 
