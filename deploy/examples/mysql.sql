@@ -1,6 +1,6 @@
-CREATE DATABASE vault;
+CREATE DATABASE IF NOT EXISTS vault;
 DELIMITER //
-CREATE PROCEDURE vault.remove_user(username VARCHAR(32))
+CREATE PROCEDURE IF NOT EXISTS vault.remove_user(username VARCHAR(32))
 BEGIN
   DECLARE session_id BIGINT DEFAULT 0;
   -- A session may end before it is killed.

@@ -9,7 +9,7 @@ import { ScratchFolder } from '../../../test/support/real/scratch-folder.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
 import { applyObjects } from '../../support/kubectl.ts';
 import { isReady, podsOf } from '../../support/pods.ts';
-import type { Reader } from '../../support/reader.ts';
+import { passage, type Reader } from '../../support/reader.ts';
 import { environmentOf, guide, readyPod } from '../../support/shop.ts';
 import { busyboxShell, loadStandIn, withLibraries } from '../../support/stand-in-images.ts';
 import { checkOf, developerOf, follow, readerIn, soon, soonPrints } from './developer.ts';
@@ -80,6 +80,14 @@ export async function helmHook(developer: Reader, postgres: Postgres): Promise<v
     developer.typed(
       `helm upgrade --install invoices deploy/examples/migration-hook --wait --set migration='${sql}'`,
     );
+  const withoutGrant = `cp -r deploy/examples/migration-hook ungranted
+    sed -i s/shop.web/shop.other/ ungranted/templates/migrate.yaml
+    helm install invoices ./ungranted --wait`;
+  await assert.rejects(developer.typed(withoutGrant), /failed pre-install/);
+  await assert.rejects(developer.typed(checkOf(recipe)), /PodInitializing/);
+  const advice = /`(kubectl .*?)`/.exec(passage(recipe))?.[1] ?? assert.fail('no advice');
+  await soonPrints(developer, advice, 'VaultSecretFailed');
+
   await follow(developer, recipe);
   await assertOwnedByShop(postgres, 'invoices');
 

@@ -19,11 +19,11 @@ const [database, vault] = await Promise.all([shared(startMariaDb()), shared(star
 await database.run('CREATE DATABASE shop; CREATE TABLE shop.orders (id int)');
 await followGuide();
 
-async function followGuide(): Promise<void> {
+async function followGuide(adapt = (commands: string): string => commands): Promise<void> {
   const page = readFileSync(new URL('docs/how-to/database.md', ROOT), 'utf8');
   const script = `vault() { '${findBinary('openbao')}' "$@"; }
     mariadb() { '${findBinary('mariadb')}' --no-defaults "$@"; }
-    ${commandsIn(sectionOf(page, 'MySQL or MariaDB'))}`;
+    ${adapt(commandsIn(sectionOf(page, 'MySQL or MariaDB')))}`;
   const env = {
     ...database.variables,
     PATH: process.env['PATH'],
@@ -33,9 +33,9 @@ async function followGuide(): Promise<void> {
   await execute('sh', ['-euc', script], { env, cwd: new URL('deploy/examples', ROOT) });
 }
 
-async function newUser(): Promise<User> {
+async function newUser(role = 'shop.web'): Promise<User> {
   type Answer = { data: Login; lease_id: string };
-  const { data, lease_id } = await vault.request<Answer>('GET', 'database/creds/shop.web');
+  const { data, lease_id } = await vault.request<Answer>('GET', `database/creds/${role}`);
   return { ...data, lease_id };
 }
 
@@ -93,6 +93,28 @@ for (const { kind, body, use } of OBJECTS) {
     assert.equal(await exists(creator), false);
   });
 }
+
+test('a second database, with a dash in its name, gets users of its own', async () => {
+  await database.run('CREATE DATABASE `shop-eu`');
+  await followGuide((commands) =>
+    commands.replaceAll('shop', 'shop-eu').replace('vault secrets enable database', ''),
+  );
+  const user = await newUser('shop-eu.web');
+  await database.run('CREATE TABLE `shop-eu`.orders (id int)', user);
+  await assert.rejects(database.run('SELECT * FROM shop.orders', user), /denied/);
+  await assert.rejects(database.run('SELECT * FROM `shop-eu`.orders', await newUser()), /denied/);
+  await revoke(user);
+  assert.equal(await exists(user), false);
+});
+
+test('a later user can replace a view, but not alter it', async () => {
+  const [creator, next] = [await newUser(), await newUser()];
+  await database.run('CREATE VIEW shop.totals AS SELECT 1', creator);
+  await revoke(creator);
+  await assert.rejects(database.run('ALTER VIEW shop.totals AS SELECT 2', next), /denied/);
+  await database.run('CREATE OR REPLACE VIEW shop.totals AS SELECT 2', next);
+  assert.equal(await database.run('SELECT * FROM shop.totals', next), '2');
+});
 
 test('a lease can be revoked after a restore has lost its user', async () => {
   const user = await newUser();
