@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusalError } from '../../src/shared/kube/api/kube-error.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { MAX_RECORD_BYTES, parseRecord } from '../../src/shared/wire/revision-record.ts';
 import { adviceFor, messageFor } from '../support/messages.ts';
 import { API, aRunningWorkload, RolloutWorld } from '../support/rollouts/rollout-world.ts';
@@ -349,6 +350,37 @@ test('a Deployment that is paused because it fails keeps its old value', async (
   web.reboot();
   await advanceSeconds(30);
   assert.deepEqual(web.serving(), three('first'));
+});
+
+const FROZEN = { annotations: { [ANNOTATION.keepPods]: 'true' } };
+
+for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout']) {
+  test(`a frozen ${kind} keeps its value, also under a new leader, until the freeze ends`, async () => {
+    const { world, web, kv, advanceSeconds } = await aRunningWorkload({ kind, metadata: FROZEN });
+    kv.put(API, 'second');
+    await advanceSeconds(200);
+    world.newLeader();
+    await advanceSeconds(4_000);
+    web.reboot();
+    await advanceSeconds(60);
+    assert.deepEqual(web.serving(), three('first'));
+    web.spec = { ...web.spec, metadata: {} };
+    await advanceSeconds(300);
+    assert.ok(web.serving().includes('second'));
+  });
+}
+
+test('a freeze after a wrong value keeps the old one, and a release brings the correction', async () => {
+  const { web, kv, advanceSeconds } = await stuckOn('bad');
+  web.spec = { ...web.spec, metadata: FROZEN };
+  await advanceSeconds(60);
+  web.reboot();
+  await advanceSeconds(30);
+  assert.deepEqual(web.serving(), three('first'));
+  kv.put(API, 'second');
+  web.deploy('next');
+  await advanceSeconds(200);
+  assert.deepEqual(web.serving(), three('second'));
 });
 
 test('an optional secret stays missing in the revision that has worked without it', async () => {

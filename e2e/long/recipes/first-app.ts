@@ -30,6 +30,7 @@ export async function changeFreeze(developer: Reader): Promise<void> {
   const apply = (components: string): string =>
     `echo '{ resources: [web.yaml], components: [${components}] }' > kustomization.yaml; kubectl apply -k .`;
   await holdsBack(developer, 4, apply('change-freeze'), apply(''));
+  await holdsBack(developer, 5, freeze, 'kubectl -n shop rollout restart deployment/web');
 }
 
 async function holdsBack(
@@ -47,6 +48,9 @@ async function holdsBack(
     blocked.test((await eventsIn(NEWCOMERS)).join('\n')),
   );
   assert.equal((await pod()).metadata.uid, before.metadata.uid);
+  const { DB_PASSWORD } = await environmentOf(before);
+  await developer.typed(`kubectl -n shop delete pod ${before.metadata.name}`);
+  assert.equal((await environmentOf(await pod())).DB_PASSWORD, DB_PASSWORD);
 
   await developer.typed(thaw);
   await soon(

@@ -202,8 +202,8 @@ export class TrackedWorkload implements ObservedWorkload {
 
   /**
    * A pinned revision gets a new version only through a rollout. Where the leader cannot start one, people delete a
-   * pod instead, so nothing may stay pinned there. The exceptions are a workload that is paused because it fails, and
-   * one whose pods are being replaced only for their leases.
+   * pod instead, so nothing may stay pinned there. The exceptions are a workload that is exempt or is paused because it
+   * fails, and one whose pods are being replaced only for their leases.
    */
   #nextRevisions(lookUp: LookUp, now: number): readonly Revision[] {
     const { pods, recordedSecrets, facts, revisions, blocker } = this;
@@ -211,7 +211,8 @@ export class TrackedWorkload implements ObservedWorkload {
       blocker?.reason === 'paused' &&
       revisions.length > 1 &&
       revisions.some(({ hasFailed }) => hasFailed);
-    const isBlocked = (blocker !== undefined && !isPausedOnFailure) || this.#isPatchRefused();
+    const isFrozen = isPausedOnFailure || blocker?.reason === 'exempt';
+    const isBlocked = (blocker !== undefined && !isFrozen) || this.#isPatchRefused();
     if (isBlocked && this.#rotatingUntil <= now) return [];
     // An old copy of the workload could name the wrong revision as the current one.
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
