@@ -110,9 +110,18 @@ export class Velero {
     await applyObjects(ENVIRONMENT);
   }
 
-  /** The next server marks each running restore as failed. */
-  async restartServer(): Promise<void> {
+  /** The next server marks the restore as failed, and cancels its copies. One that has begun could still finish. */
+  async restartServerDuring(restore: string): Promise<void> {
     await kubectl('delete', 'pods', '-n', namespace, '--selector=deploy=velero', '--now');
+    await kubectl(
+      'wait',
+      'podvolumerestores',
+      '-n',
+      namespace,
+      `--selector=velero.io/restore-name=${restore}`,
+      '--for=jsonpath={.spec.cancel}=true',
+      '--timeout=2m',
+    );
   }
 
   async #run(kind: 'backup' | 'restore', name: string, flags: readonly string[]): Promise<Outcome> {

@@ -178,7 +178,7 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     await Promise.all([
       assert.rejects(velero.restore('interrupted', ...flags), /"phase":"Failed"/),
       inspectWaitingPod()
-        .then(() => velero.restartServer())
+        .then(() => velero.restartServerDuring('interrupted'))
         .finally(() => velero.releaseVolumes()),
     ]);
     assert.match((await inspectWaitingPod()).report, /If the restore has failed/);
