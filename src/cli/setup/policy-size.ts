@@ -1,4 +1,7 @@
-/** A policy that is too large for Raft only gets a warning, because other kinds of storage take it. */
+/**
+ * Raft limits a policy's size, and with any storage, so does `max_json_string_value_length` since Vault 1.20.3. A larger
+ * policy only gets a warning, because both limits are settings of the server.
+ */
 import { type PolicyPlan, setupPolicies } from './policies.ts';
 
 /** Raft's default `max_entry_size`, less some room for the entry's other fields and its encryption. */
@@ -18,6 +21,6 @@ export function policySizeWarnings(plan: PolicyPlan, isTerraform: boolean): stri
     .filter(([, text]) => Buffer.byteLength(JSON.stringify(text)) > MAX_BYTES)
     .map(
       ([name]) =>
-        `the policy ${name} is too large for Vault's Raft storage, which takes 1 MiB by default. Grant fewer paths, or a whole folder with /* if its namespaces may use all of it`,
+        `the policy ${name} is too large for Vault, which takes 1 MiB by default. Grant fewer paths, or a whole folder with /* if its namespaces may use all of it`,
     );
 }

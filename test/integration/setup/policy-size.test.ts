@@ -22,7 +22,7 @@ function granting(roles: number): PolicyPlan {
   };
 }
 
-test('setup warns of a policy that Raft refuses, and not of a slightly smaller one', async () => {
+test('setup warns of a policy that Vault refuses, and not of a slightly smaller one', async () => {
   await using vault = await startOpenBaoPersistent();
   const write = (plan: PolicyPlan): Promise<unknown> =>
     vault.request('PUT', 'sys/policies/acl/prod-controllers', {
@@ -31,6 +31,6 @@ test('setup warns of a policy that Raft refuses, and not of a slightly smaller o
   const [fitting, tooLarge] = [granting(9_675), granting(9_695)];
   await write(fitting);
   assert.deepEqual(policySizeWarnings(fitting, false), []);
-  await assert.rejects(write(tooLarge), /too large/);
+  await assert.rejects(write(tooLarge), /too large|exceeds allowed length/);
   assert.match(policySizeWarnings(tooLarge, false).join(), /prod-controllers is too large/);
 });
