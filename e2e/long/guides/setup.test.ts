@@ -139,8 +139,8 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await type('Turn on alerts');
     await reader.types(guide('start/install', 'The access file'));
     await type('Decide who may read what');
-    for (const heading of ['Get the new version', 'Update Vault', 'Upgrade the controllers'])
-      await reader.types(guide('how-to/upgrading', heading), /git pull/);
+    for (const heading of ['Update Vault', 'Upgrade the controllers'])
+      await reader.types(guide('how-to/upgrading', heading));
     assert.match(await type('The checklist'), /\b0 failed/);
     await kubectl('get', '-n', CONTROLLERS, 'prometheusrule/kubernetes-vault');
     await restart('shop', 'deployment/web');
