@@ -110,18 +110,13 @@ export class Velero {
     await applyObjects(ENVIRONMENT);
   }
 
-  /** The next server marks the restore as failed, and cancels its copies. One that has begun could still finish. */
-  async restartServerDuring(restore: string): Promise<void> {
-    await kubectl('delete', 'pods', '-n', namespace, '--selector=deploy=velero', '--now');
-    await kubectl(
-      'wait',
-      'podvolumerestores',
-      '-n',
-      namespace,
-      `--selector=velero.io/restore-name=${restore}`,
-      '--for=jsonpath={.spec.cancel}=true',
-      '--timeout=2m',
-    );
+  /** Cancels a restore's only copy, as Velero's server does after a restart. */
+  async cancelCopy(restore: string): Promise<void> {
+    const query = { labelSelector: `velero.io/restore-name=${restore}` };
+    const find = async () => (await objectsOf('podvolumerestores', query))[0];
+    const { metadata } = await eventually('the copy exists', find);
+    const patch = ['--type=merge', '--patch={"spec":{"cancel":true}}'];
+    await kubectl('patch', 'podvolumerestores', '-n', namespace, metadata.name, ...patch);
   }
 
   async #run(kind: 'backup' | 'restore', name: string, flags: readonly string[]): Promise<Outcome> {

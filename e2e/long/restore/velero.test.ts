@@ -175,12 +175,13 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     const flags = [`--from-backup=${BACKUP}`, '--include-namespaces=current'];
     await deleteDatabase('current');
     await velero.holdVolumes();
-    await Promise.all([
-      assert.rejects(velero.restore('interrupted', ...flags), /"phase":"Failed"/),
+    const [{ phase }] = await Promise.all([
+      velero.restore('interrupted', ...flags),
       inspectWaitingPod()
-        .then(() => velero.restartServerDuring('interrupted'))
+        .then(() => velero.cancelCopy('interrupted'))
         .finally(() => velero.releaseVolumes()),
     ]);
+    assert.equal(phase, 'PartiallyFailed');
     assert.match((await inspectWaitingPod()).report, /If the restore has failed/);
     await deleteDatabase('current');
     assert.equal((await velero.restore('again', ...flags)).phase, 'Completed');
