@@ -9,7 +9,7 @@ import { groups } from '../../tools/servers/groups.ts';
 import { runHere } from './another-cluster.ts';
 import { removeCgroups } from './cgroups.ts';
 import { importImages } from './import-images.ts';
-import { FIRST_NODE, files, logOf, stateFolder } from './layout.ts';
+import { FIRST_NODE, files, inState, logOf, stateFolder } from './layout.ts';
 import { createNamespaces, endNamespaces, entering, isHeld, removeFolder } from './namespaces.ts';
 import { searchPath } from './programs.ts';
 
@@ -57,7 +57,7 @@ export function runOnNode(words: readonly string[]): Promise<number> {
 export function commandOnNode(words: readonly string[]) {
   const KUBECONFIG = files.adminKubeconfig();
   // kubectl caches a server's kinds by its address, which is the same for all of these clusters.
-  const KUBECACHEDIR = join(stateFolder(), 'kubectl-cache');
+  const KUBECACHEDIR = inState('kubectl-cache');
   const own = { E2E_OWN_CLUSTER: 'yes', E2E_STATE: stateFolder() };
   const env = { ...inheritedEnvironment(), ...own, KUBECONFIG, KUBECACHEDIR, PATH: searchPath() };
   return { words: [...entering(FIRST_NODE), ...words], env };

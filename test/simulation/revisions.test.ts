@@ -366,7 +366,8 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet', 'Rollout']) {
     assert.deepEqual(web.serving(), three('first'));
     web.spec = { ...web.spec, metadata: {} };
     await advanceSeconds(300);
-    assert.ok(web.serving().includes('second'));
+    const withCanary = ['second', ...three('first')];
+    assert.deepEqual(web.serving(), kind === 'Rollout' ? withCanary : three('second'));
   });
 }
 
