@@ -9,7 +9,7 @@ import { ConflictError, connectToApi } from '../../src/writer/api.ts';
 import { KeptSecret } from '../../src/writer/kept-secret.ts';
 import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
-import { formerDist } from '../support/former/former-dist.ts';
+import { BEFORE_RESTORES, formerDist } from '../support/former/former-dist.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { shared } from '../support/installation/shared.ts';
 import { messageFor } from '../support/messages.ts';
@@ -366,7 +366,7 @@ test("the last release's writer, restored into another namespace, gets its own v
   };
   for (const key of ['shop', 'copy']) await put(`shop/${key}/api`, { key });
   await install('moved', secrets);
-  const original = await writtenIn('shop', await formerDist());
+  const original = await writtenIn('shop', await formerDist(BEFORE_RESTORES));
 
   await kube.request('POST', '/api/v1/namespaces', { metadata: { name: 'copy' } });
   await restoreInCopy('api/v1', 'secrets', 'moved');

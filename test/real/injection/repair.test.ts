@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { formerCheckout } from '../../support/former/former-dist.ts';
+import { BEFORE_RESTORES, formerCheckout } from '../../support/former/former-dist.ts';
 import { envOf } from '../../support/inject/inject.ts';
 import { APP, withApp } from '../../support/inject/pods.ts';
 import { keyRef, podWith, REFERENCING } from '../../support/inject/references.ts';
@@ -16,8 +16,6 @@ import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { until } from '../../support/until.ts';
 import { admissionOn, inNamespace, mutatingWebhook } from './admission.ts';
 
-/** The last release whose pods don't list their variables. */
-const UNLISTED = { version: '1.0.0-rc.4', commit: 'a915dbb6889ce874c57e8492977e9f1dc90857ed' };
 const PODS = '/api/v1/namespaces/shop/pods';
 const REFUSED = /valueFrom.*must specify one of/;
 
@@ -90,7 +88,7 @@ const backupOf = (pods: Record<string, KubeObject>) =>
     Object.entries(pods).map(async ([name, pod]) => [name, await admitted(pod)] as const),
   );
 
-const checkout = await formerCheckout(UNLISTED, new ScratchFolder('repair').path);
+const checkout = await formerCheckout(BEFORE_RESTORES, new ScratchFolder('repair').path);
 const values = ['--values', join(checkout, 'test/real/chart/values/logins.yaml')];
 await helmOn(plane).run('install', join(checkout, 'deploy/helm/kubernetes-vault'), ...values);
 await inEffect('shop');

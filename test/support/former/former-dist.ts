@@ -29,6 +29,12 @@ export const BEFORE_LEASE_REPORTS: Release = {
   commit: '607afa4a1e3b76cd70ce34e5cbd023bac41ed9f5',
 };
 
+/** The last version whose pods don't list their variables, and whose writers don't notice a restore into another namespace. */
+export const BEFORE_RESTORES: Release = {
+  version: '1.0.0-rc.4',
+  commit: 'a915dbb6889ce874c57e8492977e9f1dc90857ed',
+};
+
 /**
  * The folder with the programs of a release, by default the previous one. If they are missing, builds them from git
  * with the libraries of its own lock file.
@@ -43,15 +49,15 @@ export async function formerDist(release: Release = former): Promise<string> {
   return target;
 }
 
-/** The archives of the previous release's images. If they are missing, builds them by its own `make images`. */
-export async function formerImages(): Promise<string[]> {
-  const target = `${await formerDist()}-images`;
+/** The archives of a release's images, by default the previous one's. If they are missing, builds them by its own `make images`. */
+export async function formerImages(release: Release = former): Promise<string[]> {
+  const target = `${await formerDist(release)}-images`;
   if (!existsSync(target)) {
     await placeAtOnce(target, async (content, scratch) => {
-      const cwd = await formerCheckout(former, scratch);
-      const settings = ['ENGINE=buildah', `REVISION=${former.commit}`];
+      const cwd = await formerCheckout(release, scratch);
+      const settings = ['ENGINE=buildah', `REVISION=${release.commit}`];
       const built = await run('make', ['images', ...settings], { cwd });
-      if (!built.ok) throw new Error(`make images failed for ${former.version}: ${built.tail}`);
+      if (!built.ok) throw new Error(`make images failed for ${release.version}: ${built.tail}`);
       for (const archive of globSync(join(cwd, 'dist/images/*.tar')))
         renameSync(archive, join(content, basename(archive)));
     });
