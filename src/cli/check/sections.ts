@@ -1,5 +1,7 @@
 /** Writes the report's section for each workload, and decides which findings fail the check. */
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { namedSecrets } from '../../shared/kube/named-secrets.ts';
+import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { titleOf } from '../model/workloads.ts';
 import { excused } from './excuses.ts';
 import type { Finding } from './finding.ts';
@@ -46,13 +48,20 @@ export function sectionsFor(
     .map(
       (title): Subject => ({ title, findings: [], excuses: [], isListed: false, isServed: false }),
     );
-  return [...workloads, ...others].flatMap((subject) => {
+  return [...workloads.map(subjectOf), ...others].flatMap((subject) => {
     const findings = [subject, ...(further.get(subject.title) ?? [])].flatMap(
       (one) => one.findings,
     );
     if (findings.length === 0 && !subject.isListed) return [];
     return sectionFor({ ...subject, findings: excused(findings, subject.excuses) }, options);
   });
+}
+
+/** A pod that rolls out for a real Secret gets values from Vault, although it has no init container. */
+function subjectOf(checked: CheckedWorkload): Subject {
+  const { metadata, spec } = checked.workload.pod;
+  const followsRealSecret = asksForRollouts(metadata) && namedSecrets(spec).length > 0;
+  return { ...checked, isServed: checked.isServed || followsRealSecret };
 }
 
 function sectionFor(subject: Subject, { accept, strict }: SectionOptions): Section {

@@ -47,6 +47,7 @@ import {
   trailingComments,
 } from './rules/lines.ts';
 import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
+import { outageByWrongValue } from './rules/wrong-value.ts';
 import { DEFAULT_LAYOUT, type Target } from './uses.ts';
 
 export interface CheckedWorkload extends OwnFolder {
@@ -88,6 +89,7 @@ const RULES: readonly Rule[] = [
   neededRole,
   misspeltSecrets,
   policyRemarks,
+  outageByWrongValue,
 ];
 
 export function checkWorkloads(
