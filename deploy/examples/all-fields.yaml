@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: worker, namespace: shop }
 spec:
   selector: { matchLabels: { app: worker } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: worker }
@@ -16,3 +17,5 @@ spec:
           image: busybox:1.37
           command: [sh, -c, 'set -a && . /secrets/app.env && exec "$@"', --]
           args: [sh, -c, 'echo "$QUEUE has a token of ${#TOKEN} characters"; sleep infinity']
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [test, -s, /secrets/app.env] }

@@ -14,6 +14,7 @@ kind: Deployment
 metadata: { name: mailer, namespace: shop }
 spec:
   selector: { matchLabels: { app: mailer } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: mailer }
@@ -26,3 +27,5 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [test, -s, /etc/mailer/config.yaml] }

@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: stock, namespace: shop }
 spec:
   selector: { matchLabels: { app: stock } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: stock }
@@ -21,3 +22,5 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [sh, -c, 'test -n "$PGPASSWORD"'] }

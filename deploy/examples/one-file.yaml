@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: search, namespace: shop }
 spec:
   selector: { matchLabels: { app: search } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: search }
@@ -14,6 +15,8 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [test, -s, /etc/license.key] }
           volumeMounts:
             - { name: kubernetes-vault, subPath: license.key, mountPath: /etc/license.key, readOnly: true }
       volumes:

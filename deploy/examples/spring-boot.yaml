@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: billing, namespace: shop }
 spec:
   selector: { matchLabels: { app: billing } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: billing }
@@ -15,5 +16,7 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [test, -s, /secrets/application.properties] }
           env:
             - { name: SPRING_CONFIG_IMPORT, value: /secrets/application.properties }

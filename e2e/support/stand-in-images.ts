@@ -12,7 +12,7 @@ type Files = Readonly<Record<string, string>>;
 
 export function busyboxShell(): Files {
   const busybox = findBinary('busybox-static');
-  return { sh: busybox, sleep: busybox, cat: busybox };
+  return { sh: busybox, sleep: busybox, cat: busybox, test: busybox };
 }
 
 /** What an image needs for a dynamically linked program, and the command that runs it there. */

@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: feed }
 spec:
   selector: { matchLabels: { app: feed } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: feed }
@@ -15,3 +16,5 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [test, -s, /etc/feed/feed.yaml] }

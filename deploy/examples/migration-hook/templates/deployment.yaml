@@ -3,6 +3,7 @@ kind: Deployment
 metadata: { name: '{{ .Release.Name }}' }
 spec:
   selector: { matchLabels: { app: '{{ .Release.Name }}' } }
+  strategy: { rollingUpdate: { maxUnavailable: 0 } }
   template:
     metadata:
       labels: { app: '{{ .Release.Name }}' }
@@ -16,6 +17,8 @@ spec:
         - name: app
           image: busybox:1.37
           command: [sleep, infinity]
+          readinessProbe: # replace with a check that fails when a secret is wrong
+            exec: { command: [sh, -c, 'test -n "$PGPASSWORD"'] }
           env:
             # Stands in for a new image in each upgrade.
             - { name: REVISION, value: '{{ .Release.Revision }}' }
