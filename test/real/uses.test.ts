@@ -233,6 +233,18 @@ test('a change arrives by a rollout only if the controllers can start one', asyn
     {},
     { annotations: { 'pod.boostport.com/vault-keep-pods': 'true' } },
   );
+  const exempt = { env: 'KEY = ./api#key', 'keep-pods': 'freeze' };
+  await create('exempt-plain', workload('Deployment', podAskingFor(exempt)), { namespace: 'ways' });
+  const canary = {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Rollout',
+    metadata: { name: 'canary', uid: '2' },
+  };
+  await create(
+    'canary-1',
+    workload('ReplicaSet', podAskingFor({ ...exempt, 'on-change': 'rollout' })),
+    { namespace: 'ways', ...ownedBy(canary) },
+  );
   await add('on-delete', 'DaemonSet', { updateStrategy: { type: 'OnDelete' } });
   await add('paused', 'Deployment', { paused: true });
   await add('recreate', 'Deployment', { strategy: { type: 'Recreate' } });
@@ -246,7 +258,9 @@ test('a change arrives by a rollout only if the controllers can start one', asyn
   assert.deepEqual(
     users.map(({ name, change }) => `${name} ${change}`),
     [
-      'exempt new-pod',
+      'canary release',
+      'exempt release',
+      'exempt-plain new-pod',
       'on-delete new-pod',
       'operated rollout',
       'paused new-pod',

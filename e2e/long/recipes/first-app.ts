@@ -9,6 +9,7 @@ import { environmentOf, guide, readyPod } from '../../support/shop.ts';
 import { soon } from './developer.ts';
 
 export const NEWCOMERS = 'newcomers';
+const OWN_SETTINGS = String.raw`kubectl get deployments keeps-true keeps-false -o jsonpath='{.items[*].metadata.annotations.pod\.boostport\.com/vault-keep-pods}'`;
 
 export async function firstApp(developer: Reader): Promise<void> {
   rmSync(developer.path('deploy'), { recursive: true });
@@ -24,11 +25,17 @@ export async function firstApp(developer: Reader): Promise<void> {
 export async function changeFreeze(developer: Reader): Promise<void> {
   const recipe = guide('how-to/rollouts', 'Pause rollouts for a change freeze');
   const [freeze = '', thaw = ''] = blocksIn(passage(recipe), 'sh');
+  // These two have a setting of their own, which neither a freeze nor its end may change.
+  await developer.typed(`for value in true false; do
+    kubectl create deployment keeps-$value --image=none --replicas=0 --dry-run=client -o yaml |
+      kubectl annotate --local -f - pod.boostport.com/vault-keep-pods=$value -o yaml > $value.yaml
+    kubectl apply -f $value.yaml
+  done`);
   await holdsBack(developer, 3, freeze, thaw);
 
   developer.saves(recipe);
   const apply = (components: string): string =>
-    `echo '{ resources: [web.yaml], components: [${components}] }' > kustomization.yaml; kubectl apply -k .`;
+    `echo '{ resources: [web.yaml, true.yaml, false.yaml], components: [${components}] }' > kustomization.yaml; kubectl apply -k .`;
   await holdsBack(developer, 4, apply('change-freeze'), apply(''));
   await holdsBack(developer, 5, freeze, 'kubectl -n shop rollout restart deployment/web');
 }
@@ -51,8 +58,11 @@ async function holdsBack(
   const { DB_PASSWORD } = await environmentOf(before);
   await developer.typed(`kubectl -n shop delete pod ${before.metadata.name}`);
   assert.equal((await environmentOf(await pod())).DB_PASSWORD, DB_PASSWORD);
+  assert.match(await developer.typed('kubernetes-vault uses ./db -n shop'), /after the freeze/);
+  assert.equal(await developer.typed(OWN_SETTINGS), 'true false');
 
   await developer.typed(thaw);
+  assert.equal(await developer.typed(OWN_SETTINGS), 'true false');
   await soon(
     'the change has rolled out',
     async () => (await environmentOf(await pod())).DB_PASSWORD === password,

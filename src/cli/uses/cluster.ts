@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
-import { findBlockingSetting } from '../../shared/kube/workloads/blocking-setting.ts';
+import { findBlockingSetting, isExempt } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
 import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
@@ -14,8 +14,8 @@ export interface App extends PodModel {
   readonly owner: Owner;
   readonly pod: Pod;
   readonly isTemplate: boolean;
-  /** Whether its workload's kind and settings let the controllers start a rollout. */
-  readonly allowsRollouts: boolean;
+  /** Whether its workload's kind and settings let the controllers start a rollout. `exempt` stands for `vault-keep-pods`. */
+  readonly rollouts: 'allowed' | 'blocked' | 'exempt';
 }
 
 type ServiceAccount = KubeObject & Pick<NonNullable<Pod['spec']>, 'imagePullSecrets'>;
@@ -75,9 +75,10 @@ function keyOf({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.name}`;
 }
 
-function isBlocked(workload: KubeObject): boolean {
+function rolloutsOf(workload: KubeObject): App['rollouts'] {
+  if (isExempt(workload)) return 'exempt';
   const facts = kindOf({ kind: workload.kind ?? '' }).decode?.(workload);
-  return facts !== undefined && findBlockingSetting(workload, facts) !== undefined;
+  return facts && findBlockingSetting(workload, facts) ? 'blocked' : 'allowed';
 }
 
 /** Kubernetes gives a new pod the pull secrets of its service account, unless the pod has its own. */
@@ -101,12 +102,14 @@ function appsAmong(
     const { namespace = '', name = '' } = object.metadata ?? {};
     return { namespace, kind: top?.kind ?? object.kind ?? '', name: top?.name ?? name };
   };
-  const allowsRollouts = (object: KubeObject): boolean => {
+  const rolloutsFor = (object: KubeObject): App['rollouts'] => {
     const parent = byUid.get(controllerOf(object)?.uid);
     const chain = [object, parent, byUid.get(controllerOf(parent)?.uid)];
     const workload = chain.find((one) => ROLLED_OUT_KINDS.includes(one?.kind ?? ''));
-    // Custom resources are not listed, so only their kind is known.
-    return workload ? !isBlocked(workload) : ROLLED_OUT_KINDS.includes(ownerOf(object).kind);
+    if (workload) return rolloutsOf(workload);
+    // Custom resources are not listed, so only their kind and their pods' annotations are known.
+    if (!ROLLED_OUT_KINDS.includes(ownerOf(object).kind)) return 'blocked';
+    return isExempt(object) ? 'exempt' : 'allowed';
   };
   const pods = objects
     .filter((one): one is Pod => one.kind === 'Pod')
@@ -118,7 +121,7 @@ function appsAmong(
       owner: ownerOf(pod),
       pod,
       isTemplate: false,
-      allowsRollouts: allowsRollouts(pod),
+      rollouts: rolloutsFor(pod),
     })),
     ...templates.map(({ object, pod }) => {
       const owner = ownerOf(object);
@@ -129,7 +132,7 @@ function appsAmong(
         owner,
         pod: withPullSecrets(pod, account),
         isTemplate: true,
-        allowsRollouts: allowsRollouts(object),
+        rollouts: rolloutsFor(object),
       };
     }),
   ];

@@ -32,7 +32,7 @@ export interface Read {
   readonly as: NamedSecret['as'] | 'writer';
   /** The real Secret that is written or used, as `NAMESPACE/NAME`. */
   readonly secret?: string;
-  readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'never';
+  readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'release' | 'never';
 }
 
 interface ReadsDeps {
@@ -165,14 +165,16 @@ function formOf(
 }
 
 function changeOf(
-  { pod, allowsRollouts }: App,
+  { pod, rollouts }: App,
   as: NamedSecret['as'],
   isRealSecret: boolean,
 ): Read['change'] {
   const onChange = annotationsOf(pod)[ANNOTATION.onChange];
   if (as === 'pull-secret') return 'in-place';
-  if (onChange === 'rollout' && allowsRollouts) return 'rollout';
-  if (!(isRealSecret || hasSidecar(pod))) return 'new-pod';
+  if (onChange === 'rollout' && rollouts === 'allowed') return 'rollout';
+  // An exempt workload's revision keeps its versions, so a new pod of that revision reads the old ones.
+  const keepsVersions = onChange === 'rollout' && rollouts === 'exempt';
+  if (!(isRealSecret || hasSidecar(pod))) return keepsVersions ? 'release' : 'new-pod';
   if (!isRealSecret && onChange === 'restart') return 'restart';
   return as === 'file' ? 'in-place' : 'new-pod';
 }

@@ -27,6 +27,7 @@ const CHANGES: Readonly<Record<User['change'], string>> = {
   rollout: 'by a rollout',
   restart: 'by a restart',
   'new-pod': 'in a new pod',
+  release: 'with a release, or after the freeze',
   never: 'never: change ?version=',
 };
 

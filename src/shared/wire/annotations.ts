@@ -142,7 +142,7 @@ const TABLE = {
   keepPods: {
     name: 'vault-keep-pods',
     topic: 'changes',
-    value: '`"true"`',
+    value: '`"true"`, or `freeze` for a change freeze',
     effect:
       'On the workload itself, [stops the controllers](healing.md#exempt-a-workload) from deleting its pods or rolling it out',
     worksWithInjector: true,

@@ -28,8 +28,8 @@ export function asksForRollouts(metadata: ObjectMeta = {}): boolean {
   return metadata.annotations?.[ANNOTATION.onChange] === 'rollout';
 }
 
-/** The annotation `vault-keep-pods` also counts in the pod template, and with a mistyped value, because its author wants to say no. */
-function isExempt({ metadata, spec }: Workload): boolean {
+/** The annotation `vault-keep-pods` also counts in the pod template, and with `freeze` or a mistyped value, because its author wants to say no. */
+export function isExempt({ metadata, spec }: Workload): boolean {
   return [metadata, spec?.template?.metadata].some((one) => {
     const value = one?.annotations?.[ANNOTATION.keepPods];
     return value !== undefined && parseBoolean(value) !== false;
