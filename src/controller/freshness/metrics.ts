@@ -1,4 +1,7 @@
-import { namespaceLabeler } from '../../shared/telemetry/metrics/app-namespaces.ts';
+import {
+  MAX_NAMED_WORKLOADS,
+  namespaceLabeler,
+} from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import { CAUSES } from './causes.ts';
 import type { FreshnessMonitor } from './monitor.ts';
@@ -7,9 +10,8 @@ import type { PodIdentity } from './running-pod.ts';
 import { WRITER_MISSING } from './writers/report.ts';
 import type { Writer } from './writers/writer-checker.ts';
 
-/** Tenants choose the names of releases and workloads, so the number of their time series needs a limit. */
+/** Tenants choose the names of releases, so the number of their time series needs a limit. */
 const MAX_NAMED_RELEASES = 10;
-const MAX_NAMED_WORKLOADS = 50;
 const NO_NAMES = { app_namespace: '', workload: '', subject: '' };
 
 /**

@@ -7,6 +7,7 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
+import { findOutage } from './decide/outage.ts';
 import { pace } from './decide/pacing.ts';
 import type { WorkloadStatus } from './decide/workload-status.ts';
 import type { Evidence } from './evidence.ts';
@@ -151,6 +152,10 @@ export class Reconciler implements Disposable {
     return this.#workloads.all().filter((workload) => workload.isReportable());
   }
 
+  workloadsWithOutage(): TrackedWorkload[] {
+    return this.#workloads.all().filter(({ outage }) => outage !== undefined);
+  }
+
   /** Until this is true, a workload that has a problem may not show it yet. */
   hasCheckedAll(): boolean {
     return this.#hasCheckedAll;
@@ -288,6 +293,7 @@ export class Reconciler implements Disposable {
     if (workload.updateRevisions(this.#evidence.lookUp, now))
       this.#recorder.markChanged(workload.owner.namespace);
     const status = evaluate(workload, this.#evidence, now);
+    workload.outage = findOutage(workload, now);
     workload.unchecked =
       this.#poller.whyUnchecked(workload) ??
       workload.pods.map((pod) => this.#realSecrets.whyUnchecked(pod)).find(Boolean);

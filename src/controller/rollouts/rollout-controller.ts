@@ -35,6 +35,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     return this.work?.workloads();
   }
 
+  /** Unlike `workloads`, this includes those that have no pod. */
+  workloadsWithOutage(): readonly TrackedWorkload[] {
+    return this.work?.workloadsWithOutage() ?? [];
+  }
+
   /** Until this is true, a workload that has a problem may not show it yet. */
   hasCheckedAll(): boolean {
     return this.work?.hasCheckedAll() ?? false;

@@ -6,6 +6,7 @@ import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../shared/wire/life.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
+import { findInterruption, type Outage } from './decide/outage.ts';
 import { pinVersions } from './decide/pins.ts';
 import {
   currentRevision,
@@ -87,6 +88,7 @@ export class TrackedWorkload implements ObservedWorkload {
   backoff: Backoff | undefined;
   limits: DisruptionLimits | undefined;
   status = INITIAL_STATUS;
+  outage: Outage | undefined;
   unchecked: Unchecked | undefined = 'not-checked-yet';
   /** When `status.progress.state` last changed, in milliseconds since the Unix epoch. */
   lastTransitionAt: number;
@@ -213,7 +215,10 @@ export class TrackedWorkload implements ObservedWorkload {
       revisions.some(({ hasFailed }) => hasFailed);
     const isFrozen = isPausedOnFailure || blocker?.reason === 'exempt';
     const isBlocked = (blocker !== undefined && !isFrozen) || this.#isPatchRefused();
-    if (isBlocked && this.#rotatingUntil <= now) return [];
+    // Only the revisions show that a rollout has taken the workload down. One that has never worked pins nothing.
+    const isInterrupted =
+      !currentRevision(revisions, facts)?.hasWorked && findInterruption(this, now) !== undefined;
+    if (isBlocked && this.#rotatingUntil <= now && !isInterrupted) return [];
     // An old copy of the workload could name the wrong revision as the current one.
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
     const patch = this.#lastPatch;
@@ -226,6 +231,7 @@ export class TrackedWorkload implements ObservedWorkload {
       facts,
       vault: viewOfVault(this, lookUp),
       isStopped:
+        !isInterrupted &&
         pods.every(({ isTerminating }) => isTerminating) &&
         (facts.desiredPods === 0 || this.lastSeenAt + KEEP_REVISIONS_MS <= now),
       reverted: isReverted ? versionsIn(this.#revertedChanges(patch, tracked)) : [],

@@ -14,7 +14,7 @@ export interface SecretUser {
   readonly recordedSecrets?: readonly GrantedVersion[];
 }
 
-function secretsOf({ pods, recordedSecrets = [] }: SecretUser): GrantedVersion[] {
+export function secretsOf({ pods, recordedSecrets = [] }: SecretUser): GrantedVersion[] {
   return [...recordedSecrets, ...pods.flatMap((pod) => pod.grantedVersions)];
 }
 

@@ -241,7 +241,10 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
     MESSAGES.flatMap(({ workload }) => workload ?? []).map(async (workload, at) => ({
       cluster: String(at),
       samples: await scraped((metrics) =>
-        registerRolloutMetrics(metrics, { workloads: () => [workload] }),
+        registerRolloutMetrics(metrics, {
+          workloads: () => [workload],
+          workloadsWithOutage: () => [],
+        }),
       ),
       ...(listWorkloads([workload])[0] ?? assert.fail()).cause,
     })),

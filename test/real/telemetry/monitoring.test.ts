@@ -6,7 +6,7 @@ import { shared } from '../../support/installation/shared.ts';
 import { promtool, startPrometheus } from '../../support/real/prometheus.ts';
 import { createTestCa } from '../../support/real/test-ca.ts';
 import {
-  ALERTS_TEST,
+  ALERTS_TESTS,
   dashboardExpressions,
   monitoringFile,
 } from '../../support/telemetry/monitoring-files.ts';
@@ -59,7 +59,7 @@ async function numberOf(expr: string): Promise<number | undefined> {
 
 test('promtool accepts the alerts, which fire when they should, and only then', async () => {
   await promtool('check', 'rules', monitoringFile('alerts.yaml'));
-  await promtool('test', 'rules', ALERTS_TEST);
+  await promtool('test', 'rules', ...ALERTS_TESTS);
 });
 
 test('S34 a real Prometheus can read the metrics over https only with its certificate', async () => {

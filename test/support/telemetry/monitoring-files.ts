@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 
@@ -8,8 +8,8 @@ export function monitoringFile(name: 'alerts.yaml' | 'dashboard.json'): string {
 }
 
 /** The unit tests of the alerts, for promtool. */
-export const ALERTS_TEST = fileURLToPath(
-  new URL('../../monitoring/alerts-test.yaml', import.meta.url),
+export const ALERTS_TESTS = globSync(
+  fileURLToPath(new URL('../../monitoring/*-test.yaml', import.meta.url)),
 );
 
 /** The PromQL query with a name, such as that of an alert or a panel. */

@@ -287,6 +287,37 @@ groups:
             secrets, and what to do.
             {{- end }}
 
+      # The secret and the command change during an outage, and a change of its labels would resolve the alert. So the
+      # annotations look them up in the workload's latest series.
+      - alert: KubernetesVaultRolloutOutage
+        expr: max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_outages[1m])) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $latest := $labels -}}
+            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_outages{app_namespace=%q,workload=%q})[2m:5s]))" $labels.app_namespace $labels.workload | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
+            {{ if $labels.workload -}}
+            A rollout for {{ or $latest.secret "a secret" }} has left {{ $labels.workload }} in {{ $labels.app_namespace }}
+            {{- else }}Rollouts have left {{ $value }} more workloads{{ end }} without a ready pod
+          description: >-
+            {{ $latest := $labels -}}
+            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_outages{app_namespace=%q,workload=%q})[2m:5s]))" $labels.app_namespace $labels.workload | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
+            {{ if not $latest.command -}}
+            To list the rollouts that are stuck, run
+            {{- else if eq $latest.reason "wrong-value" -}}
+            The new pod fails. If the new value is wrong, write a good one, or run
+            {{- else if eq $latest.reason "pod-to-delete" -}}
+            The StatefulSet has a new template, but keeps its failed pod. Run
+            {{- else if eq $latest.reason "no-new-pod" -}}
+            No new pod has been created. Look for a quota, an admission policy or a pod that does not terminate, starting with
+            {{- else -}}
+            The new pod does not become ready. If a value is wrong, correct it in Vault. To see the pod's state, run
+            {{- end }} `{{ or $latest.command "kubernetes-vault status" }}`.
+
       # A new leader needs up to an interval to read all versions again.
       - alert: KubernetesVaultWorkloadsOutdated
         expr: max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0

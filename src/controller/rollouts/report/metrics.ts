@@ -1,8 +1,14 @@
-import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
+import {
+  MAX_NAMED_WORKLOADS,
+  namespaceLabeler,
+} from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
+import { roundRobin } from '../decide/round-robin.ts';
 import type { Progress } from '../decide/workload-status.ts';
 import type { RolloutController } from '../rollout-controller.ts';
+import type { TrackedWorkload } from '../tracked-workload.ts';
 import { conditionsOf } from './conditions.ts';
+import { outageLabels, workloadLabel } from './outage-labels.ts';
 
 /**
  * `unfollowed` means that a change to one of the workload's secrets would start no rollout, or that a secret is
@@ -27,19 +33,22 @@ const PLATFORM_REASONS: readonly Extract<Progress, { reason: string }>['reason']
   'unguarded',
 ];
 
+const NO_NAMES = { app_namespace: '', workload: '', secret: '', command: '' };
+
 /**
  * Counts the workloads by rollout state at each scrape. A workload with several conditions counts only under the first.
  * Only the leading controller exports samples.
  */
 export function registerRolloutMetrics(
   metrics: Pick<Metrics, 'rollouts' | 'onScrape'>,
-  rollouts: Pick<RolloutController, 'workloads'>,
+  rollouts: Pick<RolloutController, 'workloads' | 'workloadsWithOutage'>,
 ): void {
   const { workloads: gauge, appMistakes } = metrics.rollouts;
   metrics.onScrape(() => {
     const workloads = rollouts.workloads();
     gauge.reset();
     appMistakes.reset();
+    countOutages(metrics.rollouts, rollouts.workloadsWithOutage());
     if (workloads === undefined) return;
     const byState = Map.groupBy(
       workloads,
@@ -57,4 +66,28 @@ export function registerRolloutMetrics(
         appMistakes.inc({ reason: progress.reason, app_namespace: labelOf(owner.namespace) });
     }
   });
+}
+
+function countOutages(
+  { outages }: Metrics['rollouts'],
+  workloads: readonly TrackedWorkload[],
+): void {
+  outages.reset();
+  for (const [index, workload] of inTurns(workloads).entries()) {
+    const outage = index < MAX_NAMED_WORKLOADS && workload.outage;
+    outages.inc(
+      outage
+        ? { ...namesOf(workload), ...outageLabels(workload, outage) }
+        : { ...NO_NAMES, reason: '' },
+    );
+  }
+}
+
+/** The namespaces take turns, so that one tenant can't use up the time series that have names. */
+function inTurns(workloads: readonly TrackedWorkload[]): TrackedWorkload[] {
+  return roundRobin(workloads, ({ owner }) => owner.namespace);
+}
+
+function namesOf({ owner }: TrackedWorkload): Record<'app_namespace' | 'workload', string> {
+  return { app_namespace: owner.namespace, workload: workloadLabel(owner) };
 }

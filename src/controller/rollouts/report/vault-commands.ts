@@ -1,7 +1,7 @@
 /** The advice on a secret in Vault. It names only commands that work with the versions which Vault still has. */
 import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import type { RecordedVersion } from '../../../shared/wire/revision-record.ts';
-import { isLost, type KvMetadata } from '../kv-metadata.ts';
+import { isLost } from '../kv-metadata.ts';
 import type { VaultView } from '../vault-view.ts';
 
 /** A path that needs no quotes in a shell. */
@@ -21,16 +21,17 @@ export function restoreSecret(inUse: RecordedVersion | undefined, vault: VaultVi
 }
 
 function orRestore(wanted: RecordedVersion | undefined, vault: VaultView): Remedy {
-  const metadata = wanted && PLAIN_PATH.test(wanted.path) && vault.get(wanted.path);
-  const command = metadata && restoreCommand(wanted, metadata);
+  const command = wanted && commandToRestore(wanted, vault);
   return command ? advise` or run ${runnable(command)}` : '';
 }
 
 /** Returns the command after which new pods read the value of this version, or undefined if there is none. */
-function restoreCommand(
+export function commandToRestore(
   { path, version, createdAt }: RecordedVersion,
-  latest: KvMetadata,
+  vault: VaultView,
 ): string | undefined {
+  const latest = vault.get(path);
+  if (latest === undefined || !PLAIN_PATH.test(path)) return undefined;
   // Version 0 is an optional secret that did not exist.
   if (version === 0) return `vault kv delete ${path}`;
   if (latest.canUndelete && latest.createdAt === createdAt)

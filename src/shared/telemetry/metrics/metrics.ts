@@ -246,6 +246,11 @@ function rolloutMetrics() {
       'Workloads with vault-on-change: rollout. current: up to date; waiting or rolling: being updated; stuck: the rollout has stalled; outdated: no rollout can start; unfollowed: a change would not start a rollout; unchecked: a check is missing or overdue',
       ['state'],
     ),
+    outages: gauge(
+      'rollout_outages',
+      'Workloads that a rollout has left without a ready pod, with the secret and the command to run. The first 50 are named',
+      ['app_namespace', 'workload', 'secret', 'reason', 'command'],
+    ),
     appMistakes: gauge(
       'app_outdated_workloads',
       "Workloads whose rollout is stuck or cannot start, for a reason that the app's team can fix",

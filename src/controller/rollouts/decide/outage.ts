@@ -1,0 +1,90 @@
+/**
+ * Decides whether one of our rollouts has left a workload without a ready pod. It uses only the pods, the workload and
+ * the record, so a new leader comes to the same result.
+ */
+
+import type { Revision } from '../../../shared/wire/revision-record.ts';
+import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { differingVersions, isGood, STUCK_AFTER_MS } from './revisions.ts';
+import type { ObservedWorkload } from './situation.ts';
+
+/** The time without a ready pod that a rollout causes. A workload with a single pod has one in most rollouts. */
+interface Interruption {
+  /** A pod that the rollout has created, and its revision. Undefined if there is no such pod. */
+  readonly pod: RolloutPod | undefined;
+  readonly revision: Revision | undefined;
+  readonly lastGood: Revision;
+}
+
+/** An interruption that is more than an ordinary restart. */
+export interface Outage extends Interruption {
+  readonly reason: 'pod-unready' | 'pod-not-running' | 'no-new-pod';
+}
+
+/** How long Kubernetes may take to create a pod, and that pod to get its secrets. */
+const START_WITHIN_MS = 180_000;
+/** The API server gives the time of a patch in whole seconds. */
+const ROUNDING_MS = 1_000;
+
+/** @param now milliseconds since the Unix epoch */
+export function findOutage(workload: ObservedWorkload, now: number): Outage | undefined {
+  const interruption = findInterruption(workload, now);
+  const reason = interruption && whyStillDown(interruption, workload, now);
+  return reason && { ...interruption, reason };
+}
+
+export function findInterruption(
+  { pods: all, facts, revisions, blocker }: ObservedWorkload,
+  now: number,
+): Interruption | undefined {
+  if (!facts?.desiredPods || blocker?.reason === 'no-workload') return undefined;
+  const pods = all.filter(({ isTerminating }) => !isTerminating);
+  if (pods.some((pod) => pod.isReady && !isCrashing(pod, now))) return undefined;
+  // The record lacks a failure that began only after the template had changed again.
+  const failed = pods.filter((pod) => hasFailed(pod, now));
+  const lastGood = revisions.findLast(
+    (one) => isGood(one) && !failed.some(({ revision }) => revision === one.hash),
+  );
+  if (lastGood === undefined) return undefined;
+
+  // The annotation alone proves nothing, because it stays in the template through later releases and restarts.
+  const isPatchedSince =
+    facts.patchedAt !== undefined && facts.patchedAt + ROUNDING_MS > (lastGood.completedAt ?? 0);
+  if (pods.length === 0) {
+    const isSameRelease = facts.release === lastGood.release;
+    const isOurs = isPatchedSince && isSameRelease && facts.template !== lastGood.template;
+    return isOurs ? { pod: undefined, revision: undefined, lastGood } : undefined;
+  }
+  const revisionOf = (pod: RolloutPod) => revisions.find(({ hash }) => hash === pod.revision);
+  const isFromOurRollout = (pod: RolloutPod) => {
+    const revision = revisionOf(pod);
+    if (revision === lastGood || revision?.release !== lastGood.release) return false;
+    const hasOtherSecrets =
+      isPatchedSince ||
+      pod.versionsAnnotation !== facts.versionsAnnotation ||
+      differingVersions(revision.versions, lastGood.versions).length > 0;
+    return hasOtherSecrets && pod.versionsAnnotation !== '';
+  };
+  const pod = [...failed, ...pods].find(isFromOurRollout);
+  return pod && { pod, revision: revisionOf(pod), lastGood };
+}
+
+function whyStillDown(
+  { pod, revision }: Interruption,
+  { facts }: ObservedWorkload,
+  now: number,
+): Outage['reason'] | undefined {
+  if (pod === undefined) {
+    const stoppedAt = (facts?.patchedAt ?? 0) + (facts?.gracePeriodMs ?? 0);
+    return stoppedAt + START_WITHIN_MS <= now ? 'no-new-pod' : undefined;
+  }
+  if (revision?.hasFailed || hasFailed(pod, now)) return 'pod-unready';
+  // With its secrets, a pod may still have to pull a large image, or to run a migration.
+  if (now < pod.createdAt + (pod.held ? STUCK_AFTER_MS : START_WITHIN_MS)) return undefined;
+  return pod.tryingSince === undefined ? 'pod-not-running' : 'pod-unready';
+}
+
+/** No ready pod shows how long the app takes to start, so it gets the longest time. */
+function hasFailed(pod: RolloutPod, now: number): boolean {
+  return isCrashing(pod, now) || (pod.tryingSince ?? Infinity) + STUCK_AFTER_MS <= now;
+}

@@ -1,0 +1,55 @@
+# Unit tests of the alerts that give a command for one workload's rollout, for `promtool test rules`.
+rule_files:
+  - ../../deploy/monitoring/alerts.yaml
+
+evaluation_interval: 15s
+
+tests:
+  - name: an outage is one alert through a new leader and a correction, with the latest command of its own cluster
+    interval: 15s
+    input_series:
+      - series: 'kubernetesvault_rollout_outages{cluster="eu",instance="a",app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="wrong-value",command="vault kv rollback -version=1 secret/shop/db"}'
+        values: 1x15 stale
+      - series: 'kubernetesvault_rollout_outages{cluster="eu",instance="b",app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="pod-to-delete",command="kubectl delete pod db-0 -n shop"}'
+        values: _x18 1x10 stale
+      - series: 'kubernetesvault_rollout_outages{cluster="us",instance="c",app_namespace="shop",workload="statefulset/db",secret="a lease",reason="no-new-pod",command="kubectl describe statefulset/db -n shop"}'
+        values: _x16 1x40
+    alert_rule_test:
+      - { eval_time: 1m, alertname: KubernetesVaultRolloutOutage }
+      - eval_time: 4m15s
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: &eu { severity: critical, cluster: eu, app_namespace: shop, workload: statefulset/db }
+            exp_annotations:
+              summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
+              description: >-
+                The new pod fails. If the new value is wrong, write a good one, or run `vault kv rollback -version=1 secret/shop/db`.
+      - eval_time: 4m45s
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: *eu
+            exp_annotations:
+              summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
+              description: The StatefulSet has a new template, but keeps its failed pod. Run `kubectl delete pod db-0 -n shop`.
+      - eval_time: 9m
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: { severity: critical, cluster: us, app_namespace: shop, workload: statefulset/db }
+            exp_annotations:
+              summary: A rollout for a lease has left statefulset/db in shop without a ready pod
+              description: >-
+                No new pod has been created. Look for a quota, an admission policy or a pod that does not terminate, starting with
+                `kubectl describe statefulset/db -n shop`.
+
+  - name: the outages beyond the first 50 share an alert
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_rollout_outages{instance="a"}', values: 3x20 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: Rollouts have left 3 more workloads without a ready pod
+              description: To list the rollouts that are stuck, run `kubernetes-vault status`.
