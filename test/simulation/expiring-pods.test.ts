@@ -378,7 +378,7 @@ test('neither a lease of seconds nor endless revocations cause endless deletions
 
 test('a certificate counts like a lease', async () => {
   const world = new RolloutWorld(60, { heals: true });
-  world.add({ ...PAUSED, report: { replaceAfterSeconds: (LIFE * 2) / 3 } });
+  world.add({ ...PAUSED, caEndsAt: Infinity });
   await world.advanceSeconds(LIFE - 8 * 60);
   assert.equal(world.deleted.length, 0);
   await world.advanceSeconds(120);

@@ -91,6 +91,15 @@ export class ModelKv {
     this.spareLeases?.clear();
   }
 
+  /** What a restore does to a version that was written after the snapshot. The next write reuses its number. */
+  takeBack(name: string): void {
+    const version = this.latest.get(name)?.version ?? 0;
+    const earlier = this.#written.get(`${name} ${version - 1}`);
+    if (earlier === undefined) return;
+    this.#written.delete(`${name} ${version}`);
+    this.latest.set(name, earlier);
+  }
+
   get isStalled(): boolean {
     return this.#stalled !== undefined;
   }

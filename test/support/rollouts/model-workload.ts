@@ -36,6 +36,8 @@ export interface WorkloadSpec {
   readonly logsInAt?: string;
   /** A pod is ready only while its lease works. */
   readonly probesDatabase?: boolean;
+  /** A failed init container reads again, after the kubelet's back-off. */
+  readonly retriesInit?: boolean;
   /** Replaces parts of what the init containers report. */
   readonly report?: Partial<VersionReport>;
   /** More of the object's `spec` and `metadata`. */
@@ -65,6 +67,12 @@ interface ModelledPod {
   refreshAt?: string | undefined;
   /** When the pod was evicted from a lost node, where it never ends. */
   lostAt?: number;
+  /** The admission policy has missed the pod, so its app runs without secrets, or never starts. */
+  readonly missed?: 'running' | 'stuck';
+  /** Until then, its readiness probe fails for a reason that has nothing to do with its secrets. */
+  probeFailsUntil?: number;
+  /** When its failed init container is started again. */
+  retryAt?: number;
 }
 
 export interface ModelDeps {
@@ -78,6 +86,9 @@ export interface ModelDeps {
 /** With the value `late`, an app is ready for 15 seconds, exits, and is started again after 10. */
 const LATE = { readyMs: 15_000, downMs: 10_000 };
 
+/** The kubelet doubles its pause before each restart of a container, up to this. */
+export const MAX_BACK_OFF_MS = 300_000;
+
 /** The annotations that start a rollout, by their names in `Template`. */
 const STARTERS = {
   versionsAnnotation: ANNOTATION.versions,
@@ -89,8 +100,9 @@ const iso = (ms: number) => new Date(ms).toISOString().replace(/\.\d+/, '');
 
 /**
  * A workload, its controller and its kubelets. An app crashes on the value `bad` or a revoked one, crashes again and
- * again on `late`, and never becomes ready on `silent`. An init container fails on `unusable` or without a secret that
- * it needs. A Deployment surges by one pod; the other kinds replace one at a time.
+ * again on `late`, and never becomes ready on `silent`. It also crashes on `password-of-USER`, unless another of its
+ * values is `USER`. An init container fails on `unusable` or without a secret that it needs.
+ * A Deployment surges by one pod; the other kinds replace one at a time.
  */
 export class ModelWorkload {
   pods: ModelledPod[] = [];
@@ -211,6 +223,20 @@ export class ModelWorkload {
     this.addPod(pod?.template);
   }
 
+  /** Puts a pod that the admission policy has missed in the place of this one, with the same age and revision. */
+  miss(pod: ModelledPod, missed: 'running' | 'stuck'): void {
+    const name = `${this.spec.name}-${++this.#made}`;
+    const state = missed === 'running' ? 'ready' : 'starting';
+    const other = { ...pod, name, missed, state, init: undefined } as const;
+    this.pods = this.pods.map((one) => (one === pod ? other : one));
+  }
+
+  /** The ready pods turn unready for a while, as when their database restarts. */
+  failProbes(seconds: number, pods = this.pods): void {
+    for (const pod of pods)
+      if (pod.state === 'ready') pod.probeFailsUntil = this.#now() + seconds * 1_000;
+  }
+
   /** `kubectl delete pod`. Only a ReplicaSet recreates the pod's own revision. */
   delete(pod: ModelledPod): void {
     this.pods = this.pods.filter((one) => one !== pod);
@@ -220,7 +246,8 @@ export class ModelWorkload {
 
   /** How many ready pods its budget lets go. */
   disruptionsAllowed(): number {
-    return Math.max(0, this.serving().length - this.spec.replicas + (this.budget ?? Infinity));
+    const ready = this.pods.filter(({ state }) => state === 'ready');
+    return Math.max(0, ready.length - this.spec.replicas + (this.budget ?? Infinity));
   }
 
   loseNodeOf(pod = this.pods[0] ?? assert.fail()): void {
@@ -371,6 +398,8 @@ export class ModelWorkload {
     const initStatus = ended ? { ready: true, state: { terminated: ended } } : statusOf(pod);
     const { realSecret, secrets } = this.spec;
     const isOurs = realSecret === undefined || secrets.length > 0;
+    const isInjected = isOurs && !pod.missed;
+    const hasStarted = init !== undefined || pod.missed === 'running';
     const envFrom = realSecret && [{ secretRef: { name: realSecret } }];
     return {
       metadata: {
@@ -382,8 +411,8 @@ export class ModelWorkload {
         },
         annotations: {
           ...annotationsOf(template),
+          ...(isInjected && { [ANNOTATION.initContainer]: 'kubernetes-vault' }),
           ...(isOurs && {
-            [ANNOTATION.initContainer]: 'kubernetes-vault',
             [this.spec.logsInAt ? ANNOTATION.role : ANNOTATION.approle]: 'web',
           }),
           [ANNOTATION.refreshAt]: pod.refreshAt,
@@ -395,12 +424,12 @@ export class ModelWorkload {
         nodeName: state === 'pending' ? undefined : 'node',
         initContainers: [
           ...(state === 'restoring' ? [{ name: 'restore-wait' }] : []),
-          ...(isOurs ? [{ name: 'kubernetes-vault', env }] : []),
+          ...(isInjected ? [{ name: 'kubernetes-vault', env }] : []),
         ],
         containers: [{ name: 'app', envFrom }],
       },
       status: {
-        phase: init ? 'Running' : 'Pending',
+        phase: hasStarted ? 'Running' : 'Pending',
         conditions: [
           {
             type: 'Ready',
@@ -408,8 +437,8 @@ export class ModelWorkload {
             lastTransitionTime: iso(stateSince),
           },
         ],
-        initContainerStatuses: isOurs ? [{ name: 'kubernetes-vault', ...initStatus }] : [],
-        containerStatuses: init ? [{ name: 'app', ...statusOf(pod) }] : [],
+        initContainerStatuses: isInjected ? [{ name: 'kubernetes-vault', ...initStatus }] : [],
+        containerStatuses: hasStarted ? [{ name: 'app', ...statusOf(pod) }] : [],
       },
     };
   }
@@ -417,13 +446,18 @@ export class ModelWorkload {
   #runContainers(pod: ModelledPod): void {
     const { readsAfterMs, readyAfterMs } = this.spec;
     const [ageMs, inStateMs] = [this.#now() - pod.startedAt, this.#now() - pod.stateSince];
+    const failsProbe = this.#now() < (pod.probeFailsUntil ?? 0);
+    if (failsProbe || pod.missed)
+      return this.#setState(pod, failsProbe || pod.missed === 'stuck' ? 'starting' : 'ready');
     if (pod.init === undefined) {
-      if (pod.state === 'starting' && ageMs >= readsAfterMs) this.#read(pod, 'starting');
+      const isRetried = this.spec.retriesInit && this.#now() >= (pod.retryAt ?? Infinity);
+      if (isRetried || (pod.state === 'starting' && ageMs >= readsAfterMs))
+        this.#read(pod, 'starting');
       return;
     }
     const values = pod.init.values.split(',');
     if (ageMs < readyAfterMs && pod.state === 'starting') return;
-    const isWrong = values.some((value) => value === 'bad' || this.#deps.kv.revoked.has(value));
+    const isWrong = crashesOn(values) || values.some((value) => this.#deps.kv.revoked.has(value));
     // A running app has read its ConfigMap already.
     if (this.hasBrokenConfig && !pod.hasConfig) return this.#setState(pod, 'crashing');
     if (!pod.hasConfig && pod.state === 'crashing') this.#setState(pod, 'starting');
@@ -467,7 +501,10 @@ export class ModelWorkload {
       (one) => one.value === 'unusable' || !(one.version || one.isOptional),
     );
     this.#setState(pod, fails ? 'crashing' : state);
-    if (fails) return;
+    if (fails) {
+      pod.retryAt = this.#now() + Math.min(this.#now() - pod.startedAt + 10_000, MAX_BACK_OFF_MS);
+      return;
+    }
     const nothing = { vaultNamespace: undefined, replaceAfterSeconds: undefined, unfollowed: [] };
     const { caEndsAt } = this.spec;
     const certificateSeconds =
@@ -506,6 +543,15 @@ export class ModelWorkload {
   #now(): number {
     return this.#deps.clock.wallClock();
   }
+}
+
+/** Whether a pod that reads these values becomes ready, and stays so. */
+export function areWorking(values: readonly string[]): boolean {
+  return !crashesOn(values) && !values.some((one) => /^(late|silent|unusable)$/.test(one));
+}
+
+function crashesOn(values: readonly string[]): boolean {
+  return values.some((one) => one === 'bad' || !values.includes(one.replace('password-of-', '')));
 }
 
 function certificateReport(seconds: number | undefined): Partial<VersionReport> {

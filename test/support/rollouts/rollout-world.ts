@@ -81,6 +81,8 @@ export class RolloutWorld {
   readonly requests: string[] = [];
   /** The pods that the leader has deleted. */
   readonly deleted: ModelWorkload['pods'] = [];
+  /** The pods that the leader has tried to delete, and that the guard has protected. */
+  readonly denied: ModelWorkload['pods'] = [];
   mayCheck = (_path: string) => true;
   hasGuard = true;
   hasPolicy = true;
@@ -259,6 +261,10 @@ export class RolloutWorld {
     for (const workload of this.workloads) {
       const pod = workload.pods.find(({ name }) => uid === `${workload.spec.namespace}/${name}`);
       if (pod === undefined) continue;
+      if (this.hasGuard && !guardAdmits(workload, pod)) {
+        this.denied.push(pod);
+        throw refusalError('delete a pod', { code: 422, status: { message: REFUSAL } });
+      }
       this.deleted.push(pod);
       workload.delete(pod);
     }
@@ -346,6 +352,15 @@ export class RolloutWorld {
     this.patches.push(`${workload.spec.namespace}/${workload.spec.name}`);
     return workload.json();
   }
+}
+
+/** The pods that files/healing/guard.yaml in the chart lets the controllers delete. All of the model's ask for rollouts. */
+function guardAdmits({ spec }: ModelWorkload, pod: ModelWorkload['pods'][number]): boolean {
+  const hasExpiringSecret = /^delivered: token .* (secret-ttl=|use=leases)/.test(
+    pod.init?.message ?? '',
+  );
+  const isRolledOut = spec.kind === 'StatefulSet' && pod.template.versionsAnnotation !== undefined;
+  return pod.missed !== undefined || hasExpiringSecret || (isRolledOut && pod.state !== 'ready');
 }
 
 /** The quota has no room for a further pod, and with `isOverQuota` not even for a replacement. */
