@@ -1,8 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import type { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
-import { parseCommandLine } from '../../src/bin/command-line/parse.ts';
-import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
 import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
 import { USAGE } from '../../src/pod/settings/usage.ts';
 import { fields } from '../../src/shared/base/json.ts';
@@ -11,6 +10,7 @@ import { knownKeys } from '../../src/shared/config/schema/configuration.ts';
 import { EVENT_REASONS } from '../../src/shared/kube/events/reasons.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { describedValues } from '../chart/values-file.ts';
+import { allCommands, wordsOf } from './commands.ts';
 import { listedMetrics } from './metrics.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -28,7 +28,8 @@ export function publicNames(): Set<string> {
     key: knownKeys().map(keyPath),
     'access-key': ACCESS_FILE.knownKeys().map(keyPath),
     schema: globSync('docs/*.schema.json', { cwd: ROOT }),
-    flag: flags(),
+    flag: allCommands().flatMap(flagsOf),
+    'script-flag': globSync('src/cli/setup/script/*.sh', { cwd: ROOT }).flatMap(scriptFlags),
     annotation: Object.values(ANNOTATION),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),
@@ -59,24 +60,18 @@ export function publicNames(): Set<string> {
   );
 }
 
-function flags(): string[] {
-  return [
-    '',
-    'check',
-    'doctor',
-    'doctor pod',
-    'inject',
-    'members',
-    'setup',
-    'status',
-    'uses',
-  ].flatMap((command) => {
-    const args = [...command.split(' ').filter(Boolean), '--help'];
-    const inputs = { environment: {}, version: '', readFile: () => '' };
-    const result = parseCommandLine(args, inputs, addSubcommands);
-    const help = result.kind === 'exit' ? result.output : '';
-    return found(help, /^ {2}(?:-\w, )?(--[a-z-]+)/gm).map((flag) => `${command} ${flag}`.trim());
-  });
+function flagsOf(command: Command): string[] {
+  return command
+    .createHelp()
+    .visibleOptions(command)
+    .flatMap(({ short, long }) => [short, long])
+    .filter((flag) => flag !== undefined)
+    .map((flag) => [...wordsOf(command), flag].join(' '));
+}
+
+/** The flags of a script that `setup` prints, from the branches of its `case`. */
+function scriptFlags(path: string): string[] {
+  return found(read(path), /^ +(--[a-z-]+)\)/gm).map((flag) => `${basename(path, '.sh')} ${flag}`);
 }
 
 /** The fields in calls such as `logger.info({ field: value }, 'message')`. */

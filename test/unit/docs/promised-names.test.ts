@@ -11,3 +11,18 @@ test('every key, flag, variable, metric, Event reason, log field, chart value an
     [],
   );
 });
+
+test("the public names include each command's flags, their short forms, and the flags of setup's scripts", () => {
+  const today = publicNames();
+  const samples = [
+    'flag run --workload',
+    'flag convert --add',
+    'flag doctor pod -o',
+    'script-flag setup --as-given',
+    'script-flag remove --cluster-is-gone',
+  ];
+  assert.deepEqual(
+    samples.filter((name) => !today.has(name)),
+    [],
+  );
+});
