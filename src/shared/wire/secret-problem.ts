@@ -36,7 +36,10 @@ const SIDECAR_LOG = "the log of the pod's kubernetes-vault container";
 const FIND_CAUSE = `find the cause in ${SIDECAR_LOG}`;
 const APP_CANNOT_RESTART = 'so containers with files or variables from Vault cannot restart';
 const FOR_A_JOB = 'in a Job, read the secret from a file instead';
-const ADD_RESTART_ANNOTATION = 'add the annotation pod.boostport.com/vault-on-change: restart';
+
+/** A rollout comes first, because `restart` can stop all replicas at once, and gives a wrong value to all of them. */
+export const ADD_ON_CHANGE =
+  'add the annotation pod.boostport.com/vault-on-change: rollout (or restart for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
 
 /** For each reason, a message that says what has happened, and a remedy that says what to do. Problems are listed in this order. */
 const MESSAGES = {
@@ -55,7 +58,7 @@ const MESSAGES = {
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,
-    `restart the pod, and ${ADD_RESTART_ANNOTATION}; ${FOR_A_JOB}`,
+    `restart the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
@@ -136,11 +139,11 @@ const MESSAGES = {
   ],
   'variable-outdated': ({ time }) => [
     `the secret has changed, and containers that started before ${time} still hold the old value`,
-    `restart the pod, or automate that with the annotation pod.boostport.com/vault-on-change: rollout (for KV) or restart (for other secrets); ${FOR_A_JOB}`,
+    `restart the pod, or ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
   ],
   'variable-expires': ({ time }) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,
-    `${ADD_RESTART_ANNOTATION}, or let the app read the secret from a file instead`,
+    `${ADD_ON_CHANGE}, or let the app read the secret from a file instead`,
   ],
   'variable-empty': () => [
     'the value in Vault is empty, so the variable is not set',

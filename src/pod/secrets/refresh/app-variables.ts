@@ -1,5 +1,6 @@
 import type { Logger } from '../../../shared/base/logger.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
+import { ADD_ON_CHANGE } from '../../../shared/wire/secret-problem.ts';
 import type { LocalProblem } from '../../base/problems.ts';
 import type { PodSecretsDeps, VaultAccess } from '../../context/pod-secrets.ts';
 import type { SecretAnswer } from '../read/answer.ts';
@@ -76,8 +77,7 @@ export class AppVariables {
             answers,
           };
     });
-    const warning =
-      'these variables will stop working while the app runs: add the annotation vault-on-change: restart';
+    const warning = `these variables will stop working while the app runs: ${ADD_ON_CHANGE}`;
     warnAboutVariables(log, this.#predicted, warning);
   }
 
@@ -96,7 +96,7 @@ export class AppVariables {
     warnAboutVariables(
       log,
       values,
-      'these variables have changed, but the running app keeps the old values: restart the pod, or add the annotation vault-on-change: restart',
+      `these variables have changed, but the running app keeps the old values: restart the pod, or ${ADD_ON_CHANGE}`,
     );
   }
 

@@ -183,6 +183,18 @@ test('a variable that has changed is named if nothing restarts the app', async (
   assert.deepEqual(await rig.problems(), ['variable-outdated A']);
 });
 
+test('each warning about a variable advises a rollout, and a restart only where rollouts do not work', async () => {
+  const env = `${DATABASE}\nA = secret/data/app#a`;
+  using rig = await aPod({ env }, { lease: 600, maxLease: 7_200 });
+  rig.vault.kv.set('app', { a: 'two' });
+  await rig.advanceSeconds(7_212);
+  const advice = /vault-on-change: rollout .*restart .*static role/;
+  for (const cause of ['variable-expires', 'variable-outdated', 'variable-expired'])
+    assert.ok(rig.warned(messageFor('VaultSecretStale', cause, advice)), cause);
+  for (const line of rig.log().match(/these variables [^"]*/g) ?? assert.fail())
+    assert.match(line, advice);
+});
+
 test('an empty variable is named unless it has a default, also by a pod without a sidecar', async () => {
   const env = 'A = secret/data/app#a\nE = secret/data/app#empty';
   using injected = await aPod({ env });
