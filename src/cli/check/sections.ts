@@ -60,7 +60,7 @@ export function sectionsFor(
 /** A pod that rolls out for a real Secret gets values from Vault, although it has no init container. */
 function subjectOf(checked: CheckedWorkload): Subject {
   const { metadata, spec } = checked.workload.pod;
-  const followsRealSecret = asksForRollouts(metadata) && namedSecrets(spec).length > 0;
+  const followsRealSecret = asksForRollouts(metadata ?? {}) && namedSecrets(spec).length > 0;
   return { ...checked, isServed: checked.isServed || followsRealSecret };
 }
 
