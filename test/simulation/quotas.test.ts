@@ -7,6 +7,7 @@ const APPS = 'secret/metadata/apps/';
 const secretsOf = (team: string, length: number) =>
   Array.from({ length }, (_, index) => `${APPS}${team}/${index}`);
 const FIFTY_SECRETS = ['a', 'b', 'c', 'd', 'e'].flatMap((team) => secretsOf(team, 10));
+const SIX_TOKENS = Array.from({ length: 6 }, (_, index) => `auth/token/lookup-accessor/${index}`);
 
 function assertBetween(actual: number, least: number, most: number): void {
   assert.ok(actual >= least && actual <= most, `${actual} is not between ${least} and ${most}`);
@@ -67,6 +68,72 @@ test('a block that others have caused sets no pace, and is soon forgotten', asyn
   world.keepChecking(FIFTY_SECRETS);
   await world.rig.advance(120_500);
   assert.equal(world.rateOf('admitted', APPS, 10), 50);
+});
+
+for (const [paths, rate, otherRate] of [
+  [500, 50, 60],
+  [500, 50, 200],
+  [2_000, 100, 200],
+] as const) {
+  test(`3 s of another client's ${otherRate} requests a second slow neither the checks of ${paths} paths nor pods`, async () => {
+    // The phase decides how many of the leader's requests Vault admits just before the first refusal.
+    for (let phaseMs = 40; phaseMs < 1_000; phaseMs += 166) {
+      const world = new QuotaWorld(new ModelQuota({ rate, phaseMs }));
+      world.keepPolling(paths);
+      await world.rig.advance(400);
+      world.keepChecking(SIX_TOKENS, 'tokens');
+      await world.rig.advance(20_000 + 7 * phaseMs);
+      world.addOtherClient(otherRate, 3);
+      await world.rig.advance(170_000);
+      assertBetween(60 * world.rateOf('admitted', APPS, 120), 0.92 * paths, 1.1 * paths);
+      assertBetween(await world.deliver(2 * rate), 0, 3.5);
+    }
+  });
+}
+
+for (const rate of [3, 7]) {
+  test(`pods go first under a new quota of ${rate} a second, which checks alone would use up`, async () => {
+    const world = new QuotaWorld();
+    world.keepPolling(500);
+    await world.rig.advance(20_500);
+    world.quotas = [new ModelQuota({ rate, phaseMs: 300 })];
+    for (let pod = 0; pod < 10; pod += 1) {
+      await world.rig.advance(10_300);
+      assertBetween(await world.deliver(1), 0, 1.5);
+    }
+    assertBetween(world.rateOf('admitted', APPS, 60), 0.25 * rate, 0.6 * rate);
+    assertBetween(await world.deliver(20 * rate), 19, 22);
+  });
+}
+
+test('the log names no rate for refusals that another client has caused', async () => {
+  const world = new QuotaWorld(new ModelQuota({ rate: 50, phaseMs: 500 }));
+  world.keepPolling(500);
+  await world.rig.advance(20_000);
+  world.addOtherClient(200, 3);
+  await world.rig.advance(70_000);
+  assert.deepEqual(
+    world.log.written.map((line) => JSON.parse(line).perSecond),
+    [undefined],
+  );
+});
+
+test('a short block sets a pace if a burst of pods has caused it', async () => {
+  const world = new QuotaWorld(new ModelQuota({ rate: 50, blockMs: 5_000 }));
+  world.keepPolling(500);
+  await world.rig.advance(20_500);
+  assertBetween(await world.deliver(500), 10, 25);
+});
+
+test('a long block sets a pace even if a few pods on top of the checks have caused it', async () => {
+  const quota = new ModelQuota({ ...BLOCKING, rate: 55 });
+  const world = new QuotaWorld(quota);
+  world.keepChecking(FIFTY_SECRETS);
+  for (let wave = 0; wave < 3; wave += 1) {
+    await world.rig.advance(20_500);
+    await world.deliver(10);
+  }
+  assert.equal(quota.blocks, 1);
 });
 
 for (const [blockMs, seconds] of [

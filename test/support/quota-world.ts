@@ -1,5 +1,6 @@
 import type { CheckKind } from '../../src/controller/quota/quota.ts';
 import { Throttle } from '../../src/controller/quota/throttle.ts';
+import { Schedule } from '../../src/controller/rollouts/schedule.ts';
 import { every, pause } from '../../src/shared/base/clock.ts';
 import type { VaultClient, VaultRequest } from '../../src/shared/vault/client/vault-client.ts';
 import { checkAnswer } from '../../src/shared/vault/client/vault-error.ts';
@@ -87,6 +88,39 @@ export class QuotaWorld {
         queue.delete(path);
         queue.add(path);
         void this.send(path);
+      }
+    });
+  }
+
+  /** Checks each path once a minute by the leader's real schedule, and repeats a refused check as the poller does. */
+  keepPolling(count: number): void {
+    const { clock } = this.rig;
+    const schedule = new Schedule({
+      clock,
+      random: this.#random,
+      intervalMs: 60_000,
+      settings: { rollouts: { maxChecksPerSecond: 60 } },
+      mayCheck: (path) => this.throttle.takePermit('secrets', path),
+    });
+    for (let team = 0; team < count; team += 1)
+      schedule.setPaths(`team-${team}`, [`secret/metadata/apps/team-${team}/db`]);
+    every(clock, 1_000, () => {
+      for (const [check] of schedule.batch()) {
+        void this.send(check.path).then((error) => {
+          if (error) check.dueAt = clock.now() + 5_000;
+          else check.checkedAt = clock.now();
+        });
+      }
+    });
+  }
+
+  /** Another client at the leader's address sends this many requests a second, for some seconds of each minute. */
+  addOtherClient(perSecond: number, seconds: number): void {
+    const { clock } = this.rig;
+    every(clock, 60_000, async () => {
+      for (let step = 0; step < 20 * seconds; step += 1) {
+        for (let sent = 0; sent < perSecond / 20; sent += 1) this.quotas[0]?.admits(clock.now());
+        await pause(clock, 50);
       }
     });
   }

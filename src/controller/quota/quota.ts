@@ -1,7 +1,9 @@
 import { type Clock, pause } from '../../shared/base/clock.ts';
 import { GLOBAL, type LoggedRequest, type RequestLog, WINDOW_MS } from './request-log.ts';
 
-/** Checks are sent while all requests together use less than this share of the rate. */
+/** After a refusal, checks leave the next window to the requests that are about to be repeated. */
+const CHECK_PAUSE_MS = 1.5 * WINDOW_MS;
+/** Once the rate is known, checks are sent while all requests together use less than this share of the rate. */
 const CHECK_SHARES = { secrets: 0.45, tokens: 0.25 };
 export type CheckKind = keyof typeof CHECK_SHARES;
 /** Each kind of check gets this much in any case, so that it never starves. */
@@ -11,7 +13,11 @@ const MIN_NEIGHBOR_CHECKS = 9;
 
 /** Refusals that outlast two windows are a block. Without one, a refusal costs less than pacing would. */
 const MIN_BLOCK_MS = 2 * WINDOW_MS;
-/** If Vault blocks after fewer requests, other clients at the same address have probably used up the quota. */
+/** Another client's burst seldom lasts this long, and such a block is too costly to risk again. */
+const LONG_BLOCK_MS = 10_000;
+/** A burst exceeds the usual rate by more than this factor, because any second can span two rounds of checks. */
+const BURST_FACTOR = 2;
+/** If Vault refuses after fewer requests, other clients at the same address have probably used up the quota. */
 const MIN_PACED_RATE = 5;
 /**
  * The measured second can span two of Vault's windows, so only half of its rate is certainly safe. The pace grows from
@@ -40,6 +46,8 @@ export class Quota {
   readonly #log: RequestLog;
   /** The requests of the second before the first refusal. Some get their answers later. */
   readonly #measured: readonly LoggedRequest[];
+  /** The rates before that second, for each prefix that the quota may turn out to have. */
+  readonly #usualRates: ReadonlyMap<string, number>;
   readonly #refusedMounts = new Set<string | undefined>();
   readonly #refusedPaths = new Set<string | undefined>();
   #lastTurn: Promise<unknown> = Promise.resolve();
@@ -54,7 +62,9 @@ export class Quota {
     this.lastRefusedAt = now;
     this.#clock = clock;
     this.#log = log;
-    this.#measured = log.sentAfter(refused.sentAt - WINDOW_MS);
+    const since = refused.sentAt - WINDOW_MS;
+    this.#measured = log.sentAfter(since);
+    this.#usualRates = new Map(refused.prefixes.map((one) => [one, log.usualRate(since, one)]));
     this.checkedAt = { secrets: now, tokens: now };
   }
 
@@ -65,17 +75,31 @@ export class Quota {
     ).length;
   }
 
+  /**
+   * Whether `rate` is the quota's. If the controller sent no more than Vault had been admitting all along, another
+   * client at its address has used up the quota, and the controller's own requests measure nothing.
+   */
+  get isRateKnown(): boolean {
+    const { rate } = this;
+    if (this.#blockMs >= LONG_BLOCK_MS) return rate > this.#usualRate;
+    return rate >= MIN_PACED_RATE && rate > BURST_FACTOR * this.#usualRate;
+  }
+
   get blocks(): boolean {
     return this.#blockMs >= MIN_BLOCK_MS;
   }
 
   get needsPacing(): boolean {
-    return this.blocks && this.rate >= MIN_PACED_RATE;
+    return this.blocks && this.rate >= MIN_PACED_RATE && this.isRateKnown;
   }
 
   get forgetAt(): number {
     const costMs = this.needsPacing ? this.#blockMs : WINDOW_MS;
     return this.lastRefusedAt + Math.min(FORGET.afterBlocks * costMs, FORGET.maxMs);
+  }
+
+  get #usualRate(): number {
+    return this.#usualRates.get(this.prefix) ?? 0;
   }
 
   get #blockMs(): number {
@@ -95,15 +119,17 @@ export class Quota {
 
   /** @param isRefusing whether the series is still going on */
   hasRoomFor(kind: CheckKind, path: string, isRefusing: boolean): boolean {
-    const [now, { rate }] = [this.#clock.now(), this];
+    const now = this.#clock.now();
+    const isPaused = now < this.lastRefusedAt + CHECK_PAUSE_MS;
+    if (!isPaused && !this.isRateKnown) return true;
+    const { rate } = this;
     const gapMs = Math.min(WINDOW_MS / (RESERVED.share * rate), RESERVED.maxGapMs);
     if (now >= this.checkedAt[kind] + gapMs) return true;
     const fits = (limit: number) => this.#lastSecond().length + 1 <= limit;
     const limit = CHECK_SHARES[kind] * rate;
     const isCovered = this.prefix === GLOBAL || this.#refusedPaths.has(path);
     if (!isCovered) return fits(Math.max(limit, MIN_NEIGHBOR_CHECKS));
-    // The requests that were refused a moment ago are about to be repeated, and go first.
-    return !isRefusing && now >= this.lastRefusedAt + MIN_BLOCK_MS && fits(limit);
+    return !isRefusing && !isPaused && fits(limit);
   }
 
   /** Resolves when the next request may be sent, in the order of the calls, with whether it had to wait. */

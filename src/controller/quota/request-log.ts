@@ -33,6 +33,20 @@ export class RequestLog {
     return request;
   }
 
+  /**
+   * Returns how many requests a second Vault admitted before this time. It is the median, so that neither a burst nor a
+   * rest between two rounds of checks counts.
+   */
+  usualRate(before: number, prefix: string): number {
+    const rates = new Array<number>(KEEP_MS / WINDOW_MS - 1).fill(0);
+    for (const { sentAt, outcome, prefixes } of this.#requests) {
+      const second = Math.floor((before - sentAt) / WINDOW_MS);
+      if (rates[second] !== undefined && outcome === 'admitted' && prefixes.includes(prefix))
+        rates[second] += 1;
+    }
+    return rates.sort((a, b) => a - b)[Math.floor(rates.length / 2)] ?? 0;
+  }
+
   sentAfter(time: number, prefix = GLOBAL): LoggedRequest[] {
     const first = this.#requests.findLastIndex(({ sentAt }) => sentAt <= time) + 1;
     return this.#requests.slice(first).filter(({ prefixes }) => prefixes.includes(prefix));

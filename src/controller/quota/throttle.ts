@@ -119,7 +119,7 @@ export class Throttle {
     this.#refusing.delete(prefix);
     // The quotas of two tenants look like brief refusals in their parent folder, which must not slow it again and again.
     const isCertain = prefix === GLOBAL || quota.blocks;
-    if (isCertain || !this.#learned.has(prefix)) this.#learned.set(prefix, quota);
+    if (isCertain || !this.#learned.get(prefix)?.isRateKnown) this.#learned.set(prefix, quota);
     this.#report(quota);
   }
 
@@ -178,8 +178,9 @@ export class Throttle {
     this.#limitedAt = now;
     if (now < this.#warnedAt + REPORT_MS) return;
     this.#warnedAt = now;
+    const perSecond = quota.isRateKnown ? quota.rate : undefined;
     this.#logger.warn(
-      { paths: `${sanitize(quota.prefix)}*`, perSecond: quota.rate, remedy: REMEDY },
+      { paths: `${sanitize(quota.prefix)}*`, perSecond, remedy: REMEDY },
       "a rate limit slows the controller's requests to Vault",
     );
   }
