@@ -1,0 +1,141 @@
+/** Types "Remove a namespace" into a Vault that the real script has set up, and then gives the name to another team. */
+import assert from 'node:assert/strict';
+import { readFileSync, statSync } from 'node:fs';
+import { test } from 'node:test';
+import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
+import { AdminClient } from '../../../support/real/admin-client.ts';
+import { type OpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
+import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { NAMESPACE_ROLE, tokenIssuer } from '../../../support/vault/service-accounts.ts';
+
+interface Answer {
+  readonly data: Record<string, unknown>;
+  readonly auth: { readonly client_token: string };
+}
+
+const PAGE = readFileSync(new URL('../../../../docs/how-to/teams.md', import.meta.url), 'utf8');
+const [VARIABLES = ''] = blocksIn(sectionOf(PAGE, 'Remove a namespace'), 'sh');
+/** There is no cluster, so the two commands that need one are left out. */
+const commandsOf = (heading: string): string =>
+  commandsIn(sectionOf(PAGE, heading)).replace(/^(kubectl|kubernetes-vault uses) .*\n/gm, '');
+
+const [DENIED, MISSING] = [{ status: 403 }, { status: 404 }];
+const OTHERS = ['billing', 'shop-eu', 'shop-eu.shop', 'shops', 'workshop'];
+const SECRETS = ['db', 'db/replica', 'a/b/c', 'two%20words', 'deleted'].map(
+  (name) => `apps/shop/${name}`,
+);
+const LEDGER = 'apps/shop.ledger/db';
+
+/** Returns a pod's token. Like the controllers, it creates the role only if there is none. */
+async function logIn(vault: OpenBao, role: string, cluster = 'prod'): Promise<string> {
+  const path = `auth/${cluster}-pods/role/${role}`;
+  const shape = { ...NAMESPACE_ROLE, token_policies: `${cluster}-own-folder` };
+  await vault.request('GET', path).catch(() => vault.request('POST', path, shape));
+  const { role_id } = (await vault.request<Answer>('GET', `${path}/role-id`)).data;
+  const { secret_id } = (await vault.request<Answer>('POST', `${path}/secret-id`, {})).data;
+  const client = new AdminClient(`${vault.addr}/v1/`, {});
+  const keys = { role_id, secret_id };
+  const { auth } = await client.request<Answer>('POST', `auth/${cluster}-pods/login`, keys);
+  return auth.client_token;
+}
+
+for (const hasList of [false, true]) {
+  test(`a namespace is removed ${hasList ? 'with' : 'without'} a list of namespaces`, async (t) => {
+    await using vault = await startOpenBaoPersistent();
+    const administrator = new Administrator(vault);
+    const follow = (heading: string, variables = '') =>
+      administrator.types(`${VARIABLES}${variables}\n${commandsOf(heading)}`);
+    const put = (path: string) => vault.request('POST', `secret/data/${path}`, { data: { path } });
+    const read = (token: string, path: string) =>
+      vault.requestAs(token, 'GET', `secret/data/${path}`);
+    const renew = (token: string) => vault.requestAs(token, 'POST', 'auth/token/renew-self');
+    const issuer = tokenIssuer();
+    const planWith = (...shop: string[]): SetupPlan => ({
+      ...planFor(vault, issuer),
+      ...(hasList && { namespaces: [...shop, 'billing', 'shop-*', 'shops', 'workshop'] }),
+      grants: [
+        {
+          namespaces: [...shop, 'shop-eu'],
+          read: ['secret/shared/mail', 'secret/apps/shops/*'],
+          write: [],
+        },
+        ...shop.map(() => ({ namespaces: ['billing'], read: ['secret/apps/shop/db'], write: [] })),
+      ],
+    });
+
+    await kvOn(vault);
+    await new Administrator(vault).setsUp(planFor(vault, issuer, 'preprod'));
+    await administrator.setsUp(planWith('shop'));
+    await follow('Write a Vault policy for developers');
+    const kept = ['shared/mail', 'apps/shop', ...OTHERS.map((role) => `apps/${role}/db`)];
+    for (const path of [...SECRETS, LEDGER, ...kept]) await put(path).then(() => put(path));
+    await vault.request('DELETE', 'secret/data/apps/shop/deleted');
+    await administrator.types(`{ vault policy read prod-grants.shop
+      echo 'path "secret/data/added" { capabilities = ["read"] }'; } | vault policy write prod-grants.shop -`);
+    const developer = await administrator.types(
+      'vault token create -field=token -policy=shop-developers',
+    );
+    const [pod, ledger] = [await logIn(vault, 'shop'), await logIn(vault, 'shop.ledger')];
+    const inOtherCluster = await logIn(vault, 'shop', 'preprod');
+    const others = new Map<string, string>();
+    for (const role of OTHERS) others.set(role, await logIn(vault, role));
+    for (const token of [pod, developer]) {
+      for (const path of SECRETS) await read(token, `${path}?version=1`);
+    }
+
+    const readers = await follow('1. Check who else reads the folder');
+    await follow('2. Take a snapshot');
+    await follow('3. Delete the namespace, its roles and its tokens');
+    const repeated = await follow('3. Delete the namespace, its roles and its tokens');
+    await administrator.setsUp(planWith());
+    await follow('4. Remove its grants');
+    await follow('5. Destroy its secrets');
+    await follow('5. Destroy its secrets', 'FOLDER=secret/apps/shop.ledger');
+
+    await t.test('the first steps show who else reads the folder, and save a snapshot', () => {
+      assert.deepEqual(readers.match(/^[^:\n]+/gm), [
+        'preprod-own-folder',
+        'prod-grants.billing',
+        'prod-own-folder',
+        'shop-developers',
+      ]);
+      assert.ok(statSync(administrator.folder.file('before-removing-shop.snap')).size > 0);
+    });
+
+    await t.test('its roles and its grants are gone', async () => {
+      const roles = await vault.request<Answer>('GET', 'auth/prod-pods/role?list=true');
+      assert.deepEqual(roles.data, { keys: OTHERS });
+      await assert.rejects(vault.request('GET', 'sys/policies/acl/prod-grants.shop'), MISSING);
+      assert.equal(repeated, '');
+    });
+
+    const [newPod, newLedger] = [await logIn(vault, 'shop'), await logIn(vault, 'shop.ledger')];
+
+    await t.test("the next team can't read any version of the old secrets", async () => {
+      for (const query of ['', '?version=1', '?version=2']) {
+        for (const path of SECRETS) await assert.rejects(read(newPod, path + query), MISSING);
+        await assert.rejects(read(newLedger, LEDGER + query), MISSING);
+      }
+      await assert.rejects(read(newPod, 'shared/mail'), DENIED);
+    });
+
+    await t.test("old tokens neither renew nor read the next team's secret", async () => {
+      await put('apps/shop/db');
+      await read(newPod, 'apps/shop/db');
+      for (const token of [pod, ledger]) await assert.rejects(renew(token), DENIED);
+      for (const token of [pod, developer])
+        await assert.rejects(read(token, 'apps/shop/db'), DENIED);
+    });
+
+    await t.test(
+      'other namespaces and clusters keep their tokens, secrets and grants',
+      async () => {
+        for (const token of [inOtherCluster, ...others.values()]) await renew(token);
+        for (const [role, token] of others) await read(token, `apps/${role}/db?version=1`);
+        for (const path of kept) await read(vault.rootToken, path);
+        await read(others.get('shop-eu') ?? '', 'shared/mail');
+      },
+    );
+  });
+}
