@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeWatchedPod } from '../../src/bin/controller/watched-pod.ts';
 import { examineHealing } from '../../src/cli/doctor/cluster/healing.ts';
+import { budgetsOf, exceededQuotasOf } from '../../src/controller/disruption/limits.ts';
+import { isReplaceable } from '../../src/controller/healing/candidates.ts';
 import { deletePod, isGuarded } from '../../src/controller/healing/healing-api.ts';
-import { isReplaceable } from '../../src/controller/healing/missed.ts';
-import { budgetsOf } from '../../src/controller/rollouts/disruption-limits.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import type { ControllerSettings } from '../../src/shared/config/settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
@@ -146,7 +146,7 @@ test('they can delete no other pod', async () => {
     await assert.rejects(steal(pod), REFUSED, name);
 });
 
-test('they can delete a served pod only if it asks for rollouts, has a secret that expires, and comes back', async () => {
+test('they can delete a served pod if it asks for rollouts, has a secret that expires, and comes back', async () => {
   const served = async (annotations: object, secretTtlSeconds?: number, owner?: string) => {
     const pod = await create(podAskingFor({ approle: 'web', env: ENV, ...annotations }), owner);
     const message = encodeToken({ accessor: 'a', ttlSeconds: 60, secretTtlSeconds });
@@ -163,6 +163,26 @@ test('they can delete a served pod only if it asks for rollouts, has a secret th
   await assert.rejects(steal(await served({ renew: 'false' }, 60)), REFUSED);
   for (const owner of ['none', 'batch/v1 Job', 'example.com/v1 Database'])
     await assert.rejects(steal(await served(rollouts, 60, owner)), REFUSED, owner);
+});
+
+test("they can delete a pod with only KV secrets only if it is a StatefulSet's, comes from a rollout, and is not ready", async () => {
+  const member = async (annotations: object, ready: string, owner = 'apps/v1 StatefulSet') => {
+    const pod = await create(podAskingFor({ approle: 'web', env: ENV, ...annotations }), owner);
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] };
+    const path = `${PODS}/${pod.metadata.name}/status`;
+    return await kube.request<KubeObject>('PUT', path, { ...pod, status });
+  };
+  const rolledOut = { 'on-change': 'rollout', versions: 'secret/shop/db version 2' };
+  await steal(await member(rolledOut, 'False'));
+  await assert.rejects(steal(await member(rolledOut, 'True')), REFUSED);
+  for (const [key, value] of Object.entries(rolledOut))
+    await assert.rejects(steal(await member({ [key]: value }, 'False')), REFUSED, key);
+  for (const owner of ['apps/v1 ReplicaSet', 'apps/v1 DaemonSet', 'example.com/v1 StatefulSet'])
+    await assert.rejects(steal(await member(rolledOut, 'False', owner)), REFUSED, owner);
+});
+
+test('healing can list the quotas, even without rollouts', async () => {
+  assert.deepEqual(await exceededQuotasOf(controller, replicaOf(kept), signal), []);
 });
 
 test('they can neither force a deletion, nor evict, nor delete a whole collection', async () => {
@@ -185,10 +205,9 @@ test('a budget whose status has not been computed yet allows no disruption', asy
   const spec = { minAvailable: 0, selector: { matchLabels: { app: 'web' } } };
   const path = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
   await kube.request('POST', path, { metadata: { name: 'web' }, spec });
-  assert.partialDeepStrictEqual(
-    await budgetsOf(controller, 'default', replicaOf(kept).labels ?? [], signal),
-    [{ name: 'web', disruptionsAllowed: 0 }],
-  );
+  assert.partialDeepStrictEqual(await budgetsOf(controller, replicaOf(kept), signal), [
+    { name: 'web', disruptionsAllowed: 0 },
+  ]);
 });
 
 test('the doctor notices a missing guard without deleting a pod, and an upgrade restores the guard', async () => {

@@ -287,15 +287,83 @@ test('a pod is replaced only after Velero has restored its volumes', async () =>
 
 test('a restart is advised only if it keeps the app up', async () => {
   const noSurge = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0 } };
-  for (const spec of [
-    { paused: true },
-    { strategy: { type: 'Recreate' } },
-    { strategy: noSurge },
-  ]) {
+  for (const spec of [{ paused: true }, { strategy: noSurge }]) {
     const app: App = { name: 'web', spec };
     const world = await missedFor(DAY, app);
     await world.clock.advanceAsync(MINUTE);
     assert.match(world.remedyOf(app), /delete pod web-0$/);
+  }
+});
+
+test('with Recreate, a lone pod is deleted only if its app has never started', async () => {
+  const spec = { strategy: { type: 'Recreate' } };
+  const running: App = { name: 'web', spec };
+  const world = await missedFor(
+    MINUTE,
+    running,
+    { name: 'unready', spec, missed: 'unready' },
+    { name: 'stuck', spec, missed: 'stuck' },
+  );
+  await world.clock.advanceAsync(5 * MINUTE);
+  assert.deepEqual(deletedNames(world), ['stuck-0']);
+  assert.match(world.remedyOf(running), holdsBack('recreate', 'rollout restart deployment/web'));
+});
+
+test('an exceeded quota keeps the pods that it covers, for each resource that they request', async () => {
+  const using = (resources: object) => ({ containers: [{ name: 'app', resources }] });
+  const ofClass = { scopeName: 'PriorityClass', operator: 'In', values: ['high'] };
+  for (const [resource, podSpec, spec] of [
+    ['requests.nvidia.com/gpu', using({ requests: { 'nvidia.com/gpu': '1' } })],
+    ['ephemeral-storage', using({ requests: { 'ephemeral-storage': '1Gi' } })],
+    ['limits.ephemeral-storage', using({ limits: { 'ephemeral-storage': '1Gi' } })],
+    ['hugepages-2Mi', { resources: { requests: { 'hugepages-2Mi': '2Mi' } } }],
+    ['pods', { priorityClassName: 'high' }, { scopeSelector: { matchExpressions: [ofClass] } }],
+    ['cpu', { activeDeadlineSeconds: 600 }, { scopes: ['Terminating', 'NotBestEffort'] }],
+  ] as const) {
+    const app: App = { name: 'web', podSpec };
+    const world = await missedFor(MINUTE, app, { name: 'other' });
+    const status = { hard: { [resource]: '1' }, used: { [resource]: '2' } };
+    world.quotas = [{ metadata: { name: 'compute' }, spec, status }];
+    await world.clock.advanceAsync(2 * MINUTE);
+    assert.deepEqual(deletedNames(world), ['other-0'], resource);
+    assert.match(world.remedyOf(app), holdsBack('over-quota'));
+    status.hard[resource] = '2';
+    await world.clock.advanceAsync(MINUTE);
+    assert.deepEqual(world.missedOf(app), []);
+  }
+});
+
+test('a deferred release is never applied, but a pod that comes back with its own release heals', async () => {
+  const onDelete = { updateStrategy: { type: 'OnDelete' } };
+  const partition = { updateStrategy: { rollingUpdate: { partition: 1 } } };
+  const labels = {
+    'pod-template-hash': '',
+    'controller-revision-hash': '1',
+    'pod-template-generation': '1',
+  };
+  for (const next of ['1', '2']) {
+    const annotations = { 'deprecated.daemonset.template.generation': next };
+    for (const fields of [
+      { kind: STATEFUL, spec: onDelete, status: { updateRevision: next } },
+      { kind: STATEFUL, spec: partition, status: { currentRevision: next } },
+      { kind: DAEMONS, spec: onDelete, metadata: { annotations } },
+    ]) {
+      const app: App = { name: 'db', labels, missed: 'stuck', ...fields };
+      const world = await missedFor(MINUTE, app);
+      await world.clock.advanceAsync(2 * MINUTE);
+      assert.deepEqual(deletedNames(world), next === '1' ? ['db-0'] : []);
+      if (next === '2') assert.match(world.remedyOf(app), /another release.* delete pod db-0$/);
+    }
+  }
+});
+
+test('a pod is kept while the controllers may not look at what could be in its way', async () => {
+  for (const forbidden of ['resourcequotas', 'poddisruptionbudgets', 'nodes']) {
+    const app: App = { name: 'agent', kind: DAEMONS };
+    const world = Object.assign(await missedFor(MINUTE, app), { forbidden });
+    await world.clock.advanceAsync(2 * MINUTE);
+    assert.deepEqual(world.deleted, [], forbidden);
+    assert.match(world.remedyOf(app), /RBAC rule/);
   }
 });
 
@@ -377,7 +445,7 @@ test('without the guard, the right or Vault, nothing is deleted, until they are 
     await world.clock.advanceAsync(10 * MINUTE);
     assert.deepEqual([world.deleted, world.counted], [[], 0]);
     assert.match(world.remedyOf(app), holdsBack(hold));
-    assert.ok(world.requests.length < 300);
+    assert.ok(world.requests.length < 360);
     Object.assign(world, { hasGuard: true, hasVault: true, deletionError: undefined });
     await world.clock.advanceAsync(MINUTE);
     assert.deepEqual(world.missedOf(app), []);

@@ -34,6 +34,10 @@ export interface App {
   isOverQuota?: boolean;
   /** Further fields of the workload's spec. */
   spec?: object;
+  /** Further fields of the workload's metadata and status, and of the pods' spec. */
+  metadata?: object;
+  status?: object;
+  podSpec?: object;
 }
 
 export interface SimPod {
@@ -59,6 +63,9 @@ export class HealingWorld {
   readonly notices: PodNotice[] = [];
   readonly requests: KubeRequest[] = [];
   budgets: KubeObject[] = [];
+  quotas: KubeObject[] = [];
+  /** A resource that the controllers may not list. */
+  forbidden: string | undefined;
   /** By node. Each pod is on a node that has the pod's name, and tolerates the key `tolerated`. */
   taints: Record<string, object[]> = {};
   hasPolicy = false;
@@ -91,6 +98,7 @@ export class HealingWorld {
       write: (notice) => this.notices.push(notice),
       hasVault: () => this.hasVault,
       deadlines: () => new Map(),
+      corrections: () => new Map(),
       onOutdated() {},
       onReplace: () => void this.counted++,
     });
@@ -179,12 +187,13 @@ export class HealingWorld {
     const pods = [...this.pods.values()].filter(
       (pod) => pod.app === app && (app.kind || !pod.endsAt),
     );
+    const counts = app.kind?.endsWith('DaemonSet')
+      ? { desiredNumberScheduled: app.replicas ?? 1, currentNumberScheduled: pods.length }
+      : { replicas: pods.length };
     return {
-      metadata: { uid: `uid-of-${app.name}` },
+      metadata: { uid: `uid-of-${app.name}`, ...app.metadata },
       spec: { replicas: app.replicas ?? 1, ...strategy, ...app.spec },
-      status: app.kind?.endsWith('DaemonSet')
-        ? { desiredNumberScheduled: app.replicas ?? 1, currentNumberScheduled: pods.length }
-        : { replicas: pods.length },
+      status: { ...counts, ...app.status },
     };
   }
 
@@ -194,6 +203,9 @@ export class HealingWorld {
     this.mostInFlight = Math.max(this.mostInFlight, ++this.#inFlight);
     await pause(this.clock, this.latencyMs, signal).finally(() => this.#inFlight--);
     if (method === 'POST') return { message: this.hasPolicy ? 'served' : undefined };
+    if (path.endsWith(`/${this.forbidden}`))
+      throw new FinalKubeError('forbidden', '', '403 User "a" cannot list resource');
+    if (path.endsWith('/resourcequotas')) return { items: this.quotas };
     if (path.endsWith('/poddisruptionbudgets')) return { items: structuredClone(this.budgets) };
     const node = request.query?.['fieldSelector']?.replace('metadata.name=', '');
     if (node) return { items: [{ spec: { taints: this.taints[node] } }] };
@@ -242,6 +254,7 @@ function jsonOf(pod: SimPod): KubeObject {
       nodeName: name,
       tolerations: [{ key: 'tolerated', operator: 'Exists' }],
       containers: [{ name: 'app' }],
+      ...app.podSpec,
       initContainers: [
         ...(pod.isBeingRestored ? [{ name: 'restore-wait' }] : []),
         ...(isServed ? [{ name: 'kubernetes-vault' }] : []),

@@ -62,7 +62,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   const versionOf = kubeletVersions(kube, clock);
   const policy = new PolicyProbe({ ...context, client: kube });
   const tokens = keepTokensAlive(context, vault);
-  const rollouts = startRollouts(context, vault, tokens, ignore);
+  const rollouts = startRollouts(context, vault, tokens, policy, ignore);
   const reverse = new ReverseConnections(clock);
   const delivery = createDelivery(context, vault, { report: ignore, policy }, versionOf, reverse);
   const freshness = new FreshnessMonitor({

@@ -1,16 +1,17 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
+import type { Hold } from '../../src/controller/disruption/holds.ts';
 import { NOT_CHECKED } from '../../src/controller/freshness/problems.ts';
-import type { Hold } from '../../src/controller/healing/holds.ts';
 import { describeReplacement } from '../../src/controller/healing/replacement.ts';
 import {
   remedyFor,
   reportDeletion,
   reportNoReplacement,
 } from '../../src/controller/healing/report.ts';
-import type { Miss, Replica } from '../../src/controller/pods/replica.ts';
+import type { Replica } from '../../src/controller/pods/replica.ts';
 import type { Deadline } from '../../src/controller/rollouts/decide/deadlines.ts';
 import { formatTime } from '../../src/shared/base/duration.ts';
+import { lifeFrom } from '../../src/shared/wire/life.ts';
 import { expiringPod, NOW } from './running-pods.ts';
 import { type Message, type Section, writtenBy } from './section.ts';
 
@@ -22,6 +23,7 @@ const pod = {
   ips: [],
 };
 const owner = { namespace: 'shop', kind: 'Deployment', name: 'web' };
+const member = { name: 'db-0', owner: { ...owner, kind: 'StatefulSet', name: 'db' } };
 
 const REVOKED = { revokedPaths: ['database/creds/shop.db'] };
 
@@ -35,6 +37,9 @@ const HOLDS: readonly Hold[] = [
   { kind: 'last-attempt' },
   { kind: 'restoring', subject: 'web-1' },
   { kind: 'budget', subject: 'web' },
+  { kind: 'over-quota', subject: 'compute' },
+  { kind: 'not-recreated' },
+  { kind: 'job-started' },
   { kind: 'exempt' },
   { kind: 'unguarded' },
   { kind: 'tainted-node' },
@@ -42,7 +47,7 @@ const HOLDS: readonly Hold[] = [
   { kind: 'refused', detail: '400 admission webhook "freeze.example" denied the request' },
 ];
 
-/** The reasons that only a pod with an expiring secret can have. */
+/** Further reasons, as a pod with an expiring secret shows them. */
 const EXPIRY_HOLDS: readonly Hold[] = [
   { kind: 'last-call', detail: formatTime(NOW) },
   { kind: 'too-short' },
@@ -64,15 +69,14 @@ const REVOCATION_HOLDS: readonly Hold[] = [
 ];
 
 function leaseWarning(sample: string, known: Partial<Deadline>, hold?: Hold): Message[] {
-  const member = { name: 'db-0', owner: { ...owner, kind: 'StatefulSet', name: 'db' } };
   const usual = { revokedPaths: [], noticedAt: NOW, latestStopAt: NOW, rollout: 'none' } as const;
   const of = hold?.kind === 'recreate' ? replica() : member;
   return expiringPod(sample, describeReplacement({ ...usual, pod: of, ...known }, hold));
 }
 
-function replica(exempt?: Miss['exempt']): Replica {
+function replica(): Replica {
   const request = { annotations: [], isAnnotatedLate: false };
-  const times = { createdAt: 0, since: 0, gracePeriodEndsAt: undefined };
+  const times = { createdAt: 0, since: 0, unreadySince: undefined, gracePeriodEndsAt: undefined };
   const state = { isTerminating: false, hasNode: true, isReady: true, hasSecrets: false };
   return {
     ...pod,
@@ -81,7 +85,7 @@ function replica(exempt?: Miss['exempt']): Replica {
     owner,
     revision: '',
     resourceVersion: '',
-    missed: { owner, request, exempt },
+    missed: { owner, request, isHelped: true, started: 'app' },
   };
 }
 
@@ -92,7 +96,11 @@ function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
     reason: 'no-init-container-annotation',
     detail: 'vault-env',
     cause: 'serves',
-    healing: remedyFor(missed, hold, missed.owner.kind === 'Deployment'),
+    healing: remedyFor(
+      missed,
+      hold,
+      missed.owner.kind === 'Deployment' && hold?.kind !== 'recreate',
+    ),
   };
   const notice = eventForReport(report);
   return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice)).map((message) => ({
@@ -105,7 +113,14 @@ export const HEALING: Section = {
   title: 'A pod heals',
   messages: [
     ...writtenBy('replaced', (outputs) =>
-      reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }),
+      reportDeletion(outputs, { cause: 'missed', pod: replica() }, { ...owner, uid: 'uid' }),
+    ),
+    ...writtenBy('corrected', (outputs) =>
+      reportDeletion(
+        outputs,
+        { cause: 'correction', pod: { ...replica(), ...member } },
+        { ...member.owner, uid: 'uid' },
+      ),
     ),
     ...writtenBy('no-replacement', (outputs) =>
       reportNoReplacement(outputs, { ...owner, uid: 'uid' }),
@@ -118,12 +133,15 @@ export const HEALING: Section = {
         { kind },
       ),
     ),
-    ...(['not-recreated', 'job-started'] as const).flatMap((exempt) =>
-      warning(exempt, replica(exempt)),
-    ),
+    ...warning('recreate', replica(), { kind: 'recreate' }),
+    ...warning('other-release', { ...replica(), ...member }, { kind: 'other-release' }),
     ...[false, true].flatMap((isRevoked) =>
       writtenBy(isRevoked ? 'revoked' : 'expiring', (outputs) =>
-        reportDeletion(outputs, replica(), { ...owner, uid: 'uid' }, { isRevoked, endsAt: NOW }),
+        reportDeletion(
+          outputs,
+          { cause: isRevoked ? 'revocation' : 'expiry', pod: replica(), life: lifeFrom(0, NOW) },
+          { ...owner, uid: 'uid' },
+        ),
       ),
     ),
     ...EXPIRY_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.kind}`, {}, hold)),

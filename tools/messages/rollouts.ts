@@ -195,6 +195,8 @@ function blocked(names: Names): Samples<BlockedReason> {
     'needs-deleted': [{ detail: 'secret/apps/shop/db' }],
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],
     'over-quota': [{ detail: 'compute' }],
+    'pod-refused': [{}],
+    'no-policy': [{}],
     budget: [{ detail: 'web' }],
     'member-down': [{}],
     restoring: [{ detail: 'web-1' }],

@@ -154,8 +154,8 @@ rollouts:
   # Engines in which each namespace follows the leases of MOUNT/creds/NAMESPACE.*, such as [database]: docs/how-to/database-roles.md.
   leaseMounts: []
 
-# Replaces pods that were created before the admission policy took effect, and pods whose lease or certificate no
-# rollout rotates in time: docs/reference/healing.md.
+# Replaces pods that were created before the admission policy took effect, pods whose lease or certificate no rollout
+# rotates in time, and failed pods that keep a corrected value from their StatefulSet: docs/reference/healing.md.
 healing:
   # Let the controllers delete such pods, and no others. It has no effect without injection.enabled.
   enabled: false

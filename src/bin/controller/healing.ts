@@ -5,7 +5,7 @@ import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { ControllerContext } from './context.ts';
 import type { ControllerVault } from './vault.ts';
 
-/** Replaces missed pods, and those whose secrets are running out, while this controller leads. Undefined without `healing.enabled`. */
+/** Replaces missed, expiring and failed pods while this controller leads. Undefined without `healing.enabled`. */
 export function startHealing(
   context: ControllerContext,
   { contact }: ControllerVault,
@@ -14,14 +14,19 @@ export function startHealing(
   rollouts: RolloutController | undefined,
 ): Healer | undefined {
   if (!context.settings.healing.enabled) return undefined;
-  const { replacedPods, replacedExpiringPods } = context.metrics.delivery;
+  const { replacedPods, replacedExpiringPods, replacedFailedPods } = context.metrics.delivery;
   return new Healer({
     ...context,
     policy,
     write,
     hasVault: () => contact.isUsable(),
     deadlines: () => rollouts?.deadlines() ?? new Map(),
+    corrections: () => rollouts?.corrections() ?? new Map(),
     onOutdated: (workload) => rollouts?.refetch(workload),
-    onReplace: (cause) => (cause === 'missed' ? replacedPods : replacedExpiringPods).inc(),
+    onReplace(cause) {
+      if (cause === 'missed') replacedPods.inc();
+      else if (cause === 'correction') replacedFailedPods.inc();
+      else replacedExpiringPods.inc();
+    },
   });
 }

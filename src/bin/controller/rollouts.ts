@@ -1,3 +1,4 @@
+import type { PolicyStates } from '../../controller/delivery/missing-container.ts';
 import { registerRolloutMetrics } from '../../controller/rollouts/report/metrics.ts';
 import { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { KeepAlive } from '../../controller/tokens/keep-alive.ts';
@@ -10,6 +11,7 @@ export function startRollouts(
   context: ControllerContext,
   { client: vault, throttle }: ControllerVault,
   tokens: KeepAlive | undefined,
+  policy: PolicyStates,
   write: (notice: PodNotice) => void,
 ): RolloutController | undefined {
   const { settings, metrics } = context;
@@ -19,7 +21,7 @@ export function startRollouts(
   const onStart = (cause: string) => metrics.rollouts.started.inc({ cause });
   const isTokenGone = (uid: string) => tokens?.isGone(uid) ?? false;
   const mayCheck = (path: string) => throttle.takePermit('secrets', path);
-  const deps = { vault, watch, intervalMs, write, onStart, isTokenGone, mayCheck };
+  const deps = { vault, policy, watch, intervalMs, write, onStart, isTokenGone, mayCheck };
   const rollouts = new RolloutController({ ...context, ...deps });
   registerRolloutMetrics(metrics, rollouts);
   return rollouts;

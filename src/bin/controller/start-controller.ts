@@ -55,7 +55,7 @@ export async function startController(
   const reverse = starting.use(new ReverseConnections(context.clock));
   const policy = new PolicyProbe({ ...context, client: context.kube });
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const rollouts = starting.use(startRollouts(context, vault, tokens, reporting.write));
+  const rollouts = starting.use(startRollouts(context, vault, tokens, policy, reporting.write));
   const healer = starting.use(startHealing(context, vault, policy, reporting.write, rollouts));
   const healingRemedy = (uid: string) => healer?.remedyFor(uid);
   const reports = { report: reporting.report, policy, healingRemedy };

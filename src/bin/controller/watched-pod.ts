@@ -23,7 +23,7 @@ export function decodeWatchedPod(
   const running = decodeRunningPod(facts, json, eligibility);
   const rollout = rolloutsEnabled ? decodeRolloutPod(facts, json, keepsTokensAlive) : undefined;
   const replica =
-    healingEnabled && concernsHealing(facts) && (rollout ?? decodeReplica(facts, json));
+    healingEnabled && (rollout ?? (concernsHealing(facts) && decodeReplica(facts, json)));
   return {
     ...facts,
     ...(running && { running }),

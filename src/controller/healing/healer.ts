@@ -8,14 +8,13 @@ import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import { ownerKey } from '../../shared/kube/owner.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
+import type { Hold } from '../disruption/holds.ts';
+import { findHoldInPod } from '../disruption/rules.ts';
 import type { Replica } from '../pods/replica.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
-import { isNear } from './expiring.ts';
+import { expiringCandidate, isNear, isReplaceable } from './candidates.ts';
 import { Healing, type HealingDeps } from './healing.ts';
-import type { Hold } from './holds.ts';
-import { isReplaceable } from './missed.ts';
 import { remedyFor } from './report.ts';
-import { holdFromItself } from './rules.ts';
 
 interface Workload {
   /** The pods that ask for secrets, by UID. */
@@ -28,8 +27,9 @@ const ROUND_MS = 1_000;
 const MAX_SPENT_BUDGETS = 1_000;
 
 /**
- * Deletes the pods that the admission policy has missed, and those whose lease or certificate is running out while no
- * rollout replaces them. Their workloads then create new ones. Every controller stores the pods, and only the leader deletes.
+ * Deletes the pods that the admission policy has missed, those whose lease or certificate is running out while no
+ * rollout replaces them, and those that keep a corrected value from their StatefulSet. Their workloads then create new ones.
+ * Every controller stores the pods, and only the leader deletes.
  */
 export class Healer extends PodKeeper<Replica, Disposable> {
   readonly #deps: HealingDeps;
@@ -47,17 +47,20 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     const pod = this.pods.get(uid);
     if (pod === undefined) return undefined;
     const healing = this.#workloads.get(ownerKey(pod.owner))?.healing;
-    return remedyFor(pod, healing?.holdOf(pod), healing?.facts?.canSurge);
+    const candidate = { cause: 'missed', pod } as const;
+    const hold = findHoldInPod(candidate) ?? healing?.holdOf(candidate);
+    return remedyFor(pod, hold, healing?.facts?.canSurge);
   }
 
   /** Why a pod whose lease or certificate is running out is not deleted now. Undefined until healing has looked at it. */
   holdOf(uid: string, deadline: Deadline): Hold | undefined {
     const pod = this.pods.get(uid);
     if (pod === undefined) return undefined;
+    const candidate = expiringCandidate(pod, deadline);
     const hold = isNear(deadline, this.#deps.clock.wallClock())
-      ? this.#workloads.get(ownerKey(pod.owner))?.healing?.holdOf(pod)
+      ? this.#workloads.get(ownerKey(pod.owner))?.healing?.holdOf(candidate)
       : ({ kind: 'later', detail: formatTime(deadline.replaceAt) } as const);
-    return holdFromItself({ next: pod, deadline }) ?? hold;
+    return findHoldInPod(candidate) ?? hold;
   }
 
   protected see({ uid, replica: pod }: PodFacts & { replica?: Replica }): void {
@@ -104,7 +107,9 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   }
 
   async #round(term: Term, signal: AbortSignal): Promise<void> {
-    for (const uid of this.#deps.deadlines().keys()) this.#beginHealing(this.pods.get(uid));
+    const { deadlines, corrections } = this.#deps;
+    for (const uid of [...deadlines().keys(), ...corrections().keys()])
+      this.#beginHealing(this.pods.get(uid));
     for (const [key, workload] of this.#active) {
       if (workload.healing?.isOver()) {
         workload.healing = undefined;

@@ -1,7 +1,6 @@
 /**
  * The requests of healing. RBAC cannot limit a deletion to some pods, so a ValidatingAdmissionPolicy, called the guard,
- * lets the controllers delete only pods that lack our init container, or that ask for rollouts and hold a secret that
- * expires. An eviction would not show it the pod.
+ * lets the controllers delete only pods of the kinds that healing replaces. An eviction would not show it the pod.
  */
 
 import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';

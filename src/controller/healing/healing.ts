@@ -2,37 +2,55 @@ import type { Clock } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
+import type { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
-import { findCause } from '../delivery/missing-container.ts';
-import type { Replica } from '../pods/replica.ts';
+import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
+import { ESTABLISHED_MS } from '../disruption/availability.ts';
+import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
+import { type Hold, isExpected } from '../disruption/holds.ts';
+import {
+  budgetsOf,
+  exceededQuotasOf,
+  isNodeTainted,
+  type Limits,
+  lacksPolicy,
+} from '../disruption/limits.ts';
+import { isOverdue } from '../disruption/other-pods.ts';
+import { findHold } from '../disruption/rules.ts';
+import type { Miss, Replica } from '../pods/replica.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
-import { type Budget, budgetsOf } from '../rollouts/disruption-limits.ts';
-import { lacksPods, type WorkloadFacts } from '../rollouts/workload-facts.ts';
+import type { Correction } from '../rollouts/decide/workload-status.ts';
+import type { WorkloadFacts } from '../rollouts/workload-facts.ts';
 import { getWorkload } from '../rollouts/workloads-api.ts';
-import { isServing, nextToExpire } from './expiring.ts';
-import { deletePod } from './healing-api.ts';
-import type { Hold } from './holds.ts';
-import type { Inquiry } from './inquiries.ts';
-import { isReplaceable, nextToReplace } from './missed.ts';
-import { reportDeletion, reportNoReplacement } from './report.ts';
-import { holdFromApiServer, holdFromClock, holdFromItself, holdFromWorkload } from './rules.ts';
-import { type Deletion, ESTABLISHED_MS, isOverdue, type Situation } from './situation.ts';
+import { expiringCandidate, isNear, isReplaceable, nextInLine, queueOf } from './candidates.ts';
+import { deletePod, isGuarded, type Kube } from './healing-api.ts';
+import { reportDeletion, reportKeptFailure, reportNoReplacement } from './report.ts';
 
-export interface HealingDeps
-  extends EventReporterDeps,
-    Pick<Inquiry, 'kube' | 'policy' | 'spentBudgets'> {
+export interface HealingDeps extends EventReporterDeps {
+  readonly kube: Kube;
+  readonly policy: PolicyStates;
+  /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
+  readonly spentBudgets: RecentMap<true>;
   readonly clock: Clock;
   readonly hasVault: () => boolean;
   /** The pods whose lease or certificate is due for rotation, by UID. */
   readonly deadlines: () => ReadonlyMap<string, Deadline>;
-  /** Is called if those deadlines come from an old copy of the workload. */
+  /** The pods that have to be deleted to get a corrected value, by UID. */
+  readonly corrections: () => ReadonlyMap<string, Correction>;
+  /** Is called if either of those comes from an old copy of the workload. */
   readonly onOutdated: (workload: Owner) => void;
-  readonly onReplace: (cause: 'missed' | 'expiring') => void;
+  readonly onReplace: (cause: Cause) => void;
 }
 
-/** The next pod to delete. It is a missed one unless it has a deadline. */
-type Candidate = Pick<Situation, 'next' | 'deadline'>;
+/** Why a queue of pods waits. */
+interface Wait {
+  readonly hold: Hold;
+  /** What the API server has answered. */
+  readonly limits: Partial<Limits>;
+  /** Until this time, the queue causes no request (ms, monotonic). */
+  readonly retryAt: number;
+}
 
 /** Each API server loads a policy by itself, so the one that gets the new pod may be later than the one that we ask. */
 const SETTLE_MS = 10_000;
@@ -53,8 +71,8 @@ export class Healing {
   #last: Deletion | undefined;
   readonly #deps: HealingDeps;
   readonly #pods: ReadonlyMap<string, Replica>;
-  /** Why each queue of pods waits, and until when it causes no request (ms, monotonic). See `queueOf`. */
-  #holds = new Map<string, { readonly hold: Hold; readonly retryAt: number }>();
+  /** By `queueOf`. */
+  #waits = new Map<string, Wait>();
   /** The pods that are passed over because of their node's taints, and until when (ms, monotonic). */
   readonly #onTaintedNodes = new Map<string, number>();
   readonly #earlyDeletions = new TokenBucket(1_000 / MIN_AGE_MS, EARLY_DELETIONS);
@@ -82,9 +100,9 @@ export class Healing {
     this.#isMissedAgain &&= this.#pods.size === 0 || this.#all().some(({ missed }) => missed);
   }
 
-  holdOf(pod: Replica): Hold | undefined {
-    if (this.#onTaintedNodes.has(pod.uid)) return { kind: 'tainted-node' };
-    return this.#holds.get(queueOf(pod))?.hold;
+  holdOf(candidate: Candidate): Hold | undefined {
+    if (this.#onTaintedNodes.has(candidate.pod.uid)) return { kind: 'tainted-node' };
+    return this.#waits.get(queueOf(candidate))?.hold;
   }
 
   /** A StatefulSet has no pod for a moment. If we forgot the deletion then, we would not notice a second miss. */
@@ -94,8 +112,10 @@ export class Healing {
   }
 
   isOver(): boolean {
-    const deadlines = this.#deps.deadlines();
-    const hasWork = this.#all().some((pod) => isReplaceable(pod) || deadlines.has(pod.uid));
+    const plans = [this.#deps.deadlines(), this.#deps.corrections()];
+    const hasWork = this.#all().some(
+      (pod) => isReplaceable(pod) || plans.some((one) => one.has(pod.uid)),
+    );
     const isRecent = this.#deps.clock.wallClock() - (this.#last?.at ?? 0) < MIN_AGE_MS;
     return !hasWork && !isRecent && !this.awaitsReplacement();
   }
@@ -104,52 +124,62 @@ export class Healing {
   async step(term: Term, signal: AbortSignal): Promise<void> {
     const { clock } = this.#deps;
     await this.#reportIfOverdue(signal);
-    const holds = new Map<string, { hold: Hold; retryAt: number }>();
+    const waits = new Map<string, Wait>();
     for (const candidate of await this.#candidates(signal)) {
-      const queue = queueOf(candidate.next);
-      const earlier = this.#holds.get(queue);
-      const hasEnded =
-        earlier &&
-        isAboutTime(earlier.hold) &&
-        holdFromClock(this.#situationOf(candidate))?.kind !== earlier.hold.kind;
-      if (earlier && !hasEnded && clock.now() < earlier.retryAt) {
-        holds.set(queue, earlier);
+      const queue = queueOf(candidate);
+      const earlier = this.#waits.get(queue);
+      if (earlier && this.#stillWaits(candidate, earlier)) {
+        waits.set(queue, earlier);
         continue;
       }
-      const hold = await this.#attempt(candidate, term, signal);
+      // A missed pod becomes a candidate only once the admission policy would serve its replacement.
+      const limits = candidate.cause === 'missed' ? { lacksPolicy: false } : {};
+      const hold = await this.#attempt(candidate, limits, term, signal);
       if (hold === undefined) break;
-      holds.set(queue, { hold, retryAt: clock.now() + retryDelay(hold) });
+      if (candidate.cause === 'correction' && !isExpected(hold) && hold.kind !== earlier?.hold.kind)
+        reportKeptFailure(this.#deps, candidate.pod, hold);
+      waits.set(queue, { hold, limits, retryAt: clock.now() + retryDelay(hold) });
     }
-    this.#holds = holds;
+    this.#waits = waits;
+  }
+
+  #stillWaits(candidate: Candidate, { hold, limits, retryAt }: Wait): boolean {
+    const hasEnded = isAboutTime(hold) && this.#findHold(candidate, limits)?.kind !== hold.kind;
+    return !hasEnded && this.#deps.clock.now() < retryAt;
   }
 
   async #candidates(signal: AbortSignal): Promise<Candidate[]> {
-    const { clock, policy } = this.#deps;
-    const deadlines = this.#deps.deadlines();
+    const { clock, deadlines, corrections } = this.#deps;
     const pods = this.#all().filter(
       ({ uid }) => (this.#onTaintedNodes.get(uid) ?? 0) <= clock.now(),
     );
-    const withDeadlines = pods.flatMap((next) => {
-      const deadline = deadlines.get(next.uid);
-      return deadline && !holdFromItself({ next, deadline }) ? { next, deadline } : [];
+    const all = pods.flatMap((pod): Candidate | [] => {
+      const [deadline, plan] = [deadlines().get(pod.uid), corrections().get(pod.uid)];
+      if (isReplaceable(pod)) return { cause: 'missed', pod };
+      if (plan && !pod.isReady && !deadline?.isRevoked) return { cause: 'correction', pod, plan };
+      const isDue = deadline?.rollout === 'none' && isNear(deadline, clock.wallClock());
+      return isDue ? expiringCandidate(pod, deadline) : [];
     });
-    const expiring = nextToExpire(withDeadlines, clock.wallClock());
-    const pod = nextToReplace(pods);
-    if (pod === undefined) {
-      this.#servedSince = undefined;
-      return expiring;
-    }
+    const next = nextInLine(all, clock.wallClock());
+    const missed = next.flatMap(({ pod }) => pod.missed ?? []);
+    return (await this.#wouldBeServed(missed, signal))
+      ? next
+      : next.filter(({ pod }) => !pod.missed);
+  }
 
-    const cause = await findCause(pod.owner.namespace, pod.missed.request, policy);
-    signal.throwIfAborted();
-    if (cause === 'unknown') return expiring;
-    if (cause !== 'serves') {
+  async #wouldBeServed(missed: readonly Miss[], signal: AbortSignal): Promise<boolean> {
+    const { clock, policy } = this.#deps;
+    for (const { owner, request } of missed) {
+      const cause = await findCause(owner.namespace, request, policy);
+      signal.throwIfAborted();
+      if (cause === 'serves') continue;
       // This explains a missed replacement, so the workload gets another try when the policy is back.
-      [this.#last, this.#servedSince, this.#isMissedAgain] = [undefined, undefined, false];
-      return expiring;
+      if (cause !== 'unknown')
+        [this.#last, this.#servedSince, this.#isMissedAgain] = [undefined, undefined, false];
+      return false;
     }
-    this.#servedSince ??= clock.now();
-    return clock.now() < this.#servedSince + SETTLE_MS ? expiring : [{ next: pod }, ...expiring];
+    this.#servedSince = missed.length > 0 ? (this.#servedSince ?? clock.now()) : undefined;
+    return (this.#servedSince ?? Infinity) + SETTLE_MS <= clock.now();
   }
 
   /** The deleted pod may have been the workload's only one, and then no pod is left to carry a warning. */
@@ -164,76 +194,93 @@ export class Healing {
       reportNoReplacement(this.#deps, { ...last.workload, uid: facts.uid });
   }
 
-  /** Deletes the pod, or returns why it has to wait. */
-  async #attempt(candidate: Candidate, term: Term, signal: AbortSignal): Promise<Hold | undefined> {
-    const findHold = () => holdFromWorkload(this.#situationOf(candidate));
+  /**
+   * Deletes the pod, or returns why it has to wait. Returns undefined if the next round should choose a pod again: this one
+   * is deleted, passed over, or has changed.
+   */
+  async #attempt(
+    candidate: Candidate,
+    limits: Partial<Limits>,
+    term: Term,
+    signal: AbortSignal,
+  ): Promise<Hold | undefined> {
+    // The usual wait for a replacement costs no request.
+    if (this.#findHold(candidate, limits)?.kind === 'in-progress') return { kind: 'in-progress' };
     try {
-      // The usual wait for a replacement costs no request.
-      if (findHold()?.kind !== 'in-progress')
-        this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), signal);
-      return findHold() ?? (await this.#replace(candidate, term, signal).catch(ignoreChange));
+      this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), signal);
+      return await this.#replace(candidate, limits, term, signal).catch(ignoreChange);
     } catch (error) {
       const { kind, detail } = asKubeError(error);
       return kind === 'notFound' ? { kind: 'not-recreated' } : { kind: 'refused', detail };
     }
   }
 
-  /**
-   * Returns undefined if the next round should choose a pod again: this one is deleted, passed over, or has changed.
-   * @throws KubeError; the signal's reason
-   */
-  async #replace(candidate: Candidate, term: Term, signal: AbortSignal): Promise<Hold | undefined> {
-    const { kube, clock, spentBudgets, onOutdated } = this.#deps;
-    const { next } = candidate;
-    let budgets: readonly Budget[] = [];
-    const readBudgets = async () => {
-      budgets = await budgetsOf(kube, next.owner.namespace, next.labels ?? [], signal);
-      return budgets;
-    };
-    const inquiry = { ...this.#deps, ...this.#situationOf(candidate), readBudgets, signal };
-    const hold = (await holdFromApiServer(inquiry)) ?? holdFromClock(this.#situationOf(candidate));
-    if (hold?.kind === 'changed') onOutdated(next.owner);
+  /** @throws KubeError; the signal's reason */
+  async #replace(
+    candidate: Candidate,
+    limits: Partial<Limits>,
+    term: Term,
+    signal: AbortSignal,
+  ): Promise<Hold | undefined> {
+    const { clock, spentBudgets, onOutdated } = this.#deps;
+    const { pod } = candidate;
+    // All rules run again after each answer, because the pods can change in the meantime.
+    let hold = this.#findHold(candidate, limits);
+    for (; hold?.missing; hold = this.#findHold(candidate, limits))
+      Object.assign(limits, { [hold.missing]: await this.#read(hold.missing, pod, signal) });
+    if (hold?.kind === 'changed') onOutdated(pod.owner);
     if (hold?.kind === 'tainted-node') {
-      this.#onTaintedNodes.set(next.uid, clock.now() + SLOW_RETRY_MS);
+      this.#onTaintedNodes.set(pod.uid, clock.now() + SLOW_RETRY_MS);
       return undefined;
     }
-    if (hold) return hold;
-
-    // The pods can change while the API server answers.
-    const isStillDue =
-      this.#pods.get(next.uid) === next && !holdFromWorkload(this.#situationOf(candidate));
-    if (!isStillDue || !term.isValid(clock.now())) return undefined;
+    if (this.#pods.get(pod.uid) !== pod) return undefined;
+    if (hold || !term.isValid(clock.now())) return hold;
     await this.#delete(candidate, signal);
-    for (const { state } of budgets) spentBudgets.set(state, true);
+    for (const { state } of limits.budgets ?? []) spentBudgets.set(state, true);
     return undefined;
   }
 
-  #situationOf(candidate: Candidate): Situation {
-    const { clock, hasVault } = this.#deps;
+  #findHold(candidate: Candidate, limits: Partial<Limits>): Hold | undefined {
+    const { clock } = this.#deps;
     const hasNoTurn = this.#earlyDeletions.allowsAt(clock.now()) > clock.now();
-    return {
+    const isThrottled = hasNoTurn && this.#isEarly(candidate);
+    return findHold({
       ...candidate,
-      isServing: isServing(candidate, clock.wallClock()),
+      method: 'deletion',
+      targets: [candidate.pod],
       pods: this.#all(),
       facts: this.facts,
-      last: this.#last,
-      isMissedAgain: this.#isMissedAgain,
-      isThrottled: hasNoTurn && this.#isEarly(candidate),
-      hasVault: hasVault(),
+      limits,
+      history: { last: this.#last, isMissedAgain: this.#isMissedAgain, isThrottled },
       now: clock.wallClock(),
-    };
+    });
   }
 
-  #isEarly({ next: pod, deadline }: Candidate): boolean {
-    return (
-      deadline?.isRevoked === true && this.#deps.clock.wallClock() - pod.createdAt < MIN_AGE_MS
-    );
+  /** @throws KubeError; the signal's reason */
+  #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
+    const { kube, policy, hasVault, spentBudgets } = this.#deps;
+    const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
+      hasVault: async () => hasVault(),
+      lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
+      isNodeTainted: () => isNodeTainted(kube, pod),
+      exceededQuotas: () => exceededQuotasOf(kube, pod, signal),
+      budgets: async () =>
+        (await budgetsOf(kube, pod, signal)).map((one) =>
+          spentBudgets.has(one.state) ? { ...one, disruptionsAllowed: 0 } : one,
+        ),
+      isGuarded: () => isGuarded(kube, { namespace: pod.owner.namespace, name: pod.name }, signal),
+    };
+    return readers[limit]();
+  }
+
+  #isEarly({ cause, pod }: Candidate): boolean {
+    return cause === 'revocation' && this.#deps.clock.wallClock() - pod.createdAt < MIN_AGE_MS;
   }
 
   /** @throws KubeError; the signal's reason */
   async #delete(candidate: Candidate, signal: AbortSignal): Promise<void> {
     const { kube, clock, onReplace } = this.#deps;
-    const { next: pod, deadline } = candidate;
+    const { cause, pod } = candidate;
     const [before, facts] = [this.#last, this.facts];
     // This comes first, because the watch can report the replacement before the answer arrives, or the answer can be lost.
     this.#last = {
@@ -250,9 +297,8 @@ export class Healing {
       throw error;
     }
     if (this.#isEarly(candidate)) this.#earlyDeletions.take(clock.now());
-    onReplace(deadline ? 'expiring' : 'missed');
-    if (facts)
-      reportDeletion(this.#deps, pod, { ...workloadOf(candidate), uid: facts.uid }, deadline);
+    onReplace(cause);
+    if (facts) reportDeletion(this.#deps, candidate, { ...workloadOf(candidate), uid: facts.uid });
   }
 
   #all(): Replica[] {
@@ -260,13 +306,8 @@ export class Healing {
   }
 }
 
-/** The missed pods wait in one queue, and the others in one for each revision. */
-function queueOf({ missed, revision }: Replica): string {
-  return missed ? 'missed' : `revision ${revision}`;
-}
-
-function workloadOf({ next }: Candidate): Owner {
-  return next.missed?.owner ?? next.owner;
+function workloadOf({ pod }: Candidate): Owner {
+  return pod.missed?.owner ?? pod.owner;
 }
 
 function isAboutTime({ kind }: Hold): boolean {

@@ -2,11 +2,11 @@
 import { forPlatform } from '../../shared/base/advice.ts';
 import { formatTime } from '../../shared/base/duration.ts';
 import { kubectlName } from '../../shared/kube/owner.ts';
+import { type Hold, isExpected } from '../disruption/holds.ts';
 import type { Replacement } from '../freshness/problems.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import type { RolloutController } from '../rollouts/rollout-controller.ts';
 import type { Healer } from './healer.ts';
-import { type Hold, isExpected } from './holds.ts';
 import { remedyForExpiring } from './report.ts';
 
 /** Returns undefined if the pod needs no replacement, and `unknown` while the leader has yet to look at it. */
@@ -19,12 +19,19 @@ export function findReplacement(
   const deadline = deadlines?.get(uid);
   if (deadlines === undefined || deadline?.rollout === 'unknown') return 'unknown';
   if (deadline === undefined) return undefined;
-  if (deadline.rollout !== 'none' || healer === undefined) return describeReplacement(deadline);
+  if (deadline.rollout !== 'none') return describeReplacement(deadline);
+  if (healer === undefined) {
+    const { isLastPod, pod } = deadline;
+    return describeReplacement(
+      deadline,
+      isLastPod ? { kind: 'last-pod', subject: pod.name } : undefined,
+    );
+  }
   const hold = healer.holdOf(uid, deadline);
   return hold ? describeReplacement(deadline, hold) : 'unknown';
 }
 
-/** @param hold why healing waits. It is undefined if healing is off, or is not needed. */
+/** @param hold why the pod is kept. Without one, the pod depends on a rollout. */
 export function describeReplacement(
   deadline: Pick<Deadline, 'pod' | 'revokedPaths' | 'noticedAt' | 'rollout' | 'latestStopAt'>,
   hold?: Hold,

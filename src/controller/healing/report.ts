@@ -9,37 +9,50 @@ import {
 } from '../../shared/kube/events/events-api.ts';
 import { kubectlName } from '../../shared/kube/owner.ts';
 import { OWN_TOKEN_PATH } from '../../shared/wire/versions.ts';
+import type { Candidate } from '../disruption/disruption.ts';
+import { explainHold, findRefusal, type Hold, isSignOfFailure } from '../disruption/holds.ts';
 import type { Replica } from '../pods/replica.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import { PLAIN_PATH } from '../rollouts/report/vault-commands.ts';
-import { explainHold, findRefusal, type Hold, isSignOfFailure } from './holds.ts';
 
 export function reportDeletion(
   { logger, write }: EventReporterDeps,
-  { uid, name, owner }: Replica,
+  candidate: Candidate,
   workload: PodNotice['pod'],
-  deadline?: Pick<Deadline, 'isRevoked' | 'endsAt'>,
 ): void {
-  const message = `deleted the pod ${name}, because ${describeCause(deadline)}`;
+  const { uid, name, owner } = candidate.pod;
+  const message = `deleted the pod ${name}, because ${describeCause(candidate)}`;
   logger.info({ pod: `${owner.namespace}/${name}`, uid }, message);
   // Without the urgency, this Event would wait behind the warnings of all missed pods.
   write({
     pod: workload,
     reason: 'VaultPodReplaced',
     // Each deletion for an expiry has its own time and pod, which one shared Event would overwrite.
-    topic: deadline ? name : '',
+    topic: candidate.cause === 'missed' ? '' : name,
     message: asHeadline(message),
     urgency: 'urgent',
   });
 }
 
-function describeCause(deadline: Pick<Deadline, 'isRevoked' | 'endsAt'> | undefined): string {
-  if (deadline === undefined)
+function describeCause({ cause, life }: Candidate): string {
+  if (cause === 'missed')
     return 'it was created before the admission policy took effect, and so had no secrets';
-  const end = deadline.isRevoked
-    ? 'its lease was revoked'
-    : `its lease or certificate was valid only until ${formatTime(deadline.endsAt)}`;
+  if (cause === 'correction')
+    return "it had failed with a secret that has since changed in Vault, and a StatefulSet doesn't replace a pod that is not ready";
+  const end =
+    cause === 'expiry' && life
+      ? `its lease or certificate was valid only until ${formatTime(life.endsAt)}`
+      : 'its lease was revoked';
   return `${end}, and no rollout was replacing it`;
+}
+
+/** The workload's Event advises deleting the pod, as it does without healing. This adds why healing hasn't. */
+export function reportKeptFailure({ logger }: EventReporterDeps, pod: Replica, hold: Hold): void {
+  const remedy = explainHold(pod.owner, hold, advise`run: ${replaceCommand(pod, false)}`);
+  logger.warn(
+    { pod: `${pod.owner.namespace}/${pod.name}`, reason: hold.kind, remedy: String(remedy) },
+    'the pod has failed with a secret that has since changed in Vault, but cannot be replaced yet',
+  );
 }
 
 export function reportNoReplacement(
@@ -64,15 +77,13 @@ export function remedyFor(
   hold: Hold | undefined,
   canSurge = false,
 ): Remedy | undefined {
-  const exempt = pod.missed?.exempt;
-  if (pod.missed === undefined || exempt === 'not-helped') return undefined;
+  if (!pod.missed?.isHelped) return undefined;
   const when = canSurge ? '' : 'choose a time when this replica can be down, and ';
-  const byHand = advise`${when}run: ${replaceCommand(pod, canSurge)}`;
-  return explainHold(
-    pod.owner,
-    exempt ? { kind: exempt } : (hold ?? { kind: 'in-progress' }),
-    byHand,
-  );
+  const byHand = advise`${when}run: ${replaceCommand(pod, canSurge || hold?.kind === 'recreate')}`;
+  // The release that someone has deferred may be all that a missed pod needs.
+  const accept =
+    hold?.kind === 'other-release' ? advise`; to apply that release instead, ${byHand}` : '';
+  return advise`${explainHold(pod.owner, hold ?? { kind: 'in-progress' }, byHand)}${accept}`;
 }
 
 /** Completes the warning about a pod whose secret is running out. */

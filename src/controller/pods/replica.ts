@@ -4,13 +4,20 @@ import { allStatuses } from '../../shared/kube/containers.ts';
 import { successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasValidName, type Owner, ownerOf, revisionOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import { decodeQuotaUse, type QuotaUse } from '../../shared/kube/resource-quota.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { isBeingRestored } from '../../shared/kube/volume-restore.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { DEPLOYMENT } from '../../shared/kube/workloads/deployment.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type { ObjectMeta, Pod, PodStatus, Toleration } from '../../shared/wire/kubernetes.ts';
+import type {
+  ContainerStatus,
+  ObjectMeta,
+  Pod,
+  PodStatus,
+  Toleration,
+} from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
 import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
 
@@ -27,27 +34,34 @@ export interface Replica {
   readonly isReady: boolean;
   /** Since when the pod has been ready, or not ready. */
   readonly since: number;
+  /** Undefined while the pod is ready. Unlike `since`, this restarts whenever a crashing container is ready for a moment. */
+  readonly unreadySince: number | undefined;
   readonly isTerminating: boolean;
   readonly gracePeriodEndsAt: number | undefined;
   readonly hasSecrets: boolean;
+  /** The pod asks for rollouts, but for no init container. It counts as one whose init container has read nothing. */
+  readonly hasOnlyRealSecrets?: boolean;
   /** Velero has yet to fill its volumes. */
   readonly isBeingRestored?: boolean;
   /** This is set if the pod lacks our init container. */
   readonly missed?: Miss;
-  /** Disruption budgets select pods by these. Like `daemon`, they are stored only for a pod that may ever be deleted. */
+  /** Disruption budgets select pods by these. Like the next two fields, they are stored only for a pod that may ever be stopped. */
   readonly labels?: Labels;
+  readonly quotaUse?: QuotaUse;
   /** A DaemonSet's pod comes back only if it tolerates its node's taints. */
   readonly daemon?: { readonly node: string; readonly tolerations: readonly Toleration[] };
 }
 
-export type Labels = readonly (readonly [string, string])[];
+type Labels = readonly (readonly [string, string])[];
 
 export interface Miss {
   /** Healing has no right to custom resources, so for the pod of an Argo Rollout, this is the ReplicaSet. */
   readonly owner: Owner;
   readonly request: UnservedRequest;
-  /** Why the pod is never deleted. `not-helped` means that the admission policy would miss its replacement too. */
-  readonly exempt: 'not-recreated' | 'job-started' | 'not-helped' | undefined;
+  /** The admission policy would not miss the pod's replacement too. */
+  readonly isHelped: boolean;
+  /** Which of its containers have run. */
+  readonly started: 'nothing' | 'init' | 'app';
 }
 
 export function decodeReplica(
@@ -60,6 +74,8 @@ export function decodeReplica(
   const { nodeName: node, tolerations } = spec;
   const forDeletion = (request || asksForRollouts(metadata)) && {
     labels: Object.entries(metadata.labels ?? {}),
+    // The replacement of a missed pod has the requests of our init container, so its class is not BestEffort.
+    quotaUse: decodeQuotaUse(spec, request ? {} : status),
     ...(kindOf(owner).isBoundToNode &&
       node && { daemon: { node, tolerations: tolerations ?? [] } }),
   };
@@ -82,8 +98,8 @@ export function decodeReplica(
   const isHelped =
     ineligibleWithoutContainer(facts, request).cause !== undefined &&
     !isAnnotatedAfterCreation(request, metadata);
-  const exempt = isHelped ? exemptionOf(replica, status) : 'not-helped';
-  return { ...replica, missed: { owner: ownerOf(facts, metadata, [DEPLOYMENT]), request, exempt } };
+  const missed = { owner: ownerOf(facts, metadata, [DEPLOYMENT]), request, isHelped };
+  return { ...replica, missed: { ...missed, started: startedIn(status) } };
 }
 
 /** Whether the pod asks for secrets, and has not ended. */
@@ -100,23 +116,34 @@ export function recreatesPods(owner: Owner): boolean {
   return kindOf(owner).kind !== undefined && hasValidName(owner);
 }
 
-function exemptionOf({ owner }: Replica, status: PodStatus): Miss['exempt'] {
-  if (!recreatesPods(owner)) return 'not-recreated';
-  const hasStarted = allStatuses(status).some(
-    ({ state, lastState }) => state?.running || state?.terminated || lastState?.terminated,
-  );
-  return kindOf(owner).runsToCompletion && hasStarted ? 'job-started' : undefined;
+const NAMES = new Intl.Collator('en', { numeric: true });
+
+/** Sorts a StatefulSet's pods by their ordinals. */
+export function byName(a: Replica, b: Replica): number {
+  return NAMES.compare(a.name, b.name);
+}
+
+function startedIn({ containerStatuses, initContainerStatuses }: PodStatus): Miss['started'] {
+  const hasRun = ({ state, lastState }: ContainerStatus) =>
+    state?.running || state?.terminated || lastState?.terminated;
+  if (containerStatuses?.some(hasRun)) return 'app';
+  return initContainerStatuses?.some(hasRun) ? 'init' : 'nothing';
 }
 
 /**
  * A container without a readiness probe is ready for a moment before each crash, which restarts the condition's time.
  * So a pod with a container that waits to start counts as down since its creation.
  */
-function readinessOf(status: PodStatus, createdAt: number): Pick<Replica, 'isReady' | 'since'> {
+function readinessOf(
+  status: PodStatus,
+  createdAt: number,
+): Pick<Replica, 'isReady' | 'since' | 'unreadySince'> {
   const ready = status.conditions?.find(({ type }) => type === 'Ready');
   const isReady = ready?.status === 'True';
   const isWaiting = !isReady && allStatuses(status).some(({ state }) => state?.waiting);
-  return { isReady, since: isWaiting ? createdAt : (time(ready?.lastTransitionTime) ?? createdAt) };
+  const transitionAt = time(ready?.lastTransitionTime) ?? createdAt;
+  const unreadySince = isReady ? undefined : transitionAt;
+  return { isReady, since: isWaiting ? createdAt : transitionAt, unreadySince };
 }
 
 /** An annotation that the pod's creator has not written is not in the workload's template. */

@@ -2,12 +2,14 @@ import type { Clock } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { MAX_IDLE_CONNECTIONS } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
-import { readLimits } from './disruption-limits.ts';
+import type { PolicyStates } from '../delivery/missing-container.ts';
+import { budgetsOf, exceededQuotasOf, type Limits, lacksPolicy } from '../disruption/limits.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
-import { isRotation } from './versions-annotation.ts';
+import type { WorkloadFacts } from './workload-facts.ts';
 import { claimAnnotations, getWorkload, isGuarded, type Kube } from './workloads-api.ts';
 
-interface FetcherDeps {
+export interface FetcherDeps {
+  readonly policy: PolicyStates;
   readonly kube: Kube;
   readonly clock: Clock;
 }
@@ -43,10 +45,7 @@ export class Fetcher {
     try {
       const { kube } = this.#deps;
       const facts = await getWorkload(kube, workload.owner, signal);
-      const stopsPods = facts.maxUnavailable > 0 && workload.status.changes.some(isRotation);
-      workload.limits = stopsPods
-        ? await readLimits(kube, workload.owner.namespace, facts.podLabels, signal)
-        : undefined;
+      workload.limits = await this.#readLimits(workload, facts, signal);
       workload.setFacts(facts, this.#deps.clock.wallClock());
       await this.#claimAnnotations(workload, signal);
       return true;
@@ -58,6 +57,23 @@ export class Fetcher {
       else workload.blocker = { reason: 'refused', detail };
       return false;
     }
+  }
+
+  /** The limits are kept up to date from the turn of a rollout that stops pods first, until it starts. */
+  async #readLimits(
+    { pods, status, limits }: TrackedWorkload,
+    facts: WorkloadFacts,
+    signal: AbortSignal,
+  ): Promise<Partial<Limits> | undefined> {
+    const { kube, policy } = this.#deps;
+    const pod = pods.at(-1);
+    const isPending = status.progress.state === 'due' || (limits && status.changes.length > 0);
+    if (!pod || !isPending || facts.maxUnavailable === 0) return undefined;
+    return {
+      lacksPolicy: (await lacksPolicy(policy, pod, facts).catch(ignoreRefusal)) ?? false,
+      exceededQuotas: (await exceededQuotasOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
+      budgets: (await budgetsOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
+    };
   }
 
   /** Makes the result of `kubectl rollout undo` or `restart` outlast Flux's next sync. */
@@ -74,4 +90,9 @@ export class Fetcher {
       if (retryable || kind === 'conflict') workload.fetchedAt = undefined;
     }
   }
+}
+
+/** Rollouts must go on with roles that were written by hand for an earlier version, and that don't allow these requests. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!['forbidden', 'rejected'].includes(asKubeError(error).kind)) throw error;
 }

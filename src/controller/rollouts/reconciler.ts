@@ -9,9 +9,9 @@ import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { findOutage } from './decide/outage.ts';
 import { pace } from './decide/pacing.ts';
-import type { WorkloadStatus } from './decide/workload-status.ts';
+import type { Correction, WorkloadStatus } from './decide/workload-status.ts';
 import type { Evidence } from './evidence.ts';
-import { Fetcher } from './fetcher.ts';
+import { Fetcher, type FetcherDeps } from './fetcher.ts';
 import type { GrantSettings } from './granted-paths.ts';
 import { Ramps } from './ramps.ts';
 import { namespaceOf, type RealSecrets, type Writer } from './real-secrets.ts';
@@ -26,7 +26,11 @@ import { polledPathsOf } from './vault-view.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import type { Change } from './versions-annotation.ts';
 
-export interface ReconcilerDeps extends PollerDeps, EventReporterDeps, RecorderDeps {
+export interface ReconcilerDeps
+  extends PollerDeps,
+    EventReporterDeps,
+    RecorderDeps,
+    Pick<FetcherDeps, 'policy'> {
   readonly settings: GrantSettings;
   /** Whether the controllers have found that the token of the pod with this UID no longer exists. */
   readonly isTokenGone: (uid: string) => boolean;
@@ -57,6 +61,8 @@ const RETRY_MS = 5_000;
 export class Reconciler implements Disposable {
   /** By the pods' UIDs. Undefined until the first tick has ended. */
   deadlines: ReadonlyMap<string, Deadline> | undefined;
+  /** By the pods' UIDs. */
+  corrections: ReadonlyMap<string, Correction> = new Map();
   readonly #deps: ReconcilerDeps;
   readonly #pods: PodsByNamespace;
   readonly #term: Term;
@@ -200,12 +206,17 @@ export class Reconciler implements Disposable {
       signal,
     );
     this.deadlines = new Map(workloads.flatMap(({ deadlines }) => [...deadlines]));
+    const corrections = workloads.flatMap(({ status }) => status.correction ?? []);
+    this.corrections = new Map(corrections.map((one) => [one.uid, one]));
     this.#hasCheckedAll ||= this.#workloads.all().every((one) => one.isChecked());
 
     // A Warning Event stays visible for an hour, so it must not be based on an old copy of the workload.
     const now = clock.now();
     const recentlyFetched = workloads.filter(
-      (workload) => workload.isReportable() && !workload.needsFetch(now, intervalMs),
+      (workload) =>
+        workload.isReportable() &&
+        !workload.needsFetch(now, intervalMs) &&
+        !workload.awaitsHealing(clock.wallClock()),
     );
     this.#events.writeWarnings(recentlyFetched, now);
   }

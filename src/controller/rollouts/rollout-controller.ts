@@ -6,6 +6,7 @@ import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { Deadline } from './decide/deadlines.ts';
+import type { Correction } from './decide/workload-status.ts';
 import { grantedLeases, grantedVersions } from './granted-paths.ts';
 import { RealSecrets, type Writer } from './real-secrets.ts';
 import { type Memory, Reconciler, type ReconcilerDeps } from './reconciler.ts';
@@ -53,6 +54,11 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
   /** The pods whose lease or certificate is due for rotation, by UID. Undefined on a standby, and at the start of a term. */
   deadlines(): ReadonlyMap<string, Deadline> | undefined {
     return this.work?.deadlines;
+  }
+
+  /** The pods that have to be deleted to get a corrected value, by UID. Undefined on a standby. */
+  corrections(): ReadonlyMap<string, Correction> | undefined {
+    return this.work?.corrections;
   }
 
   /** Workloads are not watched, so this is how the leader learns of a change before its next interval. */

@@ -6,7 +6,7 @@ import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { PollerDeps, VersionPoller } from './version-poller.ts';
-import { type Change, formatVersionsAnnotation } from './versions-annotation.ts';
+import { type Change, formatVersionsAnnotation, isRotation } from './versions-annotation.ts';
 import { isGuarded, type Kube, patchVersionsAnnotation } from './workloads-api.ts';
 
 interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'> {
@@ -53,7 +53,7 @@ export class Starter {
       const path = pathsOf(workload).find((one) => unread.includes(one));
       const detail = outage ?? (path && `no current answer for ${path}`);
       if (detail === undefined) await this.#start(workload, signal);
-      else this.#backOff(workload, { state: 'waiting', reason: 'vault-away', detail }, RETRY_MS);
+      else this.#awaitVault(workload, detail);
     };
     await Promise.all(due.map(start));
   }
@@ -69,6 +69,8 @@ export class Starter {
 
     // The workload may have changed since it was last fetched, so check that the rollout is still needed.
     if (!(await fetcher.fetch(workload, signal)) || workload.facts === undefined) return;
+    const unread = await this.#recheckLeases(workload, signal);
+    if (unread !== undefined) return this.#awaitVault(workload, `no current answer for ${unread}`);
     this.#deps.evaluate(workload);
     const { progress, changes, isReady } = workload.status;
     if (progress.state !== 'due') return;
@@ -94,6 +96,25 @@ export class Starter {
 
     this.#backOffAfterPatch(workload);
     onStarted(workload, changes);
+  }
+
+  /**
+   * A restore of Vault changes versions and loses leases at once. So before a new value stops a pod, the pod's leases must
+   * have been listed after that value was seen. Returns a path for which that has failed.
+   */
+  async #recheckLeases(
+    { facts, status, pods }: TrackedWorkload,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    if (facts?.maxUnavailable === 0 || status.changes.every(isRotation)) return undefined;
+    const leases = pods.flatMap(({ grantedLeases }) => grantedLeases);
+    for (const path of new Set(leases.map(({ listPath }) => listPath)))
+      if ((await this.#deps.poller.recheck(path, signal)) === 'failed') return path;
+    return undefined;
+  }
+
+  #awaitVault(workload: TrackedWorkload, detail: string): void {
+    this.#backOff(workload, { state: 'waiting', reason: 'vault-away', detail }, RETRY_MS);
   }
 
   /**

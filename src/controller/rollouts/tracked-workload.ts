@@ -5,6 +5,8 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../shared/wire/life.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
+import type { Limits } from '../disruption/limits.ts';
+import { isReady } from '../pods/replica.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { findInterruption, type Outage } from './decide/outage.ts';
 import { pinVersions } from './decide/pins.ts';
@@ -13,6 +15,7 @@ import {
   hasFailedWith,
   KEEP_REVISIONS_MS,
   STUCK_AFTER_MS,
+  timeToStart,
   trackRevisions,
 } from './decide/revisions.ts';
 import type { Backoff, ObservedWorkload } from './decide/situation.ts';
@@ -22,7 +25,6 @@ import type {
   Unchecked,
   WorkloadStatus,
 } from './decide/workload-status.ts';
-import type { DisruptionLimits } from './disruption-limits.ts';
 import { type Evidence, judgePods, type Verdicts } from './evidence.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import type { LookUp } from './polled-path.ts';
@@ -56,6 +58,9 @@ const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
  */
 const MISSING_WORKLOAD_GRACE_MS = 600_000;
 
+/** Healing deletes a pod within this time, if it is enabled and nothing is in its way. */
+const HEALING_MS = 15_000;
+
 /** An empty map takes 200 bytes, and nearly all workloads have two. */
 const NONE: ReadonlyMap<never, never> = new Map<never, never>();
 
@@ -86,7 +91,8 @@ export class TrackedWorkload implements ObservedWorkload {
   /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
-  limits: DisruptionLimits | undefined;
+  limits: Partial<Limits> | undefined;
+  startMs = STUCK_AFTER_MS;
   status = INITIAL_STATUS;
   outage: Outage | undefined;
   unchecked: Unchecked | undefined = 'not-checked-yet';
@@ -102,6 +108,8 @@ export class TrackedWorkload implements ObservedWorkload {
   firstLife: Life | undefined;
   /** Until this time, a new pod may be one that healing has caused, in milliseconds since the Unix epoch. */
   #rotatingUntil = 0;
+  /** Since when a pod has been in the way of a corrected value, in milliseconds since the Unix epoch. */
+  #correctableSince: number | undefined;
   #lastPatch: LastPatch | undefined;
   /** When the workload was first and last found to be missing, in milliseconds since the Unix epoch. */
   #missing: { readonly since: number; readonly until: number } | undefined;
@@ -133,6 +141,7 @@ export class TrackedWorkload implements ObservedWorkload {
     const isUnidentified = this.revisions.at(-1)?.template === '';
     if (hasChanged || isUnidentified) this.fetchedAt = undefined;
     this.pods = pods;
+    if (pods.some(isReady)) this.startMs = timeToStart(pods);
     this.isDirty = true;
   }
 
@@ -180,6 +189,7 @@ export class TrackedWorkload implements ObservedWorkload {
       ids(this.#lastPatch?.changes) === ids(changes) ? (this.#lastPatch?.count ?? 0) : 0;
     const { versionsAnnotation, template } = facts;
     this.#lastPatch = { versionsAnnotation, template, changes, count: earlier + 1 };
+    this.limits = undefined;
     this.setFacts(facts, now);
   }
 
@@ -200,6 +210,12 @@ export class TrackedWorkload implements ObservedWorkload {
     const isKnown = this.fetchedAt !== undefined || !canRollOut(this.owner);
     this.firstLife = firstToExpire(this, now);
     this.deadlines = orNone(findDeadlines(this, isKnown, now));
+    this.#correctableSince = this.status.correction && (this.#correctableSince ?? now);
+  }
+
+  /** A warning would ask a person to delete a pod that is about to be replaced, and its replacement has the same name. */
+  awaitsHealing(now: number): boolean {
+    return now < (this.#correctableSince ?? -Infinity) + HEALING_MS;
   }
 
   /**

@@ -90,10 +90,11 @@ export class VersionPoller {
     if (secrets > 0) this.#deps.logger.info({ namespace, secrets }, message);
   }
 
-  /** Reads a secret again, unless its result is recent. */
+  /** Reads a path again, unless it is a secret whose result is recent. Leases may have been lost a moment ago. */
   async recheck(path: string, signal: AbortSignal): Promise<'skipped' | 'read' | 'failed'> {
     const [secret, now] = [this.#schedule.get(path), this.#deps.clock.now()];
-    if (secret === undefined || now - secret.checkedAt <= RECENT_MS) return 'skipped';
+    if (secret === undefined) return 'skipped';
+    if (!isLeaseListPath(path) && now - secret.checkedAt <= RECENT_MS) return 'skipped';
     // An early read that finds the same version would count it as settled.
     if (secret.unsettledSince !== undefined) return 'skipped';
     await this.#read(secret, signal);

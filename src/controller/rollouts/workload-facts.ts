@@ -5,10 +5,7 @@ import { bounded, MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
-import {
-  type BlockingSetting,
-  findBlockingSetting,
-} from '../../shared/kube/workloads/blocking-setting.ts';
+import { findBlockingSetting } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import {
   isStatusCurrent,
@@ -19,21 +16,18 @@ import {
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ManagedFields, PodTemplate, StringMap } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
-import type { Labels } from '../pods/replica.ts';
+import type { WorkloadState } from '../disruption/disruption.ts';
 import { readVersionsAnnotation } from './versions-annotation.ts';
 
-export interface WorkloadFacts extends Omit<KindFacts, 'blockedBy'> {
+export interface WorkloadFacts extends WorkloadState {
   readonly uid: string;
   readonly resourceVersion: string;
-  readonly generation: number | undefined;
   /** The annotation `vault-versions` in the pod template, or ''. */
   readonly versionsAnnotation: string;
   /** A digest of the pod template. */
   readonly template: string;
   /** A digest of the pod template without the annotations that only start rollouts. */
   readonly release: string;
-  /** How many of the pods have this template, according to the workload's status. `unknown` if that counts no pod at all. */
-  readonly updatedPods: 'none' | 'some' | 'all' | 'unknown';
   /** The object that controls the workload, such as `Kafka/main` of an operator. */
   readonly controlledBy: string | undefined;
   /** When one of our controllers set that annotation (ms since the Unix epoch). Undefined if none of them did. */
@@ -45,13 +39,9 @@ export interface WorkloadFacts extends Omit<KindFacts, 'blockedBy'> {
   readonly annotationsToClaim: StringMap | undefined;
   /** The tool that puts the pod template back to what Git says. */
   readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
-  readonly minReadyMs: number;
   readonly gracePeriodMs: number;
-  /** Since when the API server has been refusing some of its new pods, as Pod Security can (ms since the Unix epoch). */
-  readonly refusedAt: number | undefined;
-  /** Disruption budgets select the pods by these. */
-  readonly podLabels: Labels;
-  readonly blockedBy: BlockingSetting | undefined;
+  /** The template has our init container, so its pods don't depend on the admission policy. */
+  readonly declaresInitContainer: boolean;
 }
 
 export const FIELD_MANAGER = 'kubernetes-vault';
@@ -86,7 +76,7 @@ export function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFac
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
     gracePeriodMs: (spec.template?.spec?.terminationGracePeriodSeconds ?? 0) * 1_000,
     refusedAt: findRefusal(workload),
-    podLabels: Object.entries(spec.template?.metadata?.labels ?? {}),
+    declaresInitContainer: ANNOTATION.initContainer in (spec.template?.metadata?.annotations ?? {}),
     blockedBy: findBlockingSetting(workload, own),
   });
 }
@@ -123,11 +113,6 @@ function countUpdatedPods(workload: Workload, own: KindFacts): WorkloadFacts['up
   if (!own.existingPods) return 'unknown';
   if (!own.podsWithTemplate || !isStatusCurrent(workload)) return 'none';
   return own.podsWithTemplate === own.existingPods ? 'all' : 'some';
-}
-
-/** As when a quota refuses new ones. */
-export function lacksPods(facts: WorkloadFacts | undefined): boolean {
-  return facts !== undefined && (facts.existingPods ?? 0) < facts.desiredPods;
 }
 
 /** A quota that is only full has room again once a pod is gone. One that is exceeded is found in the quota itself. */

@@ -74,8 +74,7 @@ async function readKubeletVersion(
 }
 
 /**
- * This lists a single node, because the controllers have the right `list` for the doctor's sake, but not `get`. That
- * right is optional, so the result is undefined without it.
+ * This lists a single node, because the controllers have the right `list` for the doctor's sake, but not `get`.
  * @throws KubeError
  */
 export async function readNode(
@@ -84,8 +83,5 @@ export async function readNode(
 ): Promise<KubeNode | undefined> {
   const query = { fieldSelector: `metadata.name=${node}`, resourceVersion: '0' };
   const request = { name: 'list nodes', path: '/api/v1/nodes', query, deadlineMs: DEADLINE_MS };
-  const list = await client.json<List<KubeNode>>(request).catch(asKubeError);
-  if (!isKubeError(list)) return list.items?.[0];
-  if (list.kind === 'forbidden') return undefined;
-  throw list;
+  return (await client.json<List<KubeNode>>(request)).items?.[0];
 }

@@ -154,12 +154,14 @@ export class RolloutWorld {
       stream: (request: KubeRequest) => this.#listRecords(request),
     };
     const write = (notice: PodNotice) => void this.notices.push(notice);
+    const policy = { stateFor: async () => (this.hasPolicy ? 'serves' : 'not-in-effect') } as const;
     if (this.#heals) {
       this.#healer = new Healer({
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
-        policy: { stateFor: async () => (this.hasPolicy ? 'serves' : 'not-in-effect') },
+        policy,
         hasVault: () => !kv.isDown,
         onOutdated: (workload) => this.#rollouts?.refetch(workload),
+        corrections: () => this.#rollouts?.corrections() ?? new Map(),
         deadlines: () => this.#rollouts?.deadlines() ?? new Map(),
       });
     }
@@ -169,7 +171,7 @@ export class RolloutWorld {
       random: this.#random,
       mayCheck: (path) => this.mayCheck(path),
       watch: { kind: 'matching', regex: /./ },
-      ...{ kube, write },
+      ...{ kube, policy, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });

@@ -6,8 +6,10 @@
 import { kindOf } from '../../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../../shared/wire/life.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
+import type { ReplacementPlan } from '../../disruption/disruption.ts';
+import { isBelowPartition } from '../../disruption/release.ts';
 import { isReady } from '../../pods/replica.ts';
-import { judge, lifeOf, type Verdict } from '../../pods/verdict.ts';
+import { lifeOf, type Verdict } from '../../pods/verdict.ts';
 import type { Verdicts } from '../evidence.ts';
 import { isLost } from '../kv-metadata.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
@@ -23,25 +25,15 @@ import type { ObservedWorkload } from './situation.ts';
 import type { WorkloadStatus } from './workload-status.ts';
 
 /** The verdict on a pod, and the plan for its replacement. Times are in milliseconds since the Unix epoch. */
-export interface Deadline extends Life, Pick<Verdict, 'revokedPaths'> {
+export interface Deadline extends Life, Required<ReplacementPlan>, Pick<Verdict, 'revokedPaths'> {
   readonly pod: Pick<RolloutPod, 'name' | 'owner'>;
-  /** The latest time at which the deletions can begin, if all of the workload's pods are to be replaced in time. */
-  readonly replaceAt: number;
   readonly isRevoked: boolean;
   /** When this leader found the pod due, or its lease revoked. */
   readonly noticedAt: number;
   /** Whether a rollout replaces the pod: now, at its last call, or not at all. */
   readonly rollout: 'unknown' | 'under-way' | 'planned' | 'none';
-  /** How long a new pod may take to become ready before that is reported. */
-  readonly patienceMs: number;
-  /** The revisions whose new pods show how this pod's replacement would fare. */
-  readonly equalRevisions: readonly string[];
-  /** A newer pod's secret ends at the same time. */
-  readonly hasFixedEnd: boolean;
-  /** How the pod's replacement would be worse than the pod. */
-  readonly difference: 'other-release' | 'bad-version' | undefined;
-  /** All this holds only for this generation of the workload. A later one may have another template, or allow a rollout. */
-  readonly generation: number | undefined;
+  /** The pod is its workload's only one, so the rollout waits for its last call. */
+  readonly isLastPod: boolean;
 }
 
 interface EvaluatedWorkload extends ObservedWorkload {
@@ -54,11 +46,6 @@ interface EvaluatedWorkload extends ObservedWorkload {
 
 /** The ends that two pods report for the same moment differ by this much, because an init container takes time to exit. */
 const SAME_END_MS = 15_000;
-
-/** A secret can expire between two evaluations, or while one waits for Vault. */
-export function verdictAt(deadline: Deadline | undefined, now: number): Verdict {
-  return judge(deadline, deadline?.revokedPaths ?? [], now);
-}
 
 /** Returns the pods whose verdict calls for a replacement. */
 export function podsToRotate(verdicts: Verdicts): (Verdict & { pod: RolloutPod; life: Life })[] {
@@ -126,6 +113,7 @@ export function findDeadlines(
       isRevoked: revoked,
       noticedAt: earlier?.isRevoked === revoked ? earlier.noticedAt : now,
       rollout: isKnown ? rolloutOf(pod, life, revoked) : 'unknown',
+      isLastPod: awaitsLastCall(workload),
       patienceMs: Math.min(startMs, life.maxStartMs),
       equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
       hasFixedEnd: !revoked && fixedEnd !== undefined && endTogether(life, fixedEnd),
@@ -138,10 +126,11 @@ export function findDeadlines(
 
 /** Returns a test of whether a rollout replaces a pod. */
 function rolloutTest(
-  { pods, facts, revisions, status, templateChangedAt = 0 }: EvaluatedWorkload,
+  workload: EvaluatedWorkload,
   startMs: number,
   now: number,
 ): (pod: RolloutPod, life: Life, isRevoked: boolean) => Deadline['rollout'] {
+  const { pods, facts, revisions, status, templateChangedAt = 0 } = workload;
   const current = currentRevision(revisions, facts);
   const { progress, changes } = status;
   const waitsFor = progress.state === 'waiting' ? progress.reason : undefined;
@@ -160,9 +149,13 @@ function rolloutTest(
     const isMoving = isReady(pod) && now < lastProgressAt + Math.min(startMs, maxStallMs);
     const isOld = pod.revision !== current?.hash;
     if (isAboutToStart || (isOld && (isMoving || isPromoted(facts)))) return 'under-way';
-    // Several pods are better replaced one at a time.
-    return waitsFor === 'last-call' && pods.length === 1 && !revoked ? 'planned' : 'none';
+    return awaitsLastCall(workload) && !revoked ? 'planned' : 'none';
   };
+}
+
+/** Several pods are better replaced one at a time. */
+function awaitsLastCall({ pods, status: { progress } }: EvaluatedWorkload): boolean {
+  return progress.state === 'waiting' && progress.reason === 'last-call' && pods.length === 1;
 }
 
 /** What a pod comes back with. */
@@ -175,14 +168,10 @@ interface NextRevision {
 }
 
 /** A ReplicaSet recreates the pod's own revision. A StatefulSet takes its earlier one below its partition. */
-function nextRevisionOf(
-  { owner, name, revision: ownHash }: RolloutPod,
-  { facts, revisions }: ObservedWorkload,
-): NextRevision {
+function nextRevisionOf(pod: RolloutPod, { facts, revisions }: ObservedWorkload): NextRevision {
+  const { owner, revision: ownHash } = pod;
   const isOwn = !kindOf(owner).replacesInPlace;
-  const ordinal = Number(name.slice(owner.name.length + 1));
-  const isBelowPartition = ordinal < (facts?.partition?.ordinal ?? 0);
-  if (!isOwn && !isBelowPartition)
+  if (!isOwn && !isBelowPartition(pod, facts))
     return { isOwn, revision: currentRevision(revisions, facts), release: facts?.release };
   const hash = isOwn ? ownHash : facts?.partition?.revision;
   const revision = revisions.find((one) => one.hash === hash);

@@ -4,10 +4,12 @@ import { isReady } from '../../pods/replica.ts';
 import type { Evidence } from '../evidence.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation } from '../versions-annotation.ts';
+import { findCorrection } from './correction.ts';
 import { ongoingRollout, staysAfterAbort } from './ongoing-rollout.ts';
 import { hasAllPods, hasFailedWith } from './revisions.ts';
 import { type ObservedWorkload, type Situation, situationOf } from './situation.ts';
-import { recreatesForRotation, whyRolloutWaits } from './waits.ts';
+import { recreatesForRotation } from './stopping.ts';
+import { whyRolloutWaits } from './waits.ts';
 import { findWarnings } from './warnings.ts';
 import type { Blocker, Cause, Progress, WorkloadStatus } from './workload-status.ts';
 
@@ -32,6 +34,7 @@ export function evaluate(
     isFailing: isFailing(situation),
     hasCompleted: current?.completedAt !== undefined,
     comparison,
+    correction: findCorrection(situation),
   };
 }
 

@@ -2,7 +2,7 @@
 
 import type { Owner } from '../../../shared/kube/owner.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
-import type { DisruptionLimits } from '../disruption-limits.ts';
+import type { Limits } from '../../disruption/limits.ts';
 import type { Evidence, Verdicts } from '../evidence.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { type SecretUser, viewOfVault } from '../vault-view.ts';
@@ -35,14 +35,18 @@ export interface ObservedWorkload extends SecretUser {
   readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
-  /** Undefined unless a rotation is due, and its rollout would stop pods first. */
-  readonly limits: DisruptionLimits | undefined;
+  /** Undefined unless a rollout has had its turn, and would stop pods first. */
+  readonly limits: Partial<Limits> | undefined;
+  /** How long a new pod may stay unready, going by the pods that were ready last. */
+  readonly startMs: number;
 }
 
 /** Its `pods` lack those that are only terminating. */
 export interface Situation
   extends ObservedWorkload,
     Pick<WorkloadStatus, 'changes' | 'vault' | 'versionsAnnotation' | 'comparison'> {
+  /** With the terminating ones. */
+  readonly allPods: readonly RolloutPod[];
   readonly current: Revision | undefined;
   /** The pods that have the workload's template, and the others. */
   readonly newPods: readonly RolloutPod[];
@@ -78,6 +82,7 @@ export function situationOf(
   return {
     ...workload,
     pods,
+    allPods: workload.pods,
     current,
     newPods: pods.filter(isNew),
     oldPods: pods.filter((pod) => !isNew(pod)),

@@ -3,6 +3,7 @@
 import type { BlockingSetting } from '../../../shared/kube/workloads/blocking-setting.ts';
 import type { RecordedVersion, Revision } from '../../../shared/wire/revision-record.ts';
 import type { Unfollowed } from '../../../shared/wire/versions.ts';
+import type { ReplacementPlan } from '../../disruption/disruption.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
 
@@ -56,13 +57,15 @@ export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
   | ({ readonly state: 'waiting' } & Cause<
-      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion' | 'last-call'
+      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion' | 'last-call' | 'member-down'
     >)
   | ({ readonly state: 'stuck' } & Cause<StuckReason>)
   | ({ readonly state: 'outdated' } & Cause<
       | Blocker['reason']
       | 'needs-deleted'
       | 'over-quota'
+      | 'pod-refused'
+      | 'no-policy'
       | 'budget'
       | 'member-down'
       | 'restoring'
@@ -87,6 +90,11 @@ export interface Comparison {
   readonly lastGood: Revision | undefined;
 }
 
+/** The pod that our rollout has broken, and that keeps its StatefulSet from getting the corrected value. */
+export interface Correction extends ReplacementPlan {
+  readonly uid: string;
+}
+
 export interface WorkloadStatus {
   readonly progress: Progress;
   /** The changes that at least one pod does not have yet, newest first. */
@@ -105,4 +113,5 @@ export interface WorkloadStatus {
   readonly hasCompleted: boolean;
   /** Undefined unless the leader knows the current revision and an earlier one. */
   readonly comparison: Comparison | undefined;
+  readonly correction?: Correction | undefined;
 }

@@ -103,6 +103,14 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `a rollout would stop a pod that could not return, because the namespace exceeds its ResourceQuota ${quota}`,
     forPlatform`raise the quota, or use less of it`,
   ],
+  'pod-refused': () => [
+    "a rollout would stop a pod that could not return, because the API server rejects the workload's new pods",
+    forPlatform`find the cause in the namespace's Events with the reason FailedCreate`,
+  ],
+  'no-policy': () => [
+    'a rollout would stop a pod that would return without its secrets, because the admission policy is not in effect',
+    forPlatform`upgrade the chart to restore the policy`,
+  ],
   budget: (budget) => [
     `a rollout would stop more pods than the PodDisruptionBudget ${budget} allows, and they may still work`,
     forApp`follow the pods' Events`,

@@ -399,7 +399,7 @@ const STATUS = section('', {
 
 const HEALING = section('', {
   enabled: toggle(
-    'Replaces pods that the admission policy has missed, and pods whose lease or certificate no rollout rotates in time. Needs the right and the guard that the chart installs.',
+    'Replaces pods that the admission policy has missed, pods whose lease or certificate no rollout rotates in time, and failed pods that keep a corrected value from their StatefulSet. Needs the right and the guard that the chart installs.',
   ),
 });
 

@@ -39,7 +39,7 @@ const TABLE = {
     type: 'Normal',
     object: 'workload',
     meaning:
-      'The leader has [deleted a pod](healing.md) that the admission policy had missed, or whose lease or certificate was running out',
+      'The leader has [deleted a pod](healing.md) that the admission policy had missed, whose lease or certificate was running out, or that had failed with a secret that was then corrected',
   },
   VaultPodNotReplaced: {
     type: 'Warning',

@@ -1,5 +1,5 @@
 import type { StatefulSet } from '../../wire/kubernetes.ts';
-import { kubectlRollout, scaled, type WorkloadKind } from './workload-kind.ts';
+import { isStatusCurrent, kubectlRollout, scaled, type WorkloadKind } from './workload-kind.ts';
 
 export const STATEFUL_SET: WorkloadKind<StatefulSet> = {
   apiVersion: 'apps/v1',
@@ -8,7 +8,8 @@ export const STATEFUL_SET: WorkloadKind<StatefulSet> = {
   revisionLabel: 'controller-revision-hash',
   replacesInPlace: true,
   needsQuorum: true,
-  decode({ spec, status }) {
+  decode(statefulSet) {
+    const { spec, status } = statefulSet;
     const { replicas = 1, updateStrategy: { type, rollingUpdate } = {} } = spec ?? {};
     const { maxUnavailable = 1, partition } = rollingUpdate ?? {};
     const ordinal = partition && partition + (spec?.ordinals?.start ?? 0);
@@ -23,7 +24,11 @@ export const STATEFUL_SET: WorkloadKind<StatefulSet> = {
     // The types don't have this newer strategy yet.
     if (String(type) === 'Recreate')
       return { ...facts, maxUnavailable: replicas, blockedBy: 'recreate' };
-    if (type === 'OnDelete') return { ...facts, blockedBy: 'on-delete' };
+    if (type === 'OnDelete') {
+      const revision = isStatusCurrent(statefulSet) ? status?.updateRevision : undefined;
+      const templateLabel = ['controller-revision-hash', revision] as const;
+      return { ...facts, blockedBy: 'on-delete', updatesOnDelete: true, templateLabel };
+    }
     return partition ? { ...facts, blockedBy: 'partition' } : facts;
   },
   commands: (name, namespace) => ({

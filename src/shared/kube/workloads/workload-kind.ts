@@ -59,6 +59,10 @@ export interface KindFacts {
   readonly neverRunsTwice?: boolean;
   /** It replaces no pod while any pod is not ready, not even the unready pod itself. */
   readonly isOrdered?: boolean;
+  /** A pod gets the template only when someone deletes it. */
+  readonly updatesOnDelete?: boolean;
+  /** A pod with this label has the template. */
+  readonly templateLabel?: readonly [name: string, value: string | undefined];
   /** It recreates the pods below this ordinal with this revision. */
   readonly partition?: { readonly ordinal: number; readonly revision: string | undefined };
   /** It would fail with the next deleted pod. */

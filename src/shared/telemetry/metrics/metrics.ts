@@ -94,6 +94,10 @@ function deliveryCounts() {
       'expiring_pods_replaced_total',
       'Pods that this controller has deleted because their lease or certificate was running out, and no rollout replaced them',
     ),
+    replacedFailedPods: counter(
+      'failed_pods_replaced_total',
+      'Pods of StatefulSets that this controller has deleted because they had failed with a secret that was then corrected',
+    ),
     interceptions: counter(
       'interceptions_total',
       'Wrapping tokens that someone else may have used',

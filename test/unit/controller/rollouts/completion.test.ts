@@ -9,9 +9,9 @@ async function beforeLastPod(kind: string, replicas: number) {
   const old = new Set(web.pods);
   kv.put(API, 'second');
   do {
-    web.isOverQuota = web.pods.filter((pod) => !old.has(pod)).length === replicas - 1;
+    web.isRefused = web.pods.filter((pod) => !old.has(pod)).length === replicas - 1;
     await advanceSeconds(1);
-  } while (!web.isOverQuota || world.patches.length === 0);
+  } while (!web.isRefused || world.patches.length === 0);
   web.pods = web.pods.filter((pod) => !old.has(pod));
   await advanceSeconds(30);
   const completions = () => world.notices.filter(({ reason }) => reason === 'VaultRolloutComplete');
@@ -22,7 +22,7 @@ for (const kind of ['Deployment', 'StatefulSet', 'DaemonSet']) {
   for (const replicas of [1, 3]) {
     test(`the rollout of a ${kind} of ${replicas} is complete once, when its last pod is ready`, async () => {
       const { web, advanceSeconds, completions } = await beforeLastPod(kind, replicas);
-      web.isOverQuota = false;
+      web.isRefused = false;
       while (web.serving().length < replicas) {
         assert.equal(completions().length, 0);
         await advanceSeconds(1);

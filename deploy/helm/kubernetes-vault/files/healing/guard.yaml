@@ -1,5 +1,6 @@
-# Limits the controllers' right to delete pods to those that the admission policy has missed, and those that ask to be
-# replaced before a secret expires: docs/reference/healing.md. The sync wave lets Argo CD apply it before the right.
+# Limits the controllers' right to delete pods to those that the admission policy has missed, those that ask to be
+# replaced before a secret expires, and a StatefulSet's pods that are not ready after a rollout: docs/reference/healing.md.
+# The sync wave lets Argo CD apply it before the right.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -47,13 +48,20 @@ spec:
         variables.secrets.exists(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
     - name: isMissed
       expression: variables.asksForSecrets && !('pod.boostport.com/vault-init-container' in variables.annotations)
+    - name: asksForRollouts
+      expression: variables.annotations[?'pod.boostport.com/vault-on-change'].orValue('') == 'rollout'
     # A policy has no clock, so it can't tell how much of the secret's life is left.
     - name: hasExpiringSecret
       expression: |-
-        variables.annotations[?'pod.boostport.com/vault-on-change'].orValue('') == 'rollout' &&
+        variables.asksForRollouts &&
         oldObject.status.?initContainerStatuses.orValue([]).exists(c,
           c.name == variables.annotations[?'pod.boostport.com/vault-init-container'].orValue('') &&
           c.?state.?terminated.?message.orValue('').matches('^delivered: token .* (secret-ttl=|use=leases)'))
+    - name: isFailedMember
+      expression: |-
+        variables.asksForRollouts && 'pod.boostport.com/vault-versions' in variables.annotations &&
+        oldObject.metadata.?ownerReferences.orValue([]).exists(owner, owner.?controller.orValue(false) && owner.kind == 'StatefulSet') &&
+        !oldObject.status.?conditions.orValue([]).exists(c, c.type == 'Ready' && c.status == 'True')
     # A Job's pod is recreated too, but it must not have begun its work.
     - name: isRecreated
       expression: |-
@@ -68,8 +76,8 @@ spec:
   validations:
     - expression: request.options.?preconditions.?uid.hasValue() && variables.isGraceful
       message: the controllers of kubernetes-vault may change only a pod whose UID they name, and may not shorten its grace period
-    - expression: (variables.isMissed || variables.hasExpiringSecret) && variables.isRecreated && request.namespace != 'kube-system'
-      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container, or that asks for rollouts and has a secret that expires
+    - expression: (variables.isMissed || variables.hasExpiringSecret || variables.isFailedMember) && variables.isRecreated && request.namespace != 'kube-system'
+      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container, or that asks for rollouts and either has a secret that expires or is a StatefulSet's unready pod from a rollout
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

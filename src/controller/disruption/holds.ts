@@ -1,4 +1,4 @@
-/** The reasons for which healing keeps a pod, each with its advice. They are also values of the metric label `reason`. */
+/** The reasons for which a pod is kept, each with its advice. They are also values of the metric label `reason`. */
 
 import {
   type AssignedAdvice,
@@ -15,15 +15,20 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { contactIn } from '../../shared/wire/released-sentences.ts';
+import type { Limits } from './limits.ts';
 
-/** Why a pod is not deleted now. */
+/** Why a pod is not stopped now. */
 export interface Hold {
   readonly kind: keyof typeof REMEDIES;
   /** The pod, PodDisruptionBudget or ResourceQuota that is in the way. */
   readonly subject?: string;
   /** A time or an error. */
   readonly detail?: string;
+  /** What has to be fetched before the rules can go on. */
+  readonly missing?: keyof Limits;
 }
+
+export type MaybeHold = Hold | false | undefined;
 
 interface Parts {
   /** The name, time or error that the hold has. */
@@ -45,6 +50,7 @@ type Remedies = Readonly<Record<string, (parts: Parts) => AssignedAdvice>>;
 /** The pod will be replaced without anyone's help, so these raise no alert. */
 const EXPECTED = {
   'in-progress': () => WAIT,
+  'not-checked': () => WAIT,
   changed: () => WAIT,
   later: ({ detail }) => forApp`the controllers will replace it at about ${detail}; ${REPAIR}`,
   'last-call': ({ detail }) =>

@@ -1,0 +1,97 @@
+/** Asks the API server what speaks against stopping a pod. Each function can throw a KubeError, or the signal's reason. */
+import { parseTenantJson } from '../../shared/kube/api/json-stream.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { isKubeError } from '../../shared/kube/api/kube-error.ts';
+import { readNode } from '../../shared/kube/kubelet-versions.ts';
+import { checkRequirements } from '../../shared/kube/label-selector.ts';
+import { refusesReplacement } from '../../shared/kube/resource-quota.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type { List, PodDisruptionBudget, ResourceQuota } from '../../shared/wire/kubernetes.ts';
+import type { PolicyStates } from '../delivery/missing-container.ts';
+import type { Replica } from '../pods/replica.ts';
+
+type Kube = Pick<KubeClient, 'json'>;
+
+/** A PodDisruptionBudget that covers a pod. */
+export interface Budget {
+  readonly name: string;
+  /** Differs for each budget, and changes whenever its status does. */
+  readonly state: string;
+  readonly disruptionsAllowed: number;
+}
+
+/** These are fetched only for a pod that is about to be stopped. */
+export interface Limits {
+  readonly hasVault: boolean;
+  readonly lacksPolicy: boolean;
+  readonly isNodeTainted: boolean;
+  readonly exceededQuotas: readonly string[];
+  readonly budgets: readonly Budget[];
+  readonly isGuarded: boolean;
+}
+
+export async function budgetsOf(
+  kube: Kube,
+  { owner: { namespace }, labels: pairs = [] }: Replica,
+  signal: AbortSignal,
+): Promise<Budget[]> {
+  const { items } = await kube.json<List<PodDisruptionBudget>>({
+    name: 'list PodDisruptionBudgets',
+    path: `/apis/policy/v1/namespaces/${namespace}/poddisruptionbudgets`,
+    parse: parseTenantJson,
+    signal,
+  });
+  const labels = Object.fromEntries(pairs);
+  // A budget without a selector covers no pod, and one with an empty selector covers all.
+  const covers = ({ spec }: PodDisruptionBudget) =>
+    spec?.selector && checkRequirements(spec.selector, labels).every(({ isMet }) => isMet);
+  return (items ?? []).filter(covers).map(({ metadata = {}, status }) => ({
+    name: metadata.name ?? '',
+    state: `${metadata.uid} ${metadata.resourceVersion}`,
+    disruptionsAllowed:
+      status?.observedGeneration === metadata.generation ? (status?.disruptionsAllowed ?? 0) : 0,
+  }));
+}
+
+/** Returns the names of the quotas that would refuse the pod's replacement. */
+export async function exceededQuotasOf(
+  kube: Kube,
+  { owner, quotaUse = {} }: Replica,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { items } = await kube.json<List<ResourceQuota>>({
+    name: 'list ResourceQuotas',
+    path: `/api/v1/namespaces/${owner.namespace}/resourcequotas`,
+    parse: parseTenantJson,
+    signal,
+  });
+  return (items ?? [])
+    .filter((quota) => refusesReplacement(quota, quotaUse))
+    .map(({ metadata }) => metadata?.name ?? '');
+}
+
+/** Whether the pod's replacement would be created without the init container that it needs. */
+export async function lacksPolicy(
+  policy: PolicyStates,
+  { owner, hasOnlyRealSecrets }: Replica,
+  workload: { readonly declaresInitContainer: boolean } | undefined,
+): Promise<boolean> {
+  if (hasOnlyRealSecrets || workload?.declaresInitContainer) return false;
+  const state = await policy.stateFor(owner.namespace, [ANNOTATION.approle]);
+  if (isKubeError(state)) throw state;
+  return state === 'not-in-effect';
+}
+
+/** A DaemonSet leaves its pod on a node that has got a NoSchedule taint, but would not create it there again. */
+export async function isNodeTainted(kube: Kube, { daemon }: Replica): Promise<boolean> {
+  if (daemon === undefined) return false;
+  const taints = (await readNode(kube, daemon.node))?.spec?.taints ?? [];
+  const isTolerated = (taint: (typeof taints)[number]) =>
+    daemon.tolerations.some(
+      ({ key, effect, operator, value = '' }) =>
+        (!key || key === taint.key) &&
+        (!effect || effect === taint.effect) &&
+        (operator === 'Exists' || value === (taint.value ?? '')),
+    );
+  return taints.some((taint) => taint.effect === 'NoSchedule' && !isTolerated(taint));
+}

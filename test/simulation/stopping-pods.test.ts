@@ -1,0 +1,189 @@
+/** A new value stops a pod only if the pod can come back, and a StatefulSet that it has broken recovers with the correction. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { FinalKubeError } from '../../src/shared/kube/api/kube-error.ts';
+import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
+import { messageFor } from '../support/messages.ts';
+import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
+import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
+import { LIFE, ON_DELETE, ofExpiring, type Trouble } from './expiry/leased-workload.ts';
+
+const STOPS_FIRST = [{}, { kind: 'DaemonSet' }, { kind: 'Deployment', maxUnavailable: 1 }];
+const PARALLEL = { spec: { podManagementPolicy: 'Parallel' } };
+
+/** By default, a StatefulSet of one. */
+async function anApp(spec: Partial<WorkloadSpec> = {}, heals = true) {
+  const world = new RolloutWorld(60, { heals });
+  const web = world.add({ kind: 'StatefulSet', replicas: 1, ...spec });
+  await world.advanceSeconds(100);
+  const write = async (value: string, seconds = 180) => {
+    world.kv.put(API, value);
+    await world.advanceSeconds(seconds);
+  };
+  return { world, web, kv: world.kv, write };
+}
+
+test('a good value reaches a lone pod despite its budget, without healing, and without the right to list anything', async () => {
+  for (const spec of STOPS_FIRST) {
+    for (const isDenied of [false, true]) {
+      const { world, web, write } = await anApp({ ...spec, leaseSeconds: LIFE }, false);
+      web.budget = 0;
+      world.intercept = ({ name }) => {
+        if (isDenied && /^list (Resource|PodDisruption)/.test(name))
+          throw new FinalKubeError('forbidden', name, '403 User "a" cannot list resource');
+      };
+      // The lease is due by now, and its own rollout waits for the last call.
+      await world.advanceSeconds(LIFE * 0.7);
+      await write('good', 90);
+      assert.deepEqual(web.serving(), ['good']);
+    }
+  }
+});
+
+test('a new value waits while the pod could not come back as it is', async () => {
+  for (const spec of STOPS_FIRST) {
+    for (const reason of ['over-quota', 'no-policy']) {
+      const { world, web, write } = await anApp(spec, false);
+      [web.isOverQuota, world.hasPolicy] = [reason === 'over-quota', reason !== 'no-policy'];
+      await write('good');
+      assert.deepEqual([web.serving(), world.conditions()], [['first'], [`outdated ${reason}`]]);
+      [web.isOverQuota, world.hasPolicy] = [false, true];
+      await world.advanceSeconds(90);
+      assert.deepEqual(web.serving(), ['good']);
+    }
+  }
+});
+
+test('a new value stops no member of a parallel StatefulSet while another is down', async () => {
+  const { world, web, write } = await anApp({ replicas: 3, ...PARALLEL });
+  web.loseNodeOf();
+  await write('good', 300);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['outdated member-down']]);
+});
+
+test('after a restore that also changes a secret, a lone pod serves on, whichever the leader sees first', async () => {
+  for (const [at, spec] of [...STOPS_FIRST, ...STOPS_FIRST].entries()) {
+    for (const late of ['sys/leases', 'secret/']) {
+      const { world, web, kv, write } = await anApp({ ...spec, leaseSeconds: LIFE }, at < 3);
+      world.mayCheck = (path) => !path.startsWith(late);
+      kv.restore();
+      kv.isDatabaseDown = true;
+      await write('older', 100);
+      world.mayCheck = () => true;
+      await world.advanceSeconds(200);
+      assert.deepEqual([web.serving(), world.patches, world.deleted], [['first'], [], []]);
+      assert.equal(world.problemOf(web)?.obstacle?.reason, 'last-pod');
+      assert.match(String(world.problemOf(web)?.remedy), ofExpiring('last-pod'));
+    }
+  }
+});
+
+test('a last pod whose lease looks revoked stays until it has been unready for two minutes', async () => {
+  for (const spec of [...STOPS_FIRST, ON_DELETE]) {
+    const { world, web, kv } = await anApp({ ...spec, leaseSeconds: LIFE, probesDatabase: true });
+    const [pod] = web.pods;
+    kv.restore();
+    await world.advanceSeconds(100);
+    kv.leases.clear();
+    await world.advanceSeconds(115);
+    assert.deepEqual([web.pods, world.patches], [[pod], []]);
+    await world.advanceSeconds(30);
+    assert.deepEqual(web.serving(), ['first']);
+  }
+});
+
+for (const wrong of ['bad', 'silent', 'late']) {
+  test(`a StatefulSet that has failed with the value "${wrong}" serves within three minutes of the correction`, async () => {
+    for (const replicas of [1, 3]) {
+      for (const seconds of [75, 4_000]) {
+        const { world, web, write } = await anApp({ replicas });
+        web.budget = 0;
+        await write(wrong, seconds);
+        assert.deepEqual(world.deleted, []);
+        if (seconds > 75) world.newLeader();
+        await write('good');
+        assert.deepEqual(web.serving(), Array(replicas).fill('good'), `${replicas} ${seconds}`);
+      }
+    }
+  });
+}
+
+test('each new version gets one try, and no Event asks a person to delete the pod', async () => {
+  const { world, web, write } = await anApp();
+  for (const value of ['bad', 'bad', 'good']) await write(value, 600);
+  assert.deepEqual([web.serving(), world.deleted.length], [['good'], 2]);
+  const events = world.events().join('\n');
+  assert.match(events, messageFor('VaultPodReplaced', 'corrected'));
+  assert.doesNotMatch(events, /kubectl delete pod/);
+});
+
+test('a pod that comes back with the failed revision is not deleted again', async () => {
+  const { world, web, kv, write } = await anApp();
+  await write('second');
+  kv.revoked.add('second');
+  web.isWithheld = true;
+  await write('good', 900);
+  assert.deepEqual([world.deleted.length, world.conditions()], [1, ['stuck pod-to-delete']]);
+});
+
+test('an undo before the correction does not keep the StatefulSet down', async () => {
+  const { world, web, write } = await anApp();
+  await write('bad');
+  web.undo();
+  await world.advanceSeconds(100);
+  await write('good');
+  assert.deepEqual(web.serving(), ['good']);
+});
+
+test('without healing, a failure with the superseded version does not hold back the correction', async () => {
+  for (const spec of [...STOPS_FIRST, PARALLEL]) {
+    const { world, web, kv, write } = await anApp(
+      { ...spec, replicas: 2, leaseSeconds: LIFE },
+      false,
+    );
+    web.budget = 0;
+    await write('bad');
+    kv.forgotten.add(web.pods.find(({ state }) => state === 'ready')?.name ?? assert.fail());
+    await write('good');
+    assert.match(web.template.versionsAnnotation ?? '', /version 3/);
+    if (Object.keys(spec).length === 0)
+      assert.match(world.events().join('\n'), messageFor('VaultRolloutStuck', 'pod-to-delete'));
+  }
+});
+
+const withSpec =
+  (spec: Partial<WorkloadSpec>): Trouble =>
+  (web) =>
+    Object.assign(web.spec, spec);
+const IN_THE_WAY: Record<string, Trouble> = {
+  'a new release': (web) => web.deploy('next'),
+  OnDelete: withSpec(ON_DELETE),
+  'a partition': withSpec({ spec: { updateStrategy: { rollingUpdate: { partition: 9 } } } }),
+  'an exemption': withSpec({ metadata: { annotations: { [ANNOTATION.keepPods]: 'true' } } }),
+  'an exceeded quota': (web) => Object.assign(web, { isOverQuota: true }),
+  'a missing guard': (_, world) => Object.assign(world, { hasGuard: false }),
+  'a missing admission policy': (_, world) => Object.assign(world, { hasPolicy: false }),
+};
+for (const [title, trouble] of Object.entries(IN_THE_WAY)) {
+  test(`with ${title}, the failed pod is not deleted`, async () => {
+    const { world, web, write } = await anApp();
+    await write('bad');
+    // The template changes, so that only this trouble is left to keep the pod.
+    web.restart();
+    trouble(web, world);
+    await write('good', 300);
+    assert.deepEqual(world.deleted, []);
+  });
+}
+
+test('a pod that has failed long after our rollout, or with its own release, is left to a person', async () => {
+  for (const isRelease of [false, true]) {
+    const { world, web, kv, write } = await anApp();
+    await write('second', isRelease ? 180 : 4_000);
+    if (isRelease) web.deploy('broken');
+    else kv.revoked.add('second');
+    await world.advanceSeconds(60);
+    await write('good', 300);
+    assert.deepEqual([world.deleted, world.conditions()], [[], ['stuck pod-to-delete']]);
+  }
+});

@@ -1,0 +1,32 @@
+import { type Case, RULES, type Rule } from '../../src/controller/disruption/rules.ts';
+import { replacePart } from './replace-part.ts';
+
+const CASES: Readonly<Record<Case, string>> = {
+  missed: 'a missed pod',
+  expiry: 'an expiring secret',
+  revocation: 'a revocation',
+  change: 'a changed value',
+  correction: 'a corrected value',
+  rollout: 'a rollout',
+  'paced-rollout': "any rollout but a parallel StatefulSet's",
+  'planned-rotation': 'a rollout for an expiring secret',
+  down: 'a pod that is down',
+  expired: 'a pod whose secret has expired',
+};
+
+/** The page with the table of rules from the current code. */
+export function withDisruptionRules(page: string): string {
+  const rows = RULES.map((rule) => {
+    const reasons = rule.reasons.map((reason) => `\`${reason}\``).join(', ');
+    return `| ${reasons} | ${rule.when} | ${exceptionsOf(rule)} |\n`;
+  });
+  const head = '| Reason | The pod is kept because | Exceptions |\n|---|---|---|\n';
+  return replacePart(page, 'rules', head + rows.join(''));
+}
+
+function exceptionsOf({ except = {} }: Rule): string {
+  const list = new Intl.ListFormat('en', { type: 'disjunction' });
+  return [...Map.groupBy(Object.keys(except) as Case[], (one) => except[one])]
+    .map(([why, cases]) => `Not for ${list.format(cases.map((one) => CASES[one]))}: ${why}`)
+    .join('. ');
+}
