@@ -50,8 +50,8 @@ export interface RolloutPod extends Replica, Holder {
   readonly reportSeenAt: number;
 }
 
-/** A single restart is common while an app waits for a dependency, so it does not count as crashing. */
-const CRASHING_AFTER_RESTARTS = 2;
+/** A single crash is common while an app waits for a dependency, so it does not count as crashing. */
+const MIN_CRASHES = 2;
 /** The kubelet ends a container's CrashLoopBackOff when the container has run for this long. */
 const CRASH_LOOP_MS = 600_000;
 
@@ -161,21 +161,33 @@ function crashingUntil(status: PodStatus): number {
 }
 
 /**
- * A container is crashing if it has restarted before, and its last run was short. An app may be ready between its
+ * A container is crashing if it has ended twice, and its last run was short. An app may be ready between its
  * crashes, so a ready one has recovered only when it has clearly outlived its last run.
  */
 function containerCrashingUntil(container: ContainerStatus): number {
-  const { startedAt, finishedAt, reason } = lastRunOf(container) ?? {};
+  const lastRun = lastRunOf(container);
+  const { startedAt, finishedAt } = lastRun ?? {};
   const endedAt = time(finishedAt);
   // A container that could not be started has the Unix epoch as its start.
   const lastedMs = (endedAt ?? 0) - (time(startedAt) || (endedAt ?? 0));
-  // These are the reasons for a container that was lost with its node.
-  const isLost = reason === 'Unknown' || reason === 'ContainerStatusUnknown';
-  const hasRestarted = container.restartCount >= CRASHING_AFTER_RESTARTS;
-  if (!hasRestarted || endedAt === undefined || isLost || lastedMs >= CRASH_LOOP_MS) return 0;
+  if (countCrashes(container) < MIN_CRASHES || isLostWithNode(lastRun)) return 0;
+  if (endedAt === undefined || lastedMs >= CRASH_LOOP_MS) return 0;
   const runningSince = runningSinceOf(container);
   if (runningSince === undefined) return Number.MAX_SAFE_INTEGER;
   return runningSince + (container.ready ? 2 * lastedMs + 10_000 : CRASH_LOOP_MS);
+}
+
+/**
+ * The kubelet counts a restart only when it starts the container again. It does so at once after the first crash, so
+ * the first CrashLoopBackOff follows the second crash, and has a `restartCount` of 1.
+ */
+function countCrashes({ restartCount, state, lastState }: ContainerStatus): number {
+  const isUncounted = !state?.running && !isLostWithNode(lastState?.terminated);
+  return restartCount + Number(isUncounted);
+}
+
+function isLostWithNode(end: ContainerEnd | undefined): boolean {
+  return end?.reason === 'Unknown' || end?.reason === 'ContainerStatusUnknown';
 }
 
 function lastRunOf({ state, lastState }: ContainerStatus): ContainerEnd | undefined {
