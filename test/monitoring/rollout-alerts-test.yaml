@@ -53,3 +53,20 @@ tests:
             exp_annotations:
               summary: Rollouts have left 3 more workloads without a ready pod
               description: To list the rollouts that are stuck, run `kubernetes-vault status`.
+
+  - name: a held workload gets the command to go ahead
+    interval: 15s
+    input_series:
+      - series: 'kubernetesvault_rollout_held_workloads{instance="a",app_namespace="shop",workload="deployment/web",secret="secret/shared/ca",command="kubectl rollout restart deployment/web -n shop"}'
+        values: 1x30
+    alert_rule_test:
+      - { eval_time: 4m, alertname: KubernetesVaultRolloutHeld }
+      - eval_time: 6m
+        alertname: KubernetesVaultRolloutHeld
+        exp_alerts:
+          - exp_labels: { severity: warning, app_namespace: shop, workload: deployment/web }
+            exp_annotations:
+              summary: A halted version holds back the rollouts of deployment/web in shop
+              description: >-
+                Any rollout would bring the latest version of secret/shared/ca, which has failed in several namespaces. If that
+                value is wrong, correct it in Vault. To go ahead with it, run `kubectl rollout restart deployment/web -n shop`.

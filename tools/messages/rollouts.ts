@@ -207,7 +207,7 @@ function blocked(names: Names): Samples<BlockedReason> {
     owned: [{ detail: 'Kafka/main' }],
     'too-often': [{}],
     unguarded: [{}],
-    halted: [{}],
+    halted: [{ detail: 'secret/apps/shop/api' }],
     'read-again': [{}],
   };
 }

@@ -280,12 +280,12 @@ export class Reconciler implements Disposable {
       .all()
       .filter((workload) => statuses.has(workload) || workload.waitsForTurn())
       .map((workload) => {
-        const { owner, facts, revisions } = workload;
+        const { owner, facts, revisions, pods, recordedSecrets, blocker } = workload;
         const status: WorkloadStatus = statuses.get(workload) ?? {
           ...workload.status,
           progress: { state: 'due' },
         };
-        return { workload, owner, facts, revisions, status };
+        return { workload, owner, facts, revisions, pods, recordedSecrets, blocker, status };
       });
     const decisions = pace(entries, this.#ramps.update(entries, clock.now()), clock.wallClock());
     for (const entry of entries) {

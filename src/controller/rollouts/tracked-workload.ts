@@ -19,6 +19,7 @@ import {
   trackRevisions,
 } from './decide/revisions.ts';
 import type { Backoff, ObservedWorkload } from './decide/situation.ts';
+import { suspectsOf, trackSuspects } from './decide/suspects.ts';
 import type {
   Blocker,
   RecordProblem,
@@ -239,13 +240,23 @@ export class TrackedWorkload implements ObservedWorkload {
     if (facts === undefined || this.fetchedAt === undefined) return revisions;
     const patch = this.#lastPatch;
     const patchedVersions = patch?.template === facts.template ? versionsIn(patch.changes) : [];
-    const seen = { pods, recordedSecrets, facts, lookUp, patchedVersions, now };
-    const tracked = trackRevisions(revisions, seen);
+    const vault = viewOfVault(this, lookUp);
+    const seen = {
+      pods,
+      recordedSecrets,
+      facts,
+      status: this.status,
+      vault,
+      lookUp,
+      patchedVersions,
+      now,
+    };
+    const tracked = trackSuspects(suspectsOf(revisions), trackRevisions(revisions, seen), seen);
     const isReverted = patch !== undefined && patch.versionsAnnotation !== facts.versionsAnnotation;
     return pinVersions(tracked, {
       pods,
       facts,
-      vault: viewOfVault(this, lookUp),
+      vault,
       isStopped:
         !isInterrupted &&
         pods.every(({ isTerminating }) => isTerminating) &&
@@ -281,6 +292,7 @@ export class TrackedWorkload implements ObservedWorkload {
       warnings.length > 0 ||
       this.blocker !== undefined ||
       this.recordProblem !== undefined ||
+      suspectsOf(this.revisions).length > 0 ||
       this.deadlines.size > 0;
     return !this.isDirty && (progress.state === 'current' || this.waitsForTurn()) && !hasProblem;
   }

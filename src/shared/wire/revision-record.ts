@@ -23,6 +23,12 @@ export interface RecordedVersion extends KvVersion {
   readonly path: string;
 }
 
+/** A version with which a workload has failed. It counts towards the halt of that version. */
+export interface Suspect extends RecordedVersion {
+  /** How long a pod must stay ready to show that the workload works again. */
+  readonly clearsAfterMs: number;
+}
+
 /** One pod template of a workload, and what the leader knows about its pods. */
 export interface Revision {
   /** The value of its pods' label `pod-template-hash`, `rollouts-pod-template-hash` or `controller-revision-hash`. */
@@ -43,6 +49,8 @@ export interface Revision {
   readonly hasFailed: boolean;
   /** When the workload first had only ready pods of this revision, in milliseconds since the Unix epoch. */
   readonly completedAt: number | undefined;
+  /** These belong to the whole workload, so only its last revision has them. Versions before 1.0.0-rc.6 ignore them. */
+  readonly suspects?: readonly Suspect[];
 }
 
 export interface RevisionRecord {
@@ -76,6 +84,7 @@ export function encodeRevisions(workload: string, revisions: readonly Revision[]
       template: revision.template,
       release: revision.release,
       completed: revision.completedAt,
+      suspects: revision.suspects?.map((one) => [...encode(one), one.clearsAfterMs]),
     };
   });
   return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
@@ -132,6 +141,9 @@ function parseRevision(row: Fields): Revision | undefined {
   const [listed = [], read = []] = [row['versions'], row['read']].map((list) =>
     elements(list).flatMap((entry) => parseVersion(elements(entry)) ?? []),
   );
+  const suspects = elements(row['suspects']).flatMap(
+    (entry) => parseSuspect(elements(entry)) ?? [],
+  );
   const hasWorked = row['pinned'] === true;
   return {
     hash: row['revision'],
@@ -143,7 +155,16 @@ function parseRevision(row: Fields): Revision | undefined {
     hasWorked,
     hasFailed: row['failed'] === true,
     completedAt: count(row['completed']),
+    ...(suspects.length > 0 && { suspects }),
   };
+}
+
+function parseSuspect(entry: readonly unknown[]): Suspect | undefined {
+  const version = parseVersion(entry);
+  // The time is formatted as a date, which fails for one that is out of range.
+  if (version === undefined || Number.isNaN(new Date(version.createdAt).getTime()))
+    return undefined;
+  return { ...version, clearsAfterMs: count(entry[3]) ?? 0 };
 }
 
 function parseVersion(entry: readonly unknown[]): RecordedVersion | undefined {

@@ -318,6 +318,23 @@ groups:
             The new pod does not become ready. If a value is wrong, correct it in Vault. To see the pod's state, run
             {{- end }} `{{ or $latest.command "kubernetes-vault status" }}`.
 
+      - alert: KubernetesVaultRolloutHeld
+        expr: max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_held_workloads[3m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            A halted version holds back the rollouts of
+            {{ with $labels.workload }}{{ . }} in {{ $labels.app_namespace }}{{ else }}{{ $value }} more workloads{{ end }}
+          description: >-
+            {{ $latest := $labels -}}
+            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_held_workloads{app_namespace=%q,workload=%q})[4m:5s]))" $labels.app_namespace $labels.workload | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
+            Any rollout would bring the latest version of {{ or $latest.secret "a shared secret" }}, which has failed in several
+            namespaces. If that value is wrong, correct it in Vault. To go ahead with it, run
+            {{ with $latest.command }}`{{ . }}`{{ else }}the command in the workload's Event{{ end }}.
+
       # A new leader needs up to an interval to read all versions again.
       - alert: KubernetesVaultWorkloadsOutdated
         expr: max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0

@@ -4,23 +4,29 @@
  */
 
 import type { Owner } from '../../../shared/kube/owner.ts';
-import type { Revision } from '../../../shared/wire/revision-record.ts';
+import { includesVersion, type Revision } from '../../../shared/wire/revision-record.ts';
+import { listed } from '../listed.ts';
+import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { type SecretUser, secretsOf } from '../vault-view.ts';
 import {
   annotationLines,
   type Change,
   isRotation,
+  versionChange,
   WAS_UNREADY_LINE,
 } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
-import { isGood, STUCK_AFTER_MS } from './revisions.ts';
+import { currentRevision, isGood, STUCK_AFTER_MS } from './revisions.ts';
 import { roundRobin } from './round-robin.ts';
-import type { Progress, WorkloadStatus } from './workload-status.ts';
+import { isTakenBack, suspectsOf } from './suspects.ts';
+import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
 
-export interface EvaluatedWorkload {
+export interface EvaluatedWorkload extends SecretUser {
   readonly owner: Owner;
   /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   readonly facts: WorkloadFacts | undefined;
   readonly revisions: readonly Revision[];
+  readonly blocker: Blocker | undefined;
   readonly status: WorkloadStatus;
 }
 
@@ -32,9 +38,20 @@ export const MAX_ROLLOUTS_PER_NAMESPACE = 3;
 /** A version that has left workloads stuck in this many namespaces is probably wrong, and starts no more rollouts. */
 export const HALT_AFTER_STUCK_NAMESPACES = 3;
 const MAX_STARTS_PER_SECOND = 5;
+/** For this long after a halted version is superseded, the other workloads wait for those that have failed with it. */
+const MAX_TRIAL_MS = 600_000;
+/** A pod that has been ready may fail its probe for this long without being down. */
+const DOWN_AFTER_MS = 120_000;
 
 type RolloutState = 'active' | 'slow' | 'stuck' | 'unknown';
-type CounterOf = (changeId: string) => RolloutCounter;
+
+interface Counters {
+  readonly ofChange: (id: string) => RolloutCounter;
+  /** The workloads that have failed with any version of the change's secret, and can try a new one. */
+  readonly ofTrial: (change: Change) => RolloutCounter;
+  /** The metadata paths of the secrets with which any workload has failed. */
+  readonly failedPaths: ReadonlySet<string | undefined>;
+}
 
 /** Counts the unfinished rollouts of one change, such as a new version of a secret, against the limits. */
 class RolloutCounter {
@@ -69,9 +86,13 @@ class RolloutCounter {
     return this.#suspectNamespaces.size >= HALT_AFTER_STUCK_NAMESPACES;
   }
 
+  hasRoomInCluster(): boolean {
+    return this.#clusterWide < this.limit;
+  }
+
   hasRoomFor(namespace: string): boolean {
     const isNamespaceFull = (this.#byNamespace.get(namespace) ?? 0) >= MAX_ROLLOUTS_PER_NAMESPACE;
-    return this.#clusterWide < this.limit && !isNamespaceFull && !this.mayBeHalted();
+    return this.hasRoomInCluster() && !isNamespaceFull && !this.mayBeHalted();
   }
 }
 
@@ -85,35 +106,65 @@ export function pace<Workload extends EvaluatedWorkload>(
   limitOf: (changeId: string) => number,
   now: number,
 ): Map<Workload, Progress> {
-  const counters = new Map<string, RolloutCounter>();
-  const counterOf: CounterOf = (changeId) => {
-    const counter = counters.get(changeId) ?? new RolloutCounter(limitOf(changeId));
-    counters.set(changeId, counter);
-    return counter;
-  };
-
-  for (const workload of workloads) {
-    const [state, changeIds = []] = countOf(workload, now) ?? [];
-    if (state) for (const id of changeIds) counterOf(id).add(workload.owner.namespace, state);
-  }
-
+  const counters = countAll(workloads, limitOf, now);
   const due = workloads.filter(({ status }) => status.progress.state === 'due');
   // Workloads that are not ready go first, because the new version may be what repairs them.
   due.sort((a, b) => Number(a.status.isReady) - Number(b.status.isReady));
   const decisions = new Map<Workload, Progress>();
   let started = 0;
   for (const workload of roundRobin(due, ({ owner }) => owner.namespace)) {
-    const progress = decide(workload, counterOf, started < MAX_STARTS_PER_SECOND);
+    const progress = decide(workload, counters, started < MAX_STARTS_PER_SECOND, now);
     decisions.set(workload, progress);
     if (progress.state !== 'due') continue;
     started += 1;
     for (const { id } of workload.status.changes)
-      counterOf(id).add(workload.owner.namespace, 'active');
+      counters.ofChange(id).add(workload.owner.namespace, 'active');
   }
   return decisions;
 }
 
-/** Returns how a workload counts against the limits, and for which changes. */
+function countAll(
+  workloads: readonly EvaluatedWorkload[],
+  limitOf: (changeId: string) => number,
+  now: number,
+): Counters {
+  const [ofChange, ofPath] = [countersBy(limitOf), countersBy(() => Infinity)];
+  const ofTrial = ({ metadataPath = '' }: Change) => ofPath(metadataPath);
+  const failedPaths = new Set<string | undefined>();
+  for (const workload of workloads) {
+    const { namespace } = workload.owner;
+    const failures = failuresOf(workload);
+    for (const failure of failures) {
+      failedPaths.add(failure.metadataPath);
+      ofChange(failure.id).add(namespace, 'stuck');
+      if (workload.status.progress.state !== 'outdated') ofTrial(failure).add(namespace, 'stuck');
+    }
+    const [state, changeIds = []] = countOf(workload, now) ?? [];
+    const uncounted = changeIds.filter((id) => !failures.some((one) => one.id === id));
+    if (state) for (const id of uncounted) ofChange(id).add(namespace, state);
+  }
+  return { ofChange, ofTrial, failedPaths };
+}
+
+function countersBy(limitOf: (key: string) => number): (key: string) => RolloutCounter {
+  const counters = new Map<string, RolloutCounter>();
+  return (key) => {
+    const counter = counters.get(key) ?? new RolloutCounter(limitOf(key));
+    counters.set(key, counter);
+    return counter;
+  };
+}
+
+/** Returns the changes that have broken the workload. A tenant can edit its record, so only its own secrets count. */
+function failuresOf(workload: EvaluatedWorkload): Change[] {
+  if (workload.blocker?.reason === 'no-workload') return [];
+  return suspectsOf(workload.revisions).flatMap((suspect) => {
+    const secret = secretsOf(workload).find(({ path }) => path === suspect.path);
+    return secret ? versionChange(secret, suspect, true) : [];
+  });
+}
+
+/** Returns how a workload's latest rollout counts against the limits, and for which changes. */
 function countOf(
   { facts, revisions, status }: EvaluatedWorkload,
   now: number,
@@ -131,7 +182,7 @@ function countOf(
       return [progress.reason === 'pod-unready' ? 'stuck' : 'slow', delivered];
     case 'outdated':
       // Taking a failed rollout back must not let the version go on to the next workloads.
-      return ['held-back', 'aborted'].includes(progress.reason) ? ['stuck', lacking] : undefined;
+      return isTakenBack(progress) ? ['stuck', lacking] : undefined;
     case 'due':
       // Only the workload itself shows that its rollout was taken back.
       return facts === undefined && mayHaveFailed(revisions) ? ['unknown', lacking] : undefined;
@@ -151,25 +202,82 @@ function isSlow(facts: WorkloadFacts | undefined, now: number): boolean {
 }
 
 function decide(
-  { owner, status }: EvaluatedWorkload,
-  counterOf: CounterOf,
+  workload: EvaluatedWorkload,
+  counters: Counters,
   isWithinRate: boolean,
+  now: number,
 ): Progress {
+  const { owner, status, pods } = workload;
+  const counterOf = ({ id }: Change) => counters.ofChange(id);
+  // A workload that is down has nothing to lose, and the new version may be what it needs.
+  const isDown = pods.every((pod) => isPodDown(pod, now));
+  // New pods read all latest versions, so a rollout for any change would bring these. If a lease can't wait for them,
+  // healing replaces its pods within their revision.
+  const versions = isDown ? [] : untriedVersions(workload);
+  const halted = versions.filter((one) => counterOf(one).isHalted());
+  if (halted.length > 0) return { state: 'outdated', reason: 'halted', detail: namesOf(halted) };
+  const onTrial = versions.filter((one) => awaitsTrial(workload, one, counters, now));
+  if (onTrial.length > 0) return { state: 'waiting', reason: 'trial', detail: namesOf(onTrial) };
+
   // A change triggers a rollout once writes to the secret have stopped, unless it has been rolled out already.
   const triggers = status.changes.filter(
     ({ id, isSettled }) => isSettled && !status.versionsAnnotation.includes(id),
   );
   // Certificates and leases are exempt from the limits, because they could expire while waiting for other workloads.
-  // But their rollout would also bring a version that has been halted, so then healing has to replace the pods.
-  const versions = triggers.filter(({ secret }) => secret).map(({ id }) => counterOf(id));
-  const isHalted = (change: Change) =>
-    isRotation(change) ? versions.some((one) => one.isHalted()) : counterOf(change.id).isHalted();
-  const mayStart = (change: Change) =>
-    isRotation(change)
-      ? !versions.some((one) => one.mayBeHalted())
-      : counterOf(change.id).hasRoomFor(owner.namespace);
-  if (isWithinRate && triggers.some(mayStart)) return { state: 'due' };
-  if (triggers.every(isHalted)) return { state: 'outdated', reason: 'halted' };
-  const limit = Math.max(...triggers.map(({ id }) => counterOf(id).limit));
+  const hasTurn = (change: Change) =>
+    isRotation(change) ||
+    (isDown ? counterOf(change).hasRoomInCluster() : counterOf(change).hasRoomFor(owner.namespace));
+  const mayBeHalted =
+    versions.some((one) => counterOf(one).mayBeHalted()) || awaitsPoll(workload, counters);
+  if (isWithinRate && !mayBeHalted && triggers.some(hasTurn)) return { state: 'due' };
+  const limit = Math.max(0, ...triggers.map((one) => counterOf(one).limit));
   return { state: 'waiting', reason: 'turn', detail: String(limit) };
+}
+
+/** A new leader sees that a lease is due before it has heard from Vault which versions a rollout would bring. */
+function awaitsPoll(workload: EvaluatedWorkload, { failedPaths }: Counters): boolean {
+  const { vault } = workload.status;
+  return (
+    failedPaths.size > 0 &&
+    secretsOf(workload).some(
+      ({ path, metadataPath }) =>
+        failedPaths.has(metadataPath) && vault.has(path) && !vault.get(path),
+    )
+  );
+}
+
+/** A pod that is still starting isn't down, or each replacement of a workload's only pod would get around a halt. */
+function isPodDown(pod: RolloutPod, now: number): boolean {
+  const { unreadySince = Infinity, held } = pod;
+  const wasReady = held !== undefined && held.deliveredAt < unreadySince;
+  const limitMs = wasReady ? DOWN_AFTER_MS : STUCK_AFTER_MS;
+  return !pod.isReady && (isCrashing(pod, now) || unreadySince + limitMs <= now);
+}
+
+/** A workload whose template already has a version may need another change with it, such as a user name's password. */
+function untriedVersions({ status, revisions, facts }: EvaluatedWorkload): Change[] {
+  const { versions = [] } = currentRevision(revisions, facts) ?? {};
+  const delivered = annotationLines(status.versionsAnnotation);
+  return status.changes.filter(
+    ({ id, secret }) => secret && !delivered.includes(id) && !includesVersion(versions, secret),
+  );
+}
+
+/** A write to another field makes a new version with the same wrong value, so the workloads that have failed try it first. */
+function awaitsTrial(
+  workload: EvaluatedWorkload,
+  change: Change,
+  { ofTrial }: Counters,
+  now: number,
+): boolean {
+  const { owner, status } = workload;
+  if (ofTrial(change).hasRoomFor(owner.namespace)) return false;
+  const hasFailed =
+    status.isFailing ||
+    failuresOf(workload).some((one) => one.metadataPath === change.metadataPath);
+  return !hasFailed && Math.abs(now - change.time) < MAX_TRIAL_MS;
+}
+
+function namesOf(changes: readonly Change[]): string {
+  return listed(changes.flatMap(({ name }) => name ?? []));
 }

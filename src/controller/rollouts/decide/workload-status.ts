@@ -57,7 +57,14 @@ export type RecordProblem = Cause<'not-recorded' | 'record-full'>;
 export type Progress =
   | { readonly state: 'current' | 'due' | 'rolling' }
   | ({ readonly state: 'waiting' } & Cause<
-      'more-writes' | 'turn' | 'vault-away' | 'release' | 'promotion' | 'last-call' | 'member-down'
+      | 'more-writes'
+      | 'turn'
+      | 'trial'
+      | 'vault-away'
+      | 'release'
+      | 'promotion'
+      | 'last-call'
+      | 'member-down'
     >)
   | ({ readonly state: 'stuck' } & Cause<StuckReason>)
   | ({ readonly state: 'outdated' } & Cause<

@@ -43,11 +43,9 @@ export interface Commands {
 
 export function commandsFor(workload: TrackedWorkload): Commands {
   const { owner, facts, status, pods } = workload;
-  // Flux would remove the annotation of a plain restart, which is another rollout.
-  const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
   const inGit = facts?.syncedBy ? ' (if Git says paused: true, remove that instead)' : '';
-  const { resume, follow, restart: plainRestart } = commandsOfKind(owner);
-  const restart = runnable(`${plainRestart}${manager}`);
+  const { resume, follow } = commandsOfKind(owner);
+  const restart = runnable(restartCommand(workload));
   const fix = fixSecret(versionToRestore(workload), status.vault);
   return {
     restart,
@@ -71,6 +69,12 @@ export function commandsFor(workload: TrackedWorkload): Commands {
       return restoreSecret(inUse, status.vault);
     },
   };
+}
+
+export function restartCommand({ owner, facts }: TrackedWorkload): string {
+  // Flux would remove the annotation of a plain restart, which is another rollout.
+  const manager = facts?.syncedBy === 'Flux' ? ' --field-manager=flux-client-side-apply' : '';
+  return commandsOfKind(owner).restart + manager;
 }
 
 function commandsOfKind(owner: Owner): RolloutCommands {

@@ -63,6 +63,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `the rollout waits for its turn, at a pace of ${limit} at once`,
     forApp`wait; the pace can grow up to rollouts.maxConcurrent, but a namespace gets only ${MAX_ROLLOUTS_PER_NAMESPACE} rollouts at once, including its stuck ones`,
   ],
+  trial: (secrets, { restart }) => [
+    `the rollout waits for the workloads that have failed with ${secrets} to work with its latest version`,
+    forApp`wait for up to 10 minutes; to go ahead now, run ${restart}`,
+  ],
   'vault-away': (error) => [
     `the rollout waits for Vault, because new pods could not start (${error})`,
     forPlatform`check Vault`,
@@ -198,8 +202,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'the workload has had so many rollouts that it now gets only one every 10 minutes',
     forApp`find out what keeps writing the secret; to roll this version out now, run ${restart}`,
   ],
-  halted: (_, { restart, fixSecret }) => [
-    `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so it starts no more rollouts`,
+  halted: (secrets, { restart, fixSecret }, changes) => [
+    changes.length > 1
+      ? `any rollout would bring the latest version of ${secrets}, which has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more`
+      : `this version has left workloads stuck in ${HALT_AFTER_STUCK_NAMESPACES} namespaces or more, so it starts no more rollouts`,
     forApp`${fixSecret}; to roll this version out anyway, run ${restart}`,
   ],
   'needs-deleted': (path, { restoreSecret }) => [
@@ -353,9 +359,7 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
   }
   if ('reason' in progress) {
     const condition = toCondition(progress.state, progress, changes && `${changes}, but `);
-    // Someone who corrects a value expects it to roll out, and has to learn that it waits too.
-    const subject = progress.reason === 'failing-release' ? changes : condition.subject;
-    return [{ ...condition, subject }, ...warnings];
+    return [{ ...condition, subject: subjectOfWait(condition, changes) }, ...warnings];
   }
   if (progress.state !== 'current') {
     const message = `the pods are being replaced${changes && `, because ${changes}`}`;
@@ -367,6 +371,12 @@ export function conditionsOf(workload: TrackedWorkload): Condition[] {
     toCondition('unfollowed', blocker, 'a changed secret would start no rollout, because '),
     ...warnings,
   ];
+}
+
+/** Someone who writes a value expects it to roll out, and has to learn that it waits too. */
+function subjectOfWait({ reason, subject }: Condition, changes: string): string {
+  if (reason === 'failing-release') return changes;
+  return reason === 'halted' ? changes + subject : subject;
 }
 
 function uncheckedCondition(reason: Unchecked | undefined): Condition[] {

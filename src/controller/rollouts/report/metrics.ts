@@ -7,6 +7,7 @@ import { roundRobin } from '../decide/round-robin.ts';
 import type { Progress } from '../decide/workload-status.ts';
 import type { RolloutController } from '../rollout-controller.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
+import { restartCommand } from './commands.ts';
 import { conditionsOf } from './conditions.ts';
 import { outageLabels, workloadLabel } from './outage-labels.ts';
 
@@ -50,6 +51,7 @@ export function registerRolloutMetrics(
     gauge.reset();
     appMistakes.reset();
     countOutages(metrics.rollouts, rollouts.workloadsWithOutage());
+    countHeld(metrics.rollouts, workloads ?? []);
     if (workloads === undefined) return;
     const byState = Map.groupBy(
       workloads,
@@ -82,6 +84,24 @@ function countOutages(
         : { ...NO_NAMES, reason: '' },
     );
   }
+}
+
+function countHeld({ held }: Metrics['rollouts'], workloads: readonly TrackedWorkload[]): void {
+  held.reset();
+  // Those that lack more than the halted version are the first to be named.
+  const halted = workloads
+    .filter((one) => haltedSecrets(one) !== undefined)
+    .sort((a, b) => b.status.changes.length - a.status.changes.length);
+  for (const [index, one] of inTurns(halted).entries()) {
+    const secret = index < MAX_NAMED_WORKLOADS && haltedSecrets(one);
+    held.inc(secret ? { ...namesOf(one), secret, command: restartCommand(one) } : NO_NAMES);
+  }
+}
+
+function haltedSecrets({ status: { progress } }: TrackedWorkload): string | undefined {
+  return progress.state === 'outdated' && progress.reason === 'halted'
+    ? progress.detail
+    : undefined;
 }
 
 /** The namespaces take turns, so that one tenant can't use up the time series that have names. */

@@ -250,6 +250,11 @@ function rolloutMetrics() {
       'Workloads with vault-on-change: rollout. current: up to date; waiting or rolling: being updated; stuck: the rollout has stalled; outdated: no rollout can start; unfollowed: a change would not start a rollout; unchecked: a check is missing or overdue',
       ['state'],
     ),
+    held: gauge(
+      'rollout_held_workloads',
+      'Workloads that get no rollout because it would bring a halted version, with that secret and the command to go ahead. The first 50 are named',
+      ['app_namespace', 'workload', 'secret', 'command'],
+    ),
     outages: gauge(
       'rollout_outages',
       'Workloads that a rollout has left without a ready pod, with the secret and the command to run. The first 50 are named',

@@ -141,7 +141,7 @@ test('workloads that were broken before do not halt a good version', async () =>
 });
 
 test(
-  "a halted version doesn't hold up a workload's own secret, and no certificate's rollout spreads it",
+  "neither a workload's own secret nor its certificate spreads a halted version",
   AT_SCALE,
   async () => {
     const world = new RolloutWorld(5);
@@ -152,7 +152,7 @@ test(
     await world.advanceSeconds(100);
     world.kv.put(API);
     await world.advanceSeconds(2_300);
-    assert.deepEqual(world.patches.slice(5), ['shop/web']);
+    assert.deepEqual(world.patches.slice(5), []);
   },
 );
 
