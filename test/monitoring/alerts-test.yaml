@@ -426,7 +426,7 @@ tests:
       - eval_time: 9m
         alertname: KubernetesVaultSecretsExpiring
         exp_alerts:
-          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/web, secret: expiring, reason: budget, subject: web }
+          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/web, secret: expiring, reason: budget }
             exp_annotations:
               summary: 'Running pods of deployment/web in shop have a secret that is expiring, and are not replaced: 1 (budget web)'
               description: >-
@@ -434,7 +434,7 @@ tests:
                 Vault can issue the secret, and relax the budget with `kubectl -n shop edit pdb web`.
                 `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
                 in the way, and what to do.
-          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/api, secret: revoked, reason: no-secrets, subject: api-x2x8q }
+          - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/api, secret: revoked, reason: no-secrets }
             exp_annotations:
               summary: 'Running pods of deployment/api in shop have a secret that is revoked, and are not replaced: 1 (no-secrets api-x2x8q)'
               description: >-
@@ -442,7 +442,7 @@ tests:
                 `kubectl -n shop describe pod api-x2x8q`.
                 `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
                 in the way, and what to do.
-          - exp_labels: { severity: critical, app_namespace: shop, workload: statefulset/db, secret: revoked, reason: last-pod, subject: db-0 }
+          - exp_labels: { severity: critical, app_namespace: shop, workload: statefulset/db, secret: revoked, reason: last-pod }
             exp_annotations:
               summary: 'Running pods of statefulset/db in shop have a secret that is revoked, and are not replaced: 1 (last-pod db-0)'
               description: >-

@@ -1,5 +1,8 @@
 # Prometheus rules with the alerts about kubernetes-vault. docs/reference/metrics.md explains the metrics.
 # Each rule keeps apart the clusters that share a store. That page also says what to do if your label for them has another name.
+#
+# When the cause of a problem changes, so does a label, and Prometheus begins a new alert, which waits for its `for` again.
+# The clauses with ALERTS close that gap: an alert that is firing goes on while one with another cause is pending.
 groups:
   - name: kubernetes-vault
     rules:
@@ -89,6 +92,11 @@ groups:
           max by (cluster, namespace, fixed_by, reason) (
             label_replace(max_over_time(kubernetesvault_pods_stuck[1m]), "namespace", "$1", "app_namespace", "(.*)")
           ) > 0
+          or max by (cluster, namespace, fixed_by, reason) (
+            label_replace(max_over_time(kubernetesvault_pods_stuck[5m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+            and max by (cluster, namespace, fixed_by, reason) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="firing"})
+            and ignoring (reason) max by (cluster, namespace, fixed_by) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="pending"})
         for: 3m
         labels:
           severity: warning
@@ -102,6 +110,11 @@ groups:
           max by (cluster, namespace, reason) (
             label_replace(max_over_time(kubernetesvault_app_stale_secrets[1m]), "namespace", "$1", "app_namespace", "(.*)")
           ) > 0
+          or max by (cluster, namespace, reason) (
+            label_replace(max_over_time(kubernetesvault_app_stale_secrets[5m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+            and max by (cluster, namespace, reason) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="firing"})
+            and ignoring (reason) max by (cluster, namespace) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="pending"})
         for: 3m
         labels:
           severity: warning
@@ -208,7 +221,11 @@ groups:
             expires, no pod gets a credential. The controller's log has Vault's answer.
 
       - alert: KubernetesVaultPodTokensAtRisk
-        expr: max by (cluster, reason) (kubernetesvault_pod_tokens_at_risk) > 0
+        expr: |
+          max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[1m])) > 0
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[4m])) > 0
+            and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultPodTokensAtRisk",alertstate="firing"})
+            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultPodTokensAtRisk",alertstate="pending"})
         for: 2m
         labels:
           severity: warning
@@ -219,7 +236,11 @@ groups:
 
       # A new leader needs a moment to find the pods again, and max_over_time bridges that.
       - alert: KubernetesVaultSecretsBroken
-        expr: max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
+        expr: |
+          max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[4m])) > 0
+            and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsBroken",alertstate="firing"})
+            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsBroken",alertstate="pending"})
         for: 2m
         labels:
           severity: critical
@@ -229,45 +250,69 @@ groups:
             `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
             secrets, and what to do.
 
+      # The subject is often a pod, which comes and goes, so the annotations look up the latest one.
+      # The last two clauses are for controllers before 1.0.0-rc.5, which only count these pods.
       - alert: KubernetesVaultSecretsExpiring
         expr: |
-          max by (cluster, app_namespace, workload, secret, reason, subject) (
+          max by (cluster, app_namespace, workload, secret, reason) (
             max_over_time(kubernetesvault_pods_not_replaced[1m])
           ) > 0
+          or max by (cluster, app_namespace, workload, secret, reason) (
+            max_over_time(kubernetesvault_pods_not_replaced[4m])
+          ) > 0
+            and max by (cluster, app_namespace, workload, secret, reason) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing"})
+            and ignoring (secret, reason) max by (cluster, app_namespace, workload) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="pending"})
+          or max by (cluster) (
+            max by (cluster, instance) (max_over_time(kubernetesvault_pods_expiring_unreplaced[1m]))
+              unless max by (cluster, instance) (max_over_time(kubernetesvault_pods_not_replaced[1m]))
+          ) > 0
+          or max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[4m])) > 0
+            and max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing",reason=""})
+            and max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="pending"})
         for: 2m
         labels:
           severity: critical
         annotations:
           summary: >-
+            {{ $subject := "" -}}
+            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q})[2m:5s]))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $subject = .Labels.subject }}{{ end }}{{ end -}}
             Running pods{{ with $labels.workload }} of {{ . }}{{ end }}{{ with $labels.app_namespace }} in {{ . }}{{ end }}
-            have a secret that is {{ $labels.secret }}, and are not replaced: {{ $value }}
-            ({{ $labels.reason }}{{ with $labels.subject }} {{ . }}{{ end }})
+            have a secret that is {{ or $labels.secret "expiring" }}, and are not replaced: {{ $value }}
+            {{- with $labels.reason }} ({{ . }}{{ with $subject }} {{ . }}{{ end }}){{ end }}
           description: >-
+            {{ $subject := "" -}}
+            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q})[2m:5s]))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $subject = .Labels.subject }}{{ end }}{{ end -}}
             {{ $kubectl := print "kubectl -n " $labels.app_namespace -}}
-            {{ if not $labels.subject -}}
+            {{ if not $subject -}}
             The controllers keep these pods.
             {{- else if eq $labels.reason "last-pod" -}}
             The app's last ready pod may still work, and might not come back. If the app has lost its access, check
-            that Vault can issue a new lease, and only then run `{{ $kubectl }} delete pod {{ $labels.subject }}`.
+            that Vault can issue a new lease, and only then run `{{ $kubectl }} delete pod {{ $subject }}`.
             {{- else if eq $labels.reason "no-secrets" -}}
             A new pod can't get its secrets. Keep the old pods until new ones start. To see why, run
-            `{{ $kubectl }} describe pod {{ $labels.subject }}`.
+            `{{ $kubectl }} describe pod {{ $subject }}`.
             {{- else if eq $labels.reason "not-ready" -}}
             Another pod doesn't become ready. Keep the old pods until it does. To see why, run
-            `{{ $kubectl }} describe pod {{ $labels.subject }}`.
+            `{{ $kubectl }} describe pod {{ $subject }}`.
             {{- else if eq $labels.reason "budget" -}}
-            The PodDisruptionBudget {{ $labels.subject }} allows no disruption. Undo a stuck release if there is one.
+            The PodDisruptionBudget {{ $subject }} allows no disruption. Undo a stuck release if there is one.
             Otherwise, check that Vault can issue the secret, and relax the budget with
-            `{{ $kubectl }} edit pdb {{ $labels.subject }}`.
+            `{{ $kubectl }} edit pdb {{ $subject }}`.
             {{- else -}}
             The namespace exceeds its ResourceQuota, so a new pod would be refused. To see by how much, run
-            `{{ $kubectl }} describe quota {{ $labels.subject }}`.
+            `{{ $kubectl }} describe quota {{ $subject }}`.
             {{- end }}
             `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
             in the way, and what to do.
 
       - alert: KubernetesVaultSecretsAtRisk
-        expr: max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
+        expr: |
+          max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[7m])) > 0
+            and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsAtRisk",alertstate="firing"})
+            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsAtRisk",alertstate="pending"})
         for: 5m
         labels:
           severity: warning
@@ -337,7 +382,11 @@ groups:
 
       # A new leader needs up to an interval to read all versions again.
       - alert: KubernetesVaultWorkloadsOutdated
-        expr: max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0
+        expr: |
+          max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0
+          or max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[19m])) > 0
+            and max by (cluster, state) (ALERTS{alertname="KubernetesVaultWorkloadsOutdated",alertstate="firing"})
+            and ignoring (state) max by (cluster) (ALERTS{alertname="KubernetesVaultWorkloadsOutdated",alertstate="pending"})
         for: 15m
         labels:
           severity: warning
@@ -353,6 +402,11 @@ groups:
           max by (cluster, namespace, reason) (
             label_replace(max_over_time(kubernetesvault_app_outdated_workloads[3m]), "namespace", "$1", "app_namespace", "(.*)")
           ) > 0
+          or max by (cluster, namespace, reason) (
+            label_replace(max_over_time(kubernetesvault_app_outdated_workloads[19m]), "namespace", "$1", "app_namespace", "(.*)")
+          ) > 0
+            and max by (cluster, namespace, reason) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="firing"})
+            and ignoring (reason) max by (cluster, namespace) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="pending"})
         for: 15m
         labels:
           severity: warning
