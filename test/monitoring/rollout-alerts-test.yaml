@@ -70,3 +70,18 @@ tests:
               description: >-
                 Any rollout would bring the latest version of secret/shared/ca, which has failed in several namespaces. If that
                 value is wrong, correct it in Vault. To go ahead with it, run `kubectl rollout restart deployment/web -n shop`.
+
+  - name: a pod that Velero restores is not described as a quota
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_pods_not_replaced{secret="expiring",reason="restoring",subject="db-0"}', values: 1x20 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: KubernetesVaultSecretsExpiring
+        exp_alerts:
+          - exp_labels: { severity: critical, secret: expiring, reason: restoring }
+            exp_annotations:
+              summary: 'Running pods have a secret that is expiring, and are not replaced: 1 (restoring db-0)'
+              description: >-
+                The controllers keep these pods. `kubernetes-vault status` and the VaultSecretStale Events of the pods say when
+                the secret ends, what is in the way, and what to do.

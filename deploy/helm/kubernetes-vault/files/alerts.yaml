@@ -300,9 +300,11 @@ groups:
             The PodDisruptionBudget {{ $subject }} allows no disruption. Undo a stuck release if there is one.
             Otherwise, check that Vault can issue the secret, and relax the budget with
             `{{ $kubectl }} edit pdb {{ $subject }}`.
-            {{- else -}}
+            {{- else if eq $labels.reason "over-quota" -}}
             The namespace exceeds its ResourceQuota, so a new pod would be refused. To see by how much, run
             `{{ $kubectl }} describe quota {{ $subject }}`.
+            {{- else -}}
+            The controllers keep these pods.
             {{- end }}
             `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
             in the way, and what to do.
