@@ -117,13 +117,25 @@ test('each new version gets one try, and no Event asks a person to delete the po
   assert.doesNotMatch(events, /kubectl delete pod/);
 });
 
-test('a pod that comes back with the failed revision is not deleted again', async () => {
-  const { world, web, kv, write } = await anApp();
-  await write('second');
-  kv.revoked.add('second');
-  web.isWithheld = true;
-  await write('good', 900);
-  assert.deepEqual([world.deleted.length, world.conditions()], [1, ['stuck pod-to-delete']]);
+test('a pod that comes back with the failed revision reads the correction, or else is not deleted again', async () => {
+  for (const isRecorded of [true, false]) {
+    const { world, web, kv, write } = await anApp({ replicas: 2 });
+    await write('second');
+    kv.revoked.add('second');
+    await world.advanceSeconds(10);
+    web.isWithheld = true;
+    if (!isRecorded) world.records.set = () => world.records;
+    const { addPod } = web;
+    // The first member keeps its name, and so its place in the order.
+    if (!isRecorded)
+      web.addPod = (template) =>
+        Object.assign(addPod.call(web, template), { name: `web-0${world.deleted.length}` });
+    await write('good', 900);
+    assert.deepEqual(
+      [world.deleted.length, web.serving()],
+      isRecorded ? [2, ['good', 'good']] : [1, []],
+    );
+  }
 });
 
 test('an undo before the correction does not keep the StatefulSet down', async () => {

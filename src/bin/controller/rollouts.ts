@@ -22,7 +22,11 @@ export function startRollouts(
   const isTokenGone = (uid: string) => tokens?.isGone(uid) ?? false;
   const mayCheck = (path: string) => throttle.takePermit('secrets', path);
   const deps = { vault, policy, watch, intervalMs, write, onStart, isTokenGone, mayCheck };
-  const rollouts = new RolloutController({ ...context, ...deps });
+  const rollouts = new RolloutController({
+    ...context,
+    ...deps,
+    hasHealing: settings.healing.enabled,
+  });
   registerRolloutMetrics(metrics, rollouts);
   return rollouts;
 }

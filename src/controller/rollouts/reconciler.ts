@@ -32,6 +32,8 @@ export interface ReconcilerDeps
     RecorderDeps,
     Pick<FetcherDeps, 'policy'> {
   readonly settings: GrantSettings;
+  /** The setting `healing.enabled`. */
+  readonly hasHealing: boolean;
   /** Whether the controllers have found that the token of the pod with this UID no longer exists. */
   readonly isTokenGone: (uid: string) => boolean;
   /** Is called for each rollout that has been started. */
@@ -182,7 +184,7 @@ export class Reconciler implements Disposable {
   }
 
   async #tick(tick: number, signal: AbortSignal): Promise<void> {
-    const { clock, intervalMs } = this.#deps;
+    const { clock, intervalMs, hasHealing } = this.#deps;
     if (tick % REGROUP_EVERY_TICKS === 0) {
       for (const namespace of [...this.#workloads.namespaces(), ...this.#pods.keys()])
         this.markPodsChanged(namespace);
@@ -216,7 +218,7 @@ export class Reconciler implements Disposable {
       (workload) =>
         workload.isReportable() &&
         !workload.needsFetch(now, intervalMs) &&
-        !workload.awaitsHealing(clock.wallClock()),
+        !(hasHealing && workload.awaitsHealing(clock.wallClock())),
     );
     this.#events.writeWarnings(recentlyFetched, now);
   }

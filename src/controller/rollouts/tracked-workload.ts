@@ -59,7 +59,7 @@ const ROLLOUT_RATE = { burst: 20, perSecond: 1 / 600 };
  */
 const MISSING_WORKLOAD_GRACE_MS = 600_000;
 
-/** Healing deletes a pod within this time, if it is enabled and nothing is in its way. */
+/** Healing deletes a pod within this time, unless a rule keeps it. */
 const HEALING_MS = 15_000;
 
 /** An empty map takes 200 bytes, and nearly all workloads have two. */

@@ -168,6 +168,7 @@ export class RolloutWorld {
     this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
       settings: this.#settings,
+      hasHealing: this.#heals,
       random: this.#random,
       mayCheck: (path) => this.mayCheck(path),
       watch: { kind: 'matching', regex: /./ },

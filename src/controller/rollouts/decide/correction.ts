@@ -58,7 +58,7 @@ function newerValues(pod: RolloutPod, { changes, changesByPod, revisions }: Situ
  * Whether the same release has worked just before this revision. The record forgets that predecessor once the rollout is
  * an hour old, unless the revision has been failing since. After an undo, only its versions show that it came first.
  */
-function isFromRecentRollout(own: Revision, revisions: readonly Revision[]): boolean {
+export function isFromRecentRollout(own: Revision, revisions: readonly Revision[]): boolean {
   const hasOlderVersion = ({ versions }: Revision) =>
     versions.some(({ path, createdAt }) =>
       own.versions.some((one) => one.path === path && createdAt < one.createdAt),

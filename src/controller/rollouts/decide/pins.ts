@@ -6,6 +6,7 @@ import { isLost } from '../kv-metadata.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
+import { isFromRecentRollout } from './correction.ts';
 import { currentRevision, hasVersionsOf, isGood, isHeldBack } from './revisions.ts';
 
 interface Situation {
@@ -22,7 +23,7 @@ interface Situation {
  * Returns the revisions with their pins, which are the versions that their next pods read.
  *
  * 1. A revision that has never had a ready pod reads the latest versions.
- * 2. While a revision is being replaced, its pods keep their versions.
+ * 2. While a revision is being replaced, its pods keep their versions, unless those have broken a StatefulSet.
  * 3. Otherwise, it gets the newest versions that have worked in the workload, and have not failed since.
  * 4. A workload that has stopped starts again with the latest versions, unless they are held back.
  *
@@ -34,6 +35,13 @@ export function pinVersions(revisions: readonly Revision[], situation: Situation
   if (isStopped && !mayHoldBack(revisions, facts, vault)) return [];
 
   const good = revisions.filter(isGood);
+  // A StatefulSet with `type: RollingUpdate` and no field `rollingUpdate` recreates a deleted pod with its earlier revision.
+  const awaitsCorrection = (one: Revision) =>
+    facts.isOrdered &&
+    !facts.blockedBy &&
+    one !== current &&
+    one.hasFailed &&
+    isFromRecentRollout(one, revisions);
   const pinsOf = (revision: Revision): readonly RecordedVersion[] => {
     if (!revision.hasWorked) return [];
     const pods = situation.pods.filter(
@@ -43,6 +51,8 @@ export function pinVersions(revisions: readonly Revision[], situation: Situation
     const isFallback = revision !== current && revision.hash === facts.argo?.stableRevision;
     if (pods.length === 0 && !isFallback)
       return newest(revision.versions, [...versionsOf(good), ...reverted]);
+
+    if (awaitsCorrection(revision)) return [];
 
     // After a return to a revision, its pins are ahead of its versions until the first new pod is ready.
     const isProven = pods.some((pod) => isReady(pod) && hasVersionsOf(pod, revision.versions));
