@@ -19,6 +19,7 @@ one namespace, with Argo Rollouts:
     - core/pods (delete)
     - core/pods (list,watch)
     - core/resourcequotas (list)
+    - core/resourcequotas (list)
     - policy/poddisruptionbudgets (list)
     - policy/poddisruptionbudgets (list)
 a cluster without admission policies:

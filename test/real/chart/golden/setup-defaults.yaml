@@ -86,6 +86,7 @@ rights:
     - core/pods (delete)
     - core/pods (list,watch)
     - core/resourcequotas (list)
+    - core/resourcequotas (list)
     - policy/poddisruptionbudgets (list)
     - policy/poddisruptionbudgets (list)
   ServiceAccount kubernetes-vault/kubernetes-vault in kubernetes-vault:
