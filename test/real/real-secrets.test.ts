@@ -351,7 +351,7 @@ async function restoreInCopy(api: string, resource: string, name: string): Promi
   await kube.request('PATCH', `${at('copy')}/${name}`, body, 'application/merge-patch+json');
 }
 
-test("the last release's writer, restored into another namespace, gets its own values and certificate", async () => {
+test("rc.4's writer, restored into another namespace, gets its own values and certificate", async () => {
   const keys = { key: './api#key', crt: 'pki/issue/web#certificate common_name=a.test' };
   const secrets = { moved: { keys } };
   const writtenIn = async (namespace: string, dist?: string): Promise<Record<string, string>> => {
