@@ -108,6 +108,15 @@ for (const wrong of ['bad', 'silent', 'late']) {
   });
 }
 
+test('a probe that failed long ago does not make the app look slow to start', async () => {
+  const { world, web, write } = await anApp();
+  await world.advanceSeconds(900);
+  Object.assign(web.pods[0] ?? assert.fail(), { stateSince: world.clock.wallClock() });
+  await write('silent', 75);
+  await write('good');
+  assert.deepEqual(web.serving(), ['good']);
+});
+
 test('each new version gets one try, and no Event asks a person to delete the pod', async () => {
   const { world, web, write } = await anApp();
   for (const value of ['bad', 'bad', 'good']) await write(value, 600);

@@ -10,7 +10,7 @@ export const ESTABLISHED_MS = 3_600_000;
 /** An app without a readiness probe is ready until it crashes, so being ready for a moment proves nothing. */
 const STEADY_MS = 10_000;
 /** A readiness probe can fail for this long without any fault of the pod, as while its database restarts. */
-const BRIEFLY_MS = 120_000;
+export const BRIEFLY_MS = 120_000;
 
 /** A pod whose secrets are intact is likely to recover from a failed probe, so it counts as serving for a while. */
 export function isServing(candidate: Candidate, now: number): boolean {
@@ -21,9 +21,10 @@ export function isServing(candidate: Candidate, now: number): boolean {
   return mayRecover(pod, now) || (isEstablished && now - pod.since < ESTABLISHED_MS);
 }
 
-/** Whether the pod has its secrets, and has been unready only briefly. */
-export function mayRecover({ hasSecrets, unreadySince }: Replica, now: number): boolean {
-  return hasSecrets && unreadySince !== undefined && now - unreadySince < BRIEFLY_MS;
+/** Whether the pod has been unready only briefly, and has its secrets or has been running without them. */
+export function mayRecover(pod: Replica, now: number): boolean {
+  const { hasSecrets, missed, createdAt, since, unreadySince = -Infinity } = pod;
+  return (missed ? since > createdAt : hasSecrets) && now - unreadySince < BRIEFLY_MS;
 }
 
 /** Whether the pod has been ready for long enough to count. */

@@ -28,8 +28,6 @@ export interface RolloutPod extends Replica, Holder {
   readonly versionsAnnotation: string;
   /** It changes with the annotation `vault-refresh-at`. */
   readonly refreshRequest?: string | undefined;
-  /** Undefined while the pod is ready. */
-  readonly unreadySince: number | undefined;
   /**
    * Since when the pod has been trying its secrets without becoming ready. It is undefined for a pod that is unready for
    * another reason, such as a missing node or image, or an outage of Vault. Such a pod says nothing about a value.
@@ -41,8 +39,6 @@ export interface RolloutPod extends Replica, Holder {
   readonly runningSince: number;
   /** The Secrets that its containers use, as `NAMESPACE/NAME`. A writer may keep any of them. */
   readonly realSecrets: readonly string[];
-  /** The pod asks for no init container. It counts as one whose init container has read nothing. */
-  readonly hasOnlyRealSecrets: boolean;
   /** The reported versions whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
   readonly grantedVersions: readonly GrantedVersion[];
   readonly grantedLeases: readonly GrantedLease[];
@@ -105,16 +101,13 @@ export function decodeRolloutPod(
 }
 
 function healthOf(
-  { isReady, createdAt }: Replica,
+  { isReady, unreadySince = 0 }: Replica,
   status: PodStatus,
   hasReadSecrets: boolean,
-): Pick<RolloutPod, 'unreadySince' | 'tryingSince' | 'crashingUntil'> {
-  const ready = status.conditions?.find(({ type }) => type === 'Ready');
-  const transitionAt = time(ready?.lastTransitionTime) ?? createdAt;
+): Pick<RolloutPod, 'tryingSince' | 'crashingUntil'> {
   const startedAt = hasReadSecrets && !isReady ? firstUnreadyStart(status) : Infinity;
   return {
-    unreadySince: isReady ? undefined : transitionAt,
-    tryingSince: startedAt === Infinity ? undefined : Math.max(transitionAt, startedAt),
+    tryingSince: startedAt === Infinity ? undefined : Math.max(unreadySince, startedAt),
     crashingUntil: hasReadSecrets ? crashingUntil(status) : 0,
   };
 }
@@ -122,6 +115,11 @@ function healthOf(
 /** The containers of a terminating pod are meant to stop, so such a pod never counts. */
 export function isCrashing({ isTerminating, crashingUntil }: RolloutPod, now: number): boolean {
   return !isTerminating && now < crashingUntil;
+}
+
+/** @param startMs how long the app may run without becoming ready */
+export function hasFailed(pod: RolloutPod, startMs: number, now: number): boolean {
+  return isCrashing(pod, now) || (pod.tryingSince ?? Infinity) + startMs <= now;
 }
 
 /** Our init container's own Secret is left out, because nothing uses it once the app has started. */

@@ -111,6 +111,8 @@ export class TrackedWorkload implements ObservedWorkload {
   #rotatingUntil = 0;
   /** Since when a pod has been in the way of a corrected value, in milliseconds since the Unix epoch. */
   #correctableSince: number | undefined;
+  /** The UID of a pod that `startMs` comes from. */
+  #timedPod: string | undefined;
   #lastPatch: LastPatch | undefined;
   /** When the workload was first and last found to be missing, in milliseconds since the Unix epoch. */
   #missing: { readonly since: number; readonly until: number } | undefined;
@@ -142,8 +144,16 @@ export class TrackedWorkload implements ObservedWorkload {
     const isUnidentified = this.revisions.at(-1)?.template === '';
     if (hasChanged || isUnidentified) this.fetchedAt = undefined;
     this.pods = pods;
-    if (pods.some(isReady)) this.startMs = timeToStart(pods);
+    this.#timeStart();
     this.isDirty = true;
+  }
+
+  /** A pod that has failed a probe seems to have taken until its recovery to start, so its earlier time still counts. */
+  #timeStart(): void {
+    const { uid } = this.pods.find(isReady) ?? {};
+    if (uid === undefined) return;
+    const earlierMs = uid === this.#timedPod ? this.startMs : Infinity;
+    [this.startMs, this.#timedPod] = [Math.min(earlierMs, timeToStart(this.pods)), uid];
   }
 
   setFacts(facts: WorkloadFacts, now: number): void {

@@ -5,7 +5,7 @@
 
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { byName } from '../../pods/replica.ts';
-import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { type Change, isRotation } from '../versions-annotation.ts';
 import { hasFailedWith, isGood } from './revisions.ts';
 import type { Situation } from './situation.ts';
@@ -14,7 +14,7 @@ import type { Correction } from './workload-status.ts';
 export function podsToCorrect(situation: Situation): RolloutPod[] {
   const { pods, startMs, now } = situation;
   return pods
-    .filter((pod) => isCrashing(pod, now) || (pod.tryingSince ?? Infinity) + startMs <= now)
+    .filter((pod) => hasFailed(pod, startMs, now))
     .filter((pod) => newerValues(pod, situation).length > 0);
 }
 

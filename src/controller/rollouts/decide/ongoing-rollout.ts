@@ -2,7 +2,7 @@
 
 import { firstOf } from '../../../shared/base/rules.ts';
 import { isReady } from '../../pods/replica.ts';
-import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation, listsUnversioned } from '../versions-annotation.ts';
 import { hasAllPods, isAborted, isPromoted, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import type { Finding, Situation } from './situation.ts';
@@ -71,11 +71,11 @@ function newPodIsLate(situation: Situation): Finding {
 
 /** An old pod blocks only a StatefulSet that replaces its pods in order. */
 function oldPodBlocks(situation: Situation): Finding {
-  const { pods, oldPods, facts, now } = situation;
+  const { oldPods, facts, startMs, now } = situation;
   if (!facts?.isOrdered) return false;
-  const [isOverdue, hasStalled] = [overdueTest(pods, now), !makesProgress(situation)];
+  const hasStalled = !makesProgress(situation);
   const isFailing = (pod: RolloutPod) =>
-    isCrashing(pod, now) || isOverdue(pod.tryingSince) || (hasStalled && !pod.isReady);
+    hasFailed(pod, startMs, now) || (hasStalled && !pod.isReady);
   const blocking = oldPods.filter((pod) => !pod.isTerminating && isFailing(pod));
   const names = blocking.slice(0, MAX_PODS_TO_DELETE).map(({ name }) => name);
   return names.length > 0 && { state: 'stuck', reason: 'pod-to-delete', detail: names.join(' ') };

@@ -1,10 +1,10 @@
 /**
- * Decides whether one of our rollouts has left a workload without a ready pod. It uses only the pods, the workload and
- * the record, so a new leader comes to the same result.
+ * Decides whether one of our rollouts has left a workload without a ready pod. It goes by the pods, the workload and
+ * the record, so a new leader finds the outage too.
  */
 
 import type { Revision } from '../../../shared/wire/revision-record.ts';
-import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { differingVersions, isGood, STUCK_AFTER_MS } from './revisions.ts';
 import type { ObservedWorkload } from './situation.ts';
 
@@ -34,14 +34,14 @@ export function findOutage(workload: ObservedWorkload, now: number): Outage | un
 }
 
 export function findInterruption(
-  { pods: all, facts, revisions, blocker }: ObservedWorkload,
+  { pods: all, facts, revisions, blocker, startMs }: ObservedWorkload,
   now: number,
 ): Interruption | undefined {
   if (!facts?.desiredPods || blocker?.reason === 'no-workload') return undefined;
   const pods = all.filter(({ isTerminating }) => !isTerminating);
   if (pods.some((pod) => pod.isReady && !isCrashing(pod, now))) return undefined;
   // The record lacks a failure that began only after the template had changed again.
-  const failed = pods.filter((pod) => hasFailed(pod, now));
+  const failed = pods.filter((pod) => hasFailed(pod, startMs, now));
   const lastGood = revisions.findLast(
     (one) => isGood(one) && !failed.some(({ revision }) => revision === one.hash),
   );
@@ -71,20 +71,15 @@ export function findInterruption(
 
 function whyStillDown(
   { pod, revision }: Interruption,
-  { facts }: ObservedWorkload,
+  { facts, startMs }: ObservedWorkload,
   now: number,
 ): Outage['reason'] | undefined {
   if (pod === undefined) {
     const stoppedAt = (facts?.patchedAt ?? 0) + (facts?.gracePeriodMs ?? 0);
     return stoppedAt + START_WITHIN_MS <= now ? 'no-new-pod' : undefined;
   }
-  if (revision?.hasFailed || hasFailed(pod, now)) return 'pod-unready';
+  if (revision?.hasFailed || hasFailed(pod, startMs, now)) return 'pod-unready';
   // With its secrets, a pod may still have to pull a large image, or to run a migration.
   if (now < pod.createdAt + (pod.held ? STUCK_AFTER_MS : START_WITHIN_MS)) return undefined;
   return pod.tryingSince === undefined ? 'pod-not-running' : 'pod-unready';
-}
-
-/** No ready pod shows how long the app takes to start, so it gets the longest time. */
-function hasFailed(pod: RolloutPod, now: number): boolean {
-  return isCrashing(pod, now) || (pod.tryingSince ?? Infinity) + STUCK_AFTER_MS <= now;
 }

@@ -5,6 +5,7 @@
 
 import type { Owner } from '../../../shared/kube/owner.ts';
 import { includesVersion, type Revision } from '../../../shared/wire/revision-record.ts';
+import { BRIEFLY_MS } from '../../disruption/availability.ts';
 import { listed } from '../listed.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { type SecretUser, secretsOf } from '../vault-view.ts';
@@ -40,8 +41,6 @@ export const HALT_AFTER_STUCK_NAMESPACES = 3;
 const MAX_STARTS_PER_SECOND = 5;
 /** For this long after a halted version is superseded, the other workloads wait for those that have failed with it. */
 const MAX_TRIAL_MS = 600_000;
-/** A pod that has been ready may fail its probe for this long without being down. */
-const DOWN_AFTER_MS = 120_000;
 
 type RolloutState = 'active' | 'slow' | 'stuck' | 'unknown';
 
@@ -250,7 +249,7 @@ function awaitsPoll(workload: EvaluatedWorkload, { failedPaths }: Counters): boo
 function isPodDown(pod: RolloutPod, now: number): boolean {
   const { unreadySince = Infinity, held } = pod;
   const wasReady = held !== undefined && held.deliveredAt < unreadySince;
-  const limitMs = wasReady ? DOWN_AFTER_MS : STUCK_AFTER_MS;
+  const limitMs = wasReady ? BRIEFLY_MS : STUCK_AFTER_MS;
   return !pod.isReady && (isCrashing(pod, now) || unreadySince + limitMs <= now);
 }
 

@@ -42,7 +42,7 @@ for (const kind of ['StatefulSet', 'DaemonSet', 'Deployment']) {
     bad: 30,
     unusable: 30,
     late: 120,
-    silent: 640,
+    silent: 100,
   })) {
     test(`the value "${value}" in the only pod of a ${kind} is an outage`, async () => {
       const { world, kv } = await aRunningWorkload({ ...LONE, kind }, 5);
@@ -66,6 +66,9 @@ for (const kind of ['StatefulSet', 'DaemonSet', 'Deployment']) {
 
   test(`a slow restart of a ${kind} with a good value is no outage, nor is a broken release after it`, async () => {
     const { world, web, kv } = await aRunningWorkload({ ...LONE, kind, readyAfterMs: 300_000 }, 5);
+    // The model's first pod is ready at once.
+    web.evict();
+    await assertNone(world, 350);
     kv.put(API, 'second');
     await assertNone(world, 350);
     assert.deepEqual(web.serving(), ['second']);
