@@ -1,73 +1,78 @@
 /**
- * Rollouts and healing together, on a workload with leases that has one trouble after another. Each history also runs
- * in a twin world where nothing acts on leases, to measure what the replacements cost.
+ * Rollouts and healing together, on a workload that has one reason after another to stop a pod. Each history also runs
+ * in a twin world without controllers, to measure what the replacements cost. The rules are in expiry/rules.ts,
+ * expiry/stops.ts and expiry/recovery.ts.
  */
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
-import { RolloutWorld } from '../support/rollouts/rollout-world.ts';
-import { pick, seededRandom } from '../support/seeded-random.ts';
-import { LIFE } from './expiry/leased-workload.ts';
-import { HarmMeter, LeaseWatch, type Side } from './expiry/rules.ts';
-import { EVERYDAY_TROUBLES, repair, TREACHEROUS_TROUBLES } from './expiry/troubles.ts';
+import { type History, LEASED, play, randomHistory, type Step } from './expiry/history.ts';
+import { ON_DELETE, RECREATE } from './expiry/leased-workload.ts';
 import { forEachSeed } from './seeds.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 40);
+const SHARES = {
+  long: { Deployment: 0.75, StatefulSet: 0.5, DaemonSet: 0.25 },
+  short: { Deployment: 1.5, StatefulSet: 2.5, DaemonSet: 0.75 },
+};
 
-for (const [kind, share] of Object.entries({ Deployment: 1, StatefulSet: 0.5, DaemonSet: 0.25 })) {
-  test(`in a storm, a ${kind} is no worse off than its twin, no pod that could be replaced outlives its lease, and no dead lease goes unreported`, () =>
-    forEachSeed(Math.ceil(SEEDS * share), (seed) => play(kind, seed)));
-}
-
-async function play(kind: string, seed: number): Promise<void> {
-  const random = seededRandom(seed);
-  const any = <T>(items: readonly T[]) => pick(items, random());
-  const replicas = any([1, 2, 3, 4]);
-  const spec = {
-    ...{ kind, replicas, leaseSeconds: LIFE, hasSpareLease: true },
-    probesDatabase: any([true, false]),
-    maxUnavailable: kind === 'Deployment' ? any([0, 0, 1, Math.ceil(replicas / 2)]) : 0,
-  };
-  const sides = [await begin(spec, true), await begin(spec, false)] as const;
-  const [ours, twin] = sides;
-  const story = [JSON.stringify(spec)];
-  const [meter, watch] = [new HarmMeter(), new LeaseWatch(ours)];
-  const isTreacherous = seed % 3 !== 0;
-
-  for (let second = 0; second < 3 * LIFE; ) {
-    // Some troubles last until the next one is over too, so that they overlap, and outlast the leases.
-    if (!isTreacherous || random() < 0.6) for (const { web, world } of sides) repair(web, world);
-    const troubles = isTreacherous && random() < 0.5 ? TREACHEROUS_TROUBLES : EVERYDAY_TROUBLES;
-    const [name, cause] = any(Object.entries(troubles));
-    const id = Math.floor(random() * 1e6);
-    story.push(`${second}: ${name}`);
-    for (const { web, world } of sides) cause(web, world, id);
-    watch.note(name, second);
-
-    for (const end = second + any([10, 200, 600, 1_500, 4_000]); second < end; second += 1) {
-      for (const { world } of sides) await world.advanceSeconds(1);
-      story.push(...ours.world.events().map((event) => `  ${second}: ${event.slice(0, 160)}`));
-      const failure = meter.measure(ours, twin) ?? watch.check(second);
-      if (failure)
-        assert.fail([...story, ...sides.map(podsOf), `${second}: ${failure}`].join('\n'));
-    }
+for (const length of ['long', 'short'] as const) {
+  for (const [kind, share] of Object.entries(SHARES[length])) {
+    test(`in a ${length} storm, a ${kind} loses no pod that it should keep, keeps none that it should replace, and recovers or has an alert`, () =>
+      forEachSeed(Math.ceil(SEEDS * share), (seed) => play(randomHistory(kind, length, seed))));
   }
 }
 
-/** Beside the workload, a tenant with the same role has a pod that never gets its secrets. */
-async function begin(spec: Partial<WorkloadSpec>, acts: boolean): Promise<Side> {
-  const world = new RolloutWorld(60, { heals: acts, rotates: acts });
-  const web = world.add(spec);
-  const secrets = ['apps/tenant/key'];
-  const tenant = world.add({ namespace: 'tenant', name: 'failing', replicas: 1, secrets });
-  tenant.spec = { ...tenant.spec, leaseSeconds: LIFE, readsAfterMs: Infinity };
-  tenant.evict();
-  await world.advanceSeconds(100);
-  return { world, web };
-}
+const LONE = { kind: 'StatefulSet', replicas: 1 };
+const BAD_RESTORE = 'a restore, after which Vault cannot create users';
+const OLD_RESTORE = 'a restore that takes a version back, after which Vault cannot create users';
 
-function podsOf({ web }: Side): string {
-  return web.pods
-    .map((one) => `${one.name} ${one.state} ${web.hashOf(one.template)} ${one.init?.values}`)
-    .join(', ');
+/** Histories that a few seeds are unlikely to draw. */
+const KNOWN: Record<string, readonly [History['spec'], ...Step[]]> = {
+  'recovers from a typo': [LONE, ['a wrong value', 300]],
+  'recovers from a value with which it never becomes ready': [LONE, ['a wrong value', 60, 1]],
+  'that was missed survives a failed probe while its replacement would crash': [
+    { ...LONE, replicas: 2 },
+    ['a wrong value', 100],
+    ['all pods were missed', 60],
+    ['all probes fail briefly', 60],
+  ],
+  'recovers from a pair of values that are written minutes apart': [
+    LONE,
+    ['a password, and minutes later its user', 130],
+  ],
+  'gets a good value despite its budget': [
+    { ...LONE, ...LEASED },
+    ['the budget changes', 0],
+    ['a good value', 0],
+  ],
+  'survives a restore that changes its secret': [{ ...LONE, ...LEASED }, [OLD_RESTORE, 200]],
+  'survives that restore half an interval later, when the checks come in another order': [
+    { ...LONE, ...LEASED },
+    ['a repair', 30],
+    [OLD_RESTORE, 200],
+  ],
+  'survives a restore and a brief failure of its probe': [
+    { ...LONE, ...LEASED },
+    [BAD_RESTORE, 200],
+    ['all probes fail briefly', 60],
+  ],
+  'that was missed never runs twice under Recreate': [
+    { replicas: 1, ...RECREATE },
+    ['all pods were missed', 0],
+  ],
+  'that was missed stays while the quota is exceeded': [
+    { replicas: 1 },
+    ['the quota is exceeded', 0],
+    ['all pods were missed', 100],
+  ],
+  'that was missed gets no deferred release': [
+    { ...LONE, ...ON_DELETE },
+    ['a good release', 10],
+    ['all pods were missed', 0],
+  ],
+};
+
+for (const [title, [spec, ...steps]] of Object.entries(KNOWN)) {
+  test(`with healing, a last pod ${title}`, () => play({ spec, heals: true, steps }));
+  if (!title.includes('missed'))
+    test(`without healing, a last pod ${title}`, () => play({ spec, heals: false, steps }));
 }

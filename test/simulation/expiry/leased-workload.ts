@@ -7,6 +7,7 @@ import { RolloutWorld } from '../../support/rollouts/rollout-world.ts';
 export const LIFE = 3_600;
 export const PAUSED = { spec: { paused: true } };
 export const ON_DELETE = { spec: { updateStrategy: { type: 'OnDelete' } } };
+export const RECREATE = { spec: { strategy: { type: 'Recreate' } } };
 
 export type Trouble = (web: ModelWorkload, world: RolloutWorld) => unknown;
 

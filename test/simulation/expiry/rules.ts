@@ -1,61 +1,73 @@
 /** What must hold in a storm. These functions look only at the model, so that the product can't excuse itself. */
 import type { ModelWorkload } from '../../support/rollouts/model-workload.ts';
-import type { RolloutWorld } from '../../support/rollouts/rollout-world.ts';
-import { LIFE } from './leased-workload.ts';
+import {
+  endOf,
+  hasWrongValue,
+  LAST_CALL_MS,
+  looksRevoked,
+  type Pod,
+  readyPods,
+  type Side,
+  workingPods,
+} from './side.ts';
 
-/** A lone pod may be stopped this long before the end of its secret. */
-const LAST_CALL_MS = 300_000;
 /** The same release or value reaches the two worlds up to an interval apart, so their leases end that far apart too. */
 const SKEW_MS = 90_000;
 /** How long after a revocation or an outage the pods may take to be replaced, and the leader to report a dead lease. */
 const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
 
-export interface Side {
-  readonly world: RolloutWorld;
-  readonly web: ModelWorkload;
-}
-
-type Pod = ModelWorkload['pods'][number];
-
-/** A pod works if it is ready, and the database accepts its login. */
-function workingPods({ world, web }: Side): Pod[] {
-  return web.pods.filter(({ name, state }) => state === 'ready' && world.kv.hasLease(name));
-}
-
-function endOf({ init }: Pod): number {
-  return (init?.at ?? Infinity) + LIFE * 1_000;
-}
-
-/** Compares a workload, once a second, with its twin in a world where nothing acts on leases. */
+/** Compares a workload, once a second, with its twin in a world without controllers. */
 export class HarmMeter {
   #working: Pod[] = [];
   #deletions = 0;
   /** The workload has no working pod, because the last one was stopped while its secret still had time. */
   #hasLostLastPod = false;
+  /** How many pods were stopped while their probes failed, since the workload was last complete. */
+  #stoppedUnready = 0;
+
+  /** Call this after a trouble, whose changes to the pods are not the leader's. */
+  note(ours: Side): void {
+    this.#working = workingPods(ours);
+  }
 
   /** Returns the harm, if there is any. */
   measure(ours: Side, twin: Side): string | undefined {
     const { world, web } = ours;
     const now = world.clock.wallClock();
     const working = workingPods(ours);
-    const ofTwin = workingPods(twin).filter((pod) => now + SKEW_MS < endOf(pod)).length;
+    const ofTwin = workingPods(twin).filter((pod) => now + SKEW_MS < endOf(twin, pod)).length;
     const stopped = this.#working.filter((pod) => !web.pods.includes(pod));
     const deleted = world.deleted.slice(this.#deletions);
     [this.#working, this.#deletions] = [working, world.deleted.length];
 
-    const isEarly = (pod: Pod) => now < endOf(pod) - LAST_CALL_MS;
+    const hasTime = (pod: Pod) => now < endOf(ours, pod) - LAST_CALL_MS;
+    const isEarly = (pod: Pod) => !pod.missed && pod.state === 'ready' && hasTime(pod);
     // No controller can keep a trouble from hitting the last working pod while another one is being replaced.
     const isOurDoing = deleted.length > 0 || isRotating(web);
     this.#hasLostLastPod =
       working.length === 0 && (this.#hasLostLastPod || (isOurDoing && stopped.some(isEarly)));
     if (this.#hasLostLastPod && ofTwin > 0) return 'its last working pod was stopped';
     // A release can give the twin later leases than ours. A pod that was left to expire is a case for `LeaseWatch`.
-    const leftAlone = web.pods.filter((pod) => endOf(pod) <= now && pod.state !== 'crashing');
-    if (working.length + leftAlone.length < ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0))
+    const leftAlone = web.pods.filter((pod) => endOf(ours, pod) <= now && pod.state !== 'crashing');
+    // A pod that isn't ready may go at once, as in any release. But not for a replacement that is seen to fail.
+    const failsToo = (pod: Pod) => pod.template === web.template && pod.state === 'crashing';
+    const isUnfounded = (pod: Pod) =>
+      deleted.includes(pod) &&
+      hasTime(pod) &&
+      web.spec.kind !== 'Deployment' &&
+      web.pods.some(failsToo);
+    if (working.length >= web.spec.replicas) this.#stoppedUnready = 0;
+    this.#stoppedUnready += stopped.filter(
+      (pod) => pod.state !== 'ready' && !isUnfounded(pod),
+    ).length;
+    if (
+      working.length + leftAlone.length + this.#stoppedUnready <
+      ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0)
+    )
       return `${working.length} pods work, and ${ofTwin} of its twin`;
 
-    const isProtected = (pod: Pod) => pod.state === 'ready' && now < endOf(pod);
-    const isOverBudget = web.serving().length < web.spec.replicas - (web.budget ?? Infinity);
+    const isProtected = (pod: Pod) => pod.state === 'ready' && now < endOf(ours, pod);
+    const isOverBudget = readyPods(ours).length < web.spec.replicas - (web.budget ?? Infinity);
     return isOverBudget && deleted.some(isProtected) ? 'its budget was overridden' : undefined;
   }
 }
@@ -71,6 +83,7 @@ export class LeaseWatch {
   #excusedAt = -Infinity;
   #blindAt = -Infinity;
   #explainedAt = 0;
+  #lastPodExplainedAt = 0;
   #unreported = new Set<Pod>();
 
   constructor(side: Side) {
@@ -79,7 +92,7 @@ export class LeaseWatch {
 
   note(trouble: string, second: number): void {
     if (/revocation/.test(trouble)) this.#excusedAt = second;
-    if (/revocation|leader|term/.test(trouble)) this.#blindAt = second;
+    if (/revocation|restore|engine|leader|term|missed/.test(trouble)) this.#blindAt = second;
   }
 
   /** Call this once a second. Returns what is wrong, if anything is. */
@@ -92,12 +105,18 @@ export class LeaseWatch {
     const isKept = leased.some((pod) => needsPerson(this.#side, pod));
     const isUnseen = kv.isStalled && dead.length > 0;
     const isExcused = isUnseen || (isKept && (dead.length > 0 || web.disruptionsAllowed() === 0));
-    if (isExcused || !wouldStart(this.#side)) this.#excusedAt = second;
+    if (isExcused || !this.#side.heals || !wouldStart(this.#side)) this.#excusedAt = second;
     return second % 10 === 0 ? this.#checkPods(dead, second) : undefined;
   }
 
   #checkPods(dead: readonly Pod[], second: number): string | undefined {
     const { world, web } = this.#side;
+    const ready = readyPods(this.#side);
+    const lastPod = ready.find((pod) => ready.length === 1 && looksRevoked(this.#side, pod));
+    if (!lastPod || world.problemOf(web, lastPod)?.obstacle) this.#lastPodExplainedAt = second;
+    else if (second > Math.max(this.#lastPodExplainedAt, this.#blindAt) + RECOVERY_SECONDS)
+      return `${lastPod.name} is the last pod, its lease looks revoked, and no alert says why it stays`;
+
     const problems = new Map(dead.map((pod) => [pod, world.problemOf(web, pod)]));
     const running = dead.filter(({ state }) => state !== 'crashing');
     if (running.length === 0 || running.some((pod) => problems.get(pod)?.obstacle))
@@ -122,17 +141,18 @@ export class LeaseWatch {
 /** Whether a pod that was deleted now would get a working replacement. */
 function wouldStart({ world: { kv }, web }: Side): boolean {
   const has = (state: Pod['state']) => web.pods.some((pod) => pod.state === state);
+  const hasFailingPod = has('crashing') || web.pods.some(hasWrongValue);
   const lacksSecrets =
     kv.isDown || kv.isDatabaseDown || (web.spec.hasSpareLease && !kv.spareLeases);
   // A failing pod may take the node of the deleted one.
-  const isCrowdedOut = has('pending') && has('crashing');
+  const isCrowdedOut = has('pending') && hasFailingPod;
   // Only a Deployment recreates a pod with its own template, rather than one that differs or fails.
   // Under OnDelete, nothing shows whether another template is another release.
   const differs = ({ template }: Pod) =>
     web.spec.spec
       ? web.hashOf(template) !== web.hashOf(web.template)
       : template.release !== web.template.release;
-  const wouldDiffer = web.spec.kind !== 'Deployment' && (has('crashing') || web.pods.some(differs));
+  const wouldDiffer = web.spec.kind !== 'Deployment' && (hasFailingPod || web.pods.some(differs));
   const isKeptOut = web.isRefused || web.isOverQuota || web.hasBrokenConfig;
   return !(lacksSecrets || isCrowdedOut || wouldDiffer || isKeptOut);
 }
@@ -141,8 +161,9 @@ function wouldStart({ world: { kv }, web }: Side): boolean {
  * From outside, a ready pod with a revoked lease looks like one that has lost it in a restore, and still works. So it
  * may not be stopped against its budget, or if it is the last one. A person has to decide that.
  */
-function needsPerson({ world, web }: Side, pod: Pod): boolean {
-  const left = endOf(pod) - world.clock.wallClock();
+function needsPerson(side: Side, pod: Pod): boolean {
+  const { world, web } = side;
+  const left = endOf(side, pod) - world.clock.wallClock();
   if (pod.state !== 'ready' || left <= 0) return false;
-  return web.disruptionsAllowed() === 0 || (web.serving().length === 1 && left > LAST_CALL_MS);
+  return web.disruptionsAllowed() === 0 || (readyPods(side).length === 1 && left > LAST_CALL_MS);
 }

@@ -227,7 +227,7 @@ export class ModelWorkload {
   miss(pod: ModelledPod, missed: 'running' | 'stuck'): void {
     const name = `${this.spec.name}-${++this.#made}`;
     const state = missed === 'running' ? 'ready' : 'starting';
-    const other = { ...pod, name, missed, state, init: undefined } as const;
+    const other = { ...pod, name, missed, state, init: undefined, probeFailsUntil: 0 } as const;
     this.pods = this.pods.map((one) => (one === pod ? other : one));
   }
 
@@ -576,7 +576,10 @@ function statusOf({ state, stateSince, restarts, init }: ModelledPod): object {
   return {
     ready: state === 'ready',
     restartCount,
-    state: state === 'crashing' ? { waiting: {} } : { running: { startedAt: iso(stateSince) } },
+    state:
+      state === 'crashing'
+        ? { waiting: {} }
+        : { running: { startedAt: iso(Math.max(stateSince, init?.at ?? 0)) } },
     lastState: restartCount > 0 ? { terminated: lastRun } : {},
   };
 }
