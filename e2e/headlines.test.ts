@@ -9,7 +9,7 @@ import { isolation } from './headlines/isolation.ts';
 import { promotion } from './headlines/promotion.ts';
 import { realSecrets } from './headlines/real-secrets.ts';
 import { refreshNow } from './headlines/refresh-now.ts';
-import { leaderLoss, wrongValue } from './headlines/rollouts.ts';
+import { leaderLoss, onlyPod, wrongValue } from './headlines/rollouts.ts';
 import { rotation } from './headlines/rotation.ts';
 import { sealedVault } from './headlines/sealed-vault.ts';
 import { staleSecret } from './headlines/stale-secret.ts';
@@ -69,6 +69,7 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
     scenario('variables, files and a rollout', 'first', firstApp);
     scenario('real Secrets', 'real', realSecrets);
     scenario('a wrong value', 'typo', wrongValue);
+    scenario('a wrong value in an app’s only pod', 'lone', onlyPod);
     scenario('from-vault', 'charts', fromVault);
     scenario('one manifest for two namespaces', 'staging', promotion);
     scenario('a stale secret', 'stale', staleSecret);

@@ -1,15 +1,17 @@
-/** A Deployment of three replicas with `vault-on-change: rollout`, which must keep three pods ready. */
+/** `vault-on-change: rollout` in a Deployment, which must keep its three pods ready, and in a StatefulSet of one. */
 
 import assert from 'node:assert/strict';
 import { before, test } from 'node:test';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { podAskingFor, workload } from '../../test/support/inject/pods.ts';
 import { messageFor } from '../../test/support/messages.ts';
 import { list } from '../cluster/api.ts';
+import { budgetFor } from '../support/budget.ts';
 import { DOCTOR, killLeader, leaderLease } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
 import { imageOf } from '../support/images.ts';
-import { isReady, type PodSeen, podsOf } from '../support/pods.ts';
+import { isReady, type PodSeen, podsOf, readyPods } from '../support/pods.ts';
 import { environmentOf, guide } from '../support/shop.ts';
 import { rolledOut } from '../support/users.ts';
 import type { Team } from './team.ts';
@@ -61,6 +63,26 @@ export function wrongValue(team: Team): void {
   });
 }
 
+export function onlyPod(team: Team): void {
+  const { developer, namespace } = team;
+
+  test('a StatefulSet of one goes down with a typo, and serves again once Vault is corrected', async () => {
+    // The guide returns to version 2.
+    for (const key of ['older', 'first']) await team.put('api', { key });
+    await team.apply(budgetFor(namespace, 'web'), webOf(team, 'StatefulSet'));
+    await readyPods(namespace, 'app=web', 1);
+
+    await team.put('api', { key: 'typo' });
+    await team.event('web', /VaultRolloutStuck.*version 3/);
+    assert.deepEqual(await serving(team), []);
+
+    await developer.types(guide('how-to/wrong-value', 'Correct the value'));
+    const pod = await eventually('it serves again', async () => (await serving(team))[0], 180_000);
+    assert.equal((await environmentOf(pod)).API_KEY, 'first');
+    await team.event('web', /VaultPodReplaced/);
+  });
+}
+
 export function leaderLoss(team: Team): void {
   before(diagnosed(() => deploy(team)));
 
@@ -85,10 +107,14 @@ export function leaderLoss(team: Team): void {
   });
 }
 
+function webOf(team: Team, kind: string): KubeObject {
+  const annotations = { env: `API_KEY = ${team.folder}/api#key`, 'on-change': 'rollout' };
+  return workload(kind, podAskingFor(annotations, { containers: [APP] }));
+}
+
 async function deploy(team: Team): Promise<void> {
   await team.put('api', { key: 'first' });
-  const annotations = { env: `API_KEY = ${team.folder}/api#key`, 'on-change': 'rollout' };
-  const web = workload('Deployment', podAskingFor(annotations, { containers: [APP] }));
+  const web = webOf(team, 'Deployment');
   // If a pod's very first probe succeeds, the kubelet can report it as ready, and then as not ready for a moment.
   await team.apply({ ...web, spec: { ...web.spec, replicas: 3, minReadySeconds: 2 } });
   await rolledOut(team.namespace, 'deployment/web');

@@ -65,6 +65,12 @@ export class TeamApp {
     Object.assign(this.manifest.spec, spec);
   }
 
+  /** Adds a shell command that runs after the app has printed its key, and before it is ready. Call it before `deploy`. */
+  checksAtStart(command: string): void {
+    const script = SCRIPT.replace('\n', () => `\n${command}\n`);
+    this.manifest.spec.template.spec.containers[0].command = ['/bin/sh', '-c', script];
+  }
+
   /** Creates the namespace, and the secret with the value `first`. */
   async prepare(): Promise<void> {
     await Promise.all([kubectl('create', 'namespace', this.namespace), this.put('first')]);

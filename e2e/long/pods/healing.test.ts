@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { adviceFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { budgetFor } from '../../support/budget.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -28,12 +29,7 @@ afterEach(reportIfFailed);
 let vault: OpenBao;
 
 const ANNOTATED = annotatedPod('shop');
-const BUDGET = {
-  apiVersion: 'policy/v1',
-  kind: 'PodDisruptionBudget',
-  metadata: { name: 'held', namespace: 'shop' },
-  spec: { minAvailable: 1, selector: { matchLabels: { app: 'held' } } },
-};
+const BUDGET = budgetFor('shop', 'held');
 
 const SMALL = { ...IDLE_APP, resources: { requests: { memory: '16Mi' } } };
 /** The quota has room for the app, but not for our container. */
