@@ -117,12 +117,13 @@ export class QuotaWorld {
   /** Another client at the leader's address sends this many requests a second, for some seconds of each minute. */
   addOtherClient(perSecond: number, seconds: number): void {
     const { clock } = this.rig;
-    every(clock, 60_000, async () => {
+    const burst = async () => {
       for (let step = 0; step < 20 * seconds; step += 1) {
         for (let sent = 0; sent < perSecond / 20; sent += 1) this.quotas[0]?.admits(clock.now());
         await pause(clock, 50);
       }
-    });
+    };
+    every(clock, 60_000, () => void burst());
   }
 
   /** Resolves with the error, if there is one. */
