@@ -100,7 +100,7 @@ for (const wrong of ['bad', 'silent', 'late']) {
         web.budget = 0;
         await write(wrong, seconds);
         assert.deepEqual(world.deleted, []);
-        if (seconds > 75) world.newLeader();
+        world.newLeader();
         await write('good');
         assert.deepEqual(web.serving(), Array(replicas).fill('good'), `${replicas} ${seconds}`);
       }
@@ -145,6 +145,27 @@ test('a pod that comes back with the failed revision reads the correction, or el
       isRecorded ? [2, ['good', 'good']] : [1, []],
     );
   }
+});
+
+test('members that fail only after the correction was rolled out read it too, each in its turn', async () => {
+  const { world, web, kv, write } = await anApp({ replicas: 2 });
+  await write('second');
+  web.isWithheld = true;
+  await write('good', 90);
+  kv.revoked.add('second');
+  web.isRefused = true;
+  await world.advanceSeconds(180);
+  assert.equal(world.deleted.length, 1, 'the first member has not come back yet');
+  assert.doesNotMatch(world.events().join(), /kubectl delete pod/);
+  web.isRefused = false;
+  await world.advanceSeconds(60);
+  assert.deepEqual(web.serving(), ['good', 'good']);
+});
+
+test('a lone pod that never becomes ready is reported as soon as it has failed', async () => {
+  const { world, write } = await anApp();
+  await write('silent');
+  assert.deepEqual(world.conditions(), ['stuck pod-unready']);
 });
 
 test('an undo before the correction does not keep the StatefulSet down', async () => {

@@ -13,6 +13,7 @@ import { quoted } from '../../shared/base/explanation.ts';
 import { isRbacRefusal } from '../../shared/kube/guard.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
+import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { contactIn } from '../../shared/wire/released-sentences.ts';
 import type { Limits } from './limits.ts';
@@ -81,7 +82,7 @@ const OTHER_OBSTACLES = {
   'tainted-node': () =>
     forPlatform`${ONCE} its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node`,
   'other-release': ({ owner }) =>
-    forApp`${WONT} it might come back with another release; keep the pod, and roll the ${owner.kind} back to this pod's release, or lower a partition that was raised above the pod`,
+    forApp`${WONT} it might come back with another release; to keep this pod's release, roll the ${owner.kind} back to it${kindOf(owner).needsQuorum ? ', or lower a partition that was raised above the pod' : ''}`,
   'bad-version': () =>
     forApp`${WONT} the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise`,
   'not-recreated': () =>

@@ -82,7 +82,7 @@ export function remedyFor(
   const byHand = advise`${when}run: ${replaceCommand(pod, canSurge || hold?.kind === 'recreate')}`;
   // The release that someone has deferred may be all that a missed pod needs.
   const accept =
-    hold?.kind === 'other-release' ? advise`; to apply that release instead, ${byHand}` : '';
+    hold?.kind === 'other-release' ? advise`; to apply the other release instead, ${byHand}` : '';
   return advise`${explainHold(pod.owner, hold ?? { kind: 'in-progress' }, byHand)}${accept}`;
 }
 

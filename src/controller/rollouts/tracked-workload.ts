@@ -6,7 +6,6 @@ import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../shared/wire/life.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import type { Limits } from '../disruption/limits.ts';
-import { isReady } from '../pods/replica.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { findInterruption, type Outage } from './decide/outage.ts';
 import { pinVersions } from './decide/pins.ts';
@@ -14,8 +13,8 @@ import {
   currentRevision,
   hasFailedWith,
   KEEP_REVISIONS_MS,
+  recordedTimeToStart,
   STUCK_AFTER_MS,
-  timeToStart,
   trackRevisions,
 } from './decide/revisions.ts';
 import type { Backoff, ObservedWorkload } from './decide/situation.ts';
@@ -93,7 +92,6 @@ export class TrackedWorkload implements ObservedWorkload {
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
   limits: Partial<Limits> | undefined;
-  startMs = STUCK_AFTER_MS;
   status = INITIAL_STATUS;
   outage: Outage | undefined;
   unchecked: Unchecked | undefined = 'not-checked-yet';
@@ -111,8 +109,6 @@ export class TrackedWorkload implements ObservedWorkload {
   #rotatingUntil = 0;
   /** Since when a pod has been in the way of a corrected value, in milliseconds since the Unix epoch. */
   #correctableSince: number | undefined;
-  /** The UID of a pod that `startMs` comes from. */
-  #timedPod: string | undefined;
   #lastPatch: LastPatch | undefined;
   /** When the workload was first and last found to be missing, in milliseconds since the Unix epoch. */
   #missing: { readonly since: number; readonly until: number } | undefined;
@@ -144,16 +140,11 @@ export class TrackedWorkload implements ObservedWorkload {
     const isUnidentified = this.revisions.at(-1)?.template === '';
     if (hasChanged || isUnidentified) this.fetchedAt = undefined;
     this.pods = pods;
-    this.#timeStart();
     this.isDirty = true;
   }
 
-  /** A pod that has failed a probe seems to have taken until its recovery to start, so its earlier time still counts. */
-  #timeStart(): void {
-    const { uid } = this.pods.find(isReady) ?? {};
-    if (uid === undefined) return;
-    const earlierMs = uid === this.#timedPod ? this.startMs : Infinity;
-    [this.startMs, this.#timedPod] = [Math.min(earlierMs, timeToStart(this.pods)), uid];
+  get startMs(): number {
+    return recordedTimeToStart(this.revisions, this.pods);
   }
 
   setFacts(facts: WorkloadFacts, now: number): void {

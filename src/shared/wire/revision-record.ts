@@ -49,6 +49,8 @@ export interface Revision {
   readonly hasFailed: boolean;
   /** When the workload first had only ready pods of this revision, in milliseconds since the Unix epoch. */
   readonly completedAt: number | undefined;
+  /** How long a new pod may stay unready, going by the revision's ready pods. Versions before 1.0.0-rc.6 ignore it. */
+  readonly startMs?: number;
   /** These belong to the whole workload, so only its last revision has them. Versions before 1.0.0-rc.6 ignore them. */
   readonly suspects?: readonly Suspect[];
 }
@@ -84,6 +86,7 @@ export function encodeRevisions(workload: string, revisions: readonly Revision[]
       template: revision.template,
       release: revision.release,
       completed: revision.completedAt,
+      startMs: revision.startMs,
       suspects: revision.suspects?.map((one) => [...encode(one), one.clearsAfterMs]),
     };
   });
@@ -144,6 +147,7 @@ function parseRevision(row: Fields): Revision | undefined {
   const suspects = elements(row['suspects']).flatMap(
     (entry) => parseSuspect(elements(entry)) ?? [],
   );
+  const startMs = count(row['startMs']);
   const hasWorked = row['pinned'] === true;
   return {
     hash: row['revision'],
@@ -155,6 +159,7 @@ function parseRevision(row: Fields): Revision | undefined {
     hasWorked,
     hasFailed: row['failed'] === true,
     completedAt: count(row['completed']),
+    ...(startMs && { startMs }),
     ...(suspects.length > 0 && { suspects }),
   };
 }

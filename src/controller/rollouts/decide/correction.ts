@@ -3,11 +3,10 @@
  * pod, even after its template has changed again, so src/controller/healing deletes it if our rollout has broken it.
  */
 
-import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { byName } from '../../pods/replica.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { type Change, isRotation } from '../versions-annotation.ts';
-import { hasFailedWith, isGood } from './revisions.ts';
+import { hasAllPods, hasFailedWith, isFromRecentRollout } from './revisions.ts';
 import type { Situation } from './situation.ts';
 import type { Correction } from './workload-status.ts';
 
@@ -19,10 +18,9 @@ export function podsToCorrect(situation: Situation): RolloutPod[] {
 }
 
 export function findCorrection(situation: Situation): Correction | undefined {
-  const { pods, oldPods, facts, blocker, revisions, current, vault, startMs, now } = situation;
+  const { oldPods, facts, blocker, revisions, current, vault, startMs } = situation;
   if (!facts?.isOrdered || blocker || oldPods.length === 0) return undefined;
-  // The StatefulSet would not recreate a later pod while this one is down.
-  const [pod] = pods.filter((one) => !one.isReady || isCrashing(one, now)).sort(byName);
+  const pod = awaitedPod(situation);
   if (!pod || !oldPods.includes(pod) || !podsToCorrect(situation).includes(pod)) return undefined;
   const own = revisions.find(({ hash }) => hash === pod.revision);
   if (!own || !pod.versionsAnnotation || !isFromRecentRollout(own, revisions)) return undefined;
@@ -45,6 +43,14 @@ export function findCorrection(situation: Situation): Correction | undefined {
   };
 }
 
+/** Returns the pod that an ordered StatefulSet waits for, unless that one is missing. It would not recreate a later one. */
+export function awaitedPod({ pods, facts, now }: Situation): RolloutPod | undefined {
+  const sorted = pods.toSorted(byName);
+  const index = sorted.findIndex((one) => !one.isReady || isCrashing(one, now));
+  const pod = sorted[index];
+  return hasAllPods(pods, facts) || pod?.name.endsWith(`-${index}`) ? pod : undefined;
+}
+
 /** A pod whose init container fails reports no versions, so it is judged by its revision. */
 function newerValues(pod: RolloutPod, { changes, changesByPod, revisions }: Situation): Change[] {
   const own = revisions.find(({ hash }) => hash === pod.revision);
@@ -52,18 +58,4 @@ function newerValues(pod: RolloutPod, { changes, changesByPod, revisions }: Situ
     ? (changesByPod.get(pod) ?? [])
     : changes.filter((one) => !(own && hasFailedWith(own, [one])));
   return lacking.filter((one) => !isRotation(one));
-}
-
-/**
- * Whether the same release has worked just before this revision. The record forgets that predecessor once the rollout is
- * an hour old, unless the revision has been failing since. After an undo, only its versions show that it came first.
- */
-export function isFromRecentRollout(own: Revision, revisions: readonly Revision[]): boolean {
-  const hasOlderVersion = ({ versions }: Revision) =>
-    versions.some(({ path, createdAt }) =>
-      own.versions.some((one) => one.path === path && createdAt < one.createdAt),
-    );
-  return revisions
-    .filter((one, index) => index < revisions.indexOf(own) || hasOlderVersion(one))
-    .some((one) => isGood(one) && one.release === own.release);
 }

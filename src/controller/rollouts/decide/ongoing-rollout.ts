@@ -4,6 +4,7 @@ import { firstOf } from '../../../shared/base/rules.ts';
 import { isReady } from '../../pods/replica.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation, listsUnversioned } from '../versions-annotation.ts';
+import { awaitedPod } from './correction.ts';
 import { hasAllPods, isAborted, isPromoted, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import type { Finding, Situation } from './situation.ts';
 import type { Progress, StuckReason } from './workload-status.ts';
@@ -17,6 +18,7 @@ const RULES = [
   newPodIsCrashing,
   isComplete,
   wasCompleteOnce,
+  appIsDown,
   newPodIsLate,
   oldPodBlocks,
   makesProgress,
@@ -58,6 +60,12 @@ function wasCompleteOnce({ pods, oldPods, current }: Situation): Finding {
   return trying && current.hasFailed && !pods.some(isReady) ? stuck('pod-unready', trying) : OVER;
 }
 
+/** A rollout that has stopped the last ready pod can't wait for the usual deadline. */
+function appIsDown({ pods, newPods, startMs, now }: Situation): Finding {
+  const failed = !pods.some(isReady) && newPods.find((pod) => hasFailed(pod, startMs, now));
+  return failed && stuck('pod-unready', failed);
+}
+
 function newPodIsLate(situation: Situation): Finding {
   const { pods, newPods, now } = situation;
   const unready = newPods.find((pod) => !pod.isReady);
@@ -77,6 +85,9 @@ function oldPodBlocks(situation: Situation): Finding {
   const isFailing = (pod: RolloutPod) =>
     hasFailed(pod, startMs, now) || (hasStalled && !pod.isReady);
   const blocking = oldPods.filter((pod) => !pod.isTerminating && isFailing(pod));
+  // While an earlier member is being replaced, it is not yet these pods' turn.
+  const awaited = awaitedPod(situation);
+  if (!hasStalled && !blocking.some((pod) => pod === awaited)) return false;
   const names = blocking.slice(0, MAX_PODS_TO_DELETE).map(({ name }) => name);
   return names.length > 0 && { state: 'stuck', reason: 'pod-to-delete', detail: names.join(' ') };
 }

@@ -6,8 +6,13 @@ import { isLost } from '../kv-metadata.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
-import { isFromRecentRollout } from './correction.ts';
-import { currentRevision, hasVersionsOf, isGood, isHeldBack } from './revisions.ts';
+import {
+  currentRevision,
+  hasVersionsOf,
+  isFromRecentRollout,
+  isGood,
+  isHeldBack,
+} from './revisions.ts';
 
 interface Situation {
   readonly pods: readonly RolloutPod[];

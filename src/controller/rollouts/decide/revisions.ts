@@ -13,7 +13,7 @@ import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
 import type { GrantedVersion } from '../granted-paths.ts';
 import type { LookUp } from '../polled-path.ts';
-import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { hasFailed as hasPodFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { type SecretUser, viewOfVault } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
@@ -43,17 +43,23 @@ export function trackRevisions(previous: readonly Revision[], seen: Observation)
   );
   const ordered = withCurrentLast(previous, podsByHash, seen.facts);
   const current = currentRevision(ordered, seen.facts);
+  const startMs = recordedTimeToStart(ordered, seen.pods);
   const revisions = ordered.map((revision) => {
-    const updated = withReportedVersions(
-      revision,
-      podsByHash.get(revision.hash) ?? [],
-      seen.lookUp,
-    );
-    if (revision !== current) return updated;
+    const pods = podsByHash.get(revision.hash) ?? [];
+    const updated = withStartTime(withReportedVersions(revision, pods, seen.lookUp), pods);
+    if (revision !== current) {
+      // The correction can come before the failure shows, and an ordered StatefulSet then stays on this revision.
+      const failsLate =
+        seen.facts.isOrdered &&
+        revision === ordered.at(-1) &&
+        pods.some((pod) => hasPodFailed(pod, startMs, seen.now)) &&
+        isFromRecentRollout(revision, ordered);
+      return failsLate ? { ...updated, hasFailed: true } : updated;
+    }
     // Until a pod has reported its versions, the revision is taken to have those that it was made for.
     const versions =
       updated.versions.length > 0 || updated.hasWorked ? updated.versions : seen.patchedVersions;
-    return withHealth({ ...updated, versions }, seen);
+    return withHealth({ ...updated, versions }, seen, startMs);
   });
   return prune(revisions, podsByHash, seen);
 }
@@ -76,6 +82,20 @@ export function lastGoodRevision(
 
 export function isGood({ hasWorked, hasFailed }: Revision): boolean {
   return hasWorked && !hasFailed;
+}
+
+/**
+ * Whether the same release has worked just before this revision. The record forgets that predecessor once the rollout is
+ * an hour old, unless the revision has been failing since. After an undo, only its versions show that it came first.
+ */
+export function isFromRecentRollout(own: Revision, revisions: readonly Revision[]): boolean {
+  const hasOlderVersion = ({ versions }: Revision) =>
+    versions.some(({ path, createdAt }) =>
+      own.versions.some((one) => one.path === path && createdAt < one.createdAt),
+    );
+  return revisions
+    .filter((one, index) => index < revisions.indexOf(own) || hasOlderVersion(one))
+    .some((one) => isGood(one) && one.release === own.release);
 }
 
 /** Returns those of `versions` whose secrets have another version in `others`. */
@@ -217,7 +237,15 @@ function withReportedVersions(
   return { ...revision, versions, mounts, hasWorked, hasFailed };
 }
 
-function withHealth(current: Revision, seen: Observation): Revision {
+/** The time only grows, so that the record rarely changes. */
+function withStartTime(revision: Revision, pods: readonly RolloutPod[]): Revision {
+  // A pod that has become ready much later has probably recovered from a failed probe.
+  const timed = pods.filter((pod) => pod.isReady && pod.since - pod.createdAt < STUCK_AFTER_MS);
+  if (timed.length === 0) return revision;
+  return { ...revision, startMs: Math.max(revision.startMs ?? 0, timeToStart(timed)) };
+}
+
+function withHealth(current: Revision, seen: Observation, startMs: number): Revision {
   const { pods, now } = seen;
   // A person or an analysis has rejected the revision, even if its pods were ready.
   if (isAborted(seen.facts)) return withFailure(current, seen);
@@ -242,7 +270,9 @@ function withHealth(current: Revision, seen: Observation): Revision {
   // After the rollout, one unready pod among ready ones is unlikely to have a wrong value.
   const isServing = current.completedAt !== undefined && own.some(isReady);
   const isFailing = (pod: RolloutPod) =>
-    isCrashing(pod, now) || (!isServing && isOverdue(pod.tryingSince));
+    current.hasWorked
+      ? isCrashing(pod, now) || (!isServing && isOverdue(pod.tryingSince))
+      : hasPodFailed(pod, startMs, now);
   return own.some(isFailing) ? withFailure(current, seen) : current;
 }
 
@@ -290,6 +320,16 @@ export function timeToStart(pods: readonly RolloutPod[]): number {
     .filter(isReady)
     .map(({ createdAt, since }) => 2 * Math.max(0, since - createdAt) + 60_000)
     .reduce((a, b) => Math.min(a, b), STUCK_AFTER_MS);
+}
+
+/** Like `timeToStart`, but it also works once a rollout has stopped the last ready pod. Another release may start more slowly. */
+export function recordedTimeToStart(
+  revisions: readonly Revision[],
+  pods: readonly RolloutPod[],
+): number {
+  const release = revisions.at(-1)?.release;
+  const timed = revisions.findLast((one) => one.release === release && one.startMs);
+  return Math.min(timed?.startMs ?? Infinity, timeToStart(pods));
 }
 
 /** Returns a test of whether a pod has been unready for too long. */

@@ -82,6 +82,7 @@ export function situationOf(
   return {
     ...workload,
     pods,
+    startMs: workload.startMs,
     allPods: workload.pods,
     current,
     newPods: pods.filter(isNew),
