@@ -1,7 +1,7 @@
 /** A new value stops a pod only if the pod can come back, and a StatefulSet that it has broken recovers with the correction. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FinalKubeError } from '../../src/shared/kube/api/kube-error.ts';
+import { FinalKubeError, RetryableKubeError } from '../../src/shared/kube/api/kube-error.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { messageFor } from '../support/messages.ts';
 import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
@@ -52,6 +52,14 @@ test('a new value waits while the pod could not come back as it is', async () =>
       assert.deepEqual(web.serving(), ['good']);
     }
   }
+});
+
+test('a failing probe of the admission policy holds up a deletion, but no rollout', async () => {
+  const { world, write } = await anApp();
+  world.probeError = new RetryableKubeError('unreachable', '', 'timed out');
+  await write('bad');
+  await write('good');
+  assert.deepEqual([world.patches.length, world.deleted], [2, []]);
 });
 
 test('a new value stops no member of a parallel StatefulSet while another is down', async () => {

@@ -70,7 +70,8 @@ export class Fetcher {
     const isPending = status.progress.state === 'due' || (limits && status.changes.length > 0);
     if (!pod || !isPending || facts.maxUnavailable === 0) return undefined;
     return {
-      lacksPolicy: (await lacksPolicy(policy, pod, facts).catch(ignoreRefusal)) ?? false,
+      // The probe is an Event, and a rotation must not depend on the storage or the webhooks of Events.
+      lacksPolicy: (await lacksPolicy(policy, pod, facts).catch(asKubeError)) === true,
       exceededQuotas: (await exceededQuotasOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
       budgets: (await budgetsOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
     };

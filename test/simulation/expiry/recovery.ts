@@ -39,7 +39,7 @@ export class RecoveryWatch {
   #lastServedRelease = '';
   /** The leader keeps no record under OnDelete, so nothing shows afterwards that its rollout created an earlier pod. */
   #pausedAt = 0;
-  /** After a change of leader or a failed probe, no pod may show how long the app takes to start. */
+  /** After a missed pod or a failed probe, no pod may show how long the app takes to start. */
   #isStartTimeUnknown = false;
   #commandAt: number | undefined;
   /** The last second at which no pod was waiting for a good value, or for healing, without a reason. */
@@ -53,7 +53,7 @@ export class RecoveryWatch {
     this.#disturbedAt = second;
     if (/value|password/.test(trouble)) [this.#isUndone, this.#isTakenBack] = [false, false];
     if (/pause/.test(trouble)) this.#pausedAt = this.#side.world.clock.wallClock();
-    this.#isStartTimeUnknown ||= /leader|term|missed|probe/.test(trouble);
+    this.#isStartTimeUnknown ||= /missed|probe/.test(trouble);
     this.#isUndone ||= /undo/.test(trouble);
     this.#isTakenBack ||= /takes a version back/.test(trouble);
   }

@@ -13,7 +13,7 @@ import { RolloutController } from '../../../src/controller/rollouts/rollout-cont
 import { every } from '../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../src/shared/base/pattern.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
-import { refusalError } from '../../../src/shared/kube/api/kube-error.ts';
+import { type KubeError, refusalError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { PodNotice } from '../../../src/shared/kube/events/events-api.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
@@ -86,6 +86,8 @@ export class RolloutWorld {
   mayCheck = (_path: string) => true;
   hasGuard = true;
   hasPolicy = true;
+  /** The probe of the admission policy fails with this. */
+  probeError: KubeError | undefined;
   /** The setting `tokens.keepAlive`. */
   keepsTokensAlive = true;
   /** The UIDs of the pods whose tokens the controllers have found to be gone. */
@@ -154,7 +156,9 @@ export class RolloutWorld {
       stream: (request: KubeRequest) => this.#listRecords(request),
     };
     const write = (notice: PodNotice) => void this.notices.push(notice);
-    const policy = { stateFor: async () => (this.hasPolicy ? 'serves' : 'not-in-effect') } as const;
+    const policy = {
+      stateFor: async () => this.probeError ?? (this.hasPolicy ? 'serves' : 'not-in-effect'),
+    } as const;
     if (this.#heals) {
       this.#healer = new Healer({
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
