@@ -23,7 +23,17 @@ import {
 import { administer, uninstall } from '../../support/shop.ts';
 
 const ALONE: App = { ...appWithLease('alone'), replicas: 1 };
-const DAEMON: App = { ...appWithLease('daemon'), kind: 'DaemonSet', replicas: 1 };
+/** The restore also takes back a version of this secret, which must not stop the pod. */
+const API_KEY = 'secret/apps/shop/api';
+const DAEMON: App = {
+  name: 'daemon',
+  kind: 'DaemonSet',
+  replicas: 1,
+  annotations: {
+    ...appWithLease('daemon').annotations,
+    'pod.boostport.com/vault-secrets': `key = ${API_KEY}#key`,
+  },
+};
 const QUORUM: App = { ...appWithLease('quorum'), kind: 'StatefulSet', replicas: 3 };
 const APPS = [ALONE, PAIR, QUORUM, SINGLE, DAEMON];
 /** These can try a new pod without going down. */
@@ -68,7 +78,9 @@ describe('a restored Vault that can create no user', {
   });
 
   test('costs no request and no quorum in 15 minutes, an alert names the cause, and the apps recover after the repair', async (t) => {
-    await reader.typed(`vault operator raft snapshot save vault.snap
+    await reader.typed(`vault kv put ${API_KEY} key=first
+      vault operator raft snapshot save vault.snap
+      vault kv put ${API_KEY} key=second
       vault write -f database/rotate-root/shop`);
     await using apps = await LostLeases.serve(rig, APPS);
     await reader.typed('vault operator raft snapshot restore vault.snap');
