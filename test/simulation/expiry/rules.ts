@@ -19,10 +19,11 @@ const [RECOVERY_SECONDS, REPORT_SECONDS] = [420, 180];
 /** Compares a workload, once a second, with its twin in a world without controllers. */
 export class HarmMeter {
   #working: Pod[] = [];
+  #expired: Pod[] = [];
   #deletions = 0;
   /** The workload has no working pod, because the last one was stopped while its secret still had time. */
   #hasLostLastPod = false;
-  /** How many pods were stopped while their probes failed, since the workload was last complete. */
+  /** How many pods were stopped while their probes failed or after their leases had expired, since the workload was last complete. */
   #stoppedUnready = 0;
 
   /** Call this after a trouble, whose changes to the pods are not the leader's. */
@@ -60,6 +61,8 @@ export class HarmMeter {
     this.#stoppedUnready += stopped.filter(
       (pod) => pod.state !== 'ready' && !isUnfounded(pod),
     ).length;
+    this.#stoppedUnready += this.#expired.filter((pod) => !web.pods.includes(pod)).length;
+    this.#expired = leftAlone;
     if (
       working.length + leftAlone.length + this.#stoppedUnready <
       ofTwin - Math.max(1, web.spec.maxUnavailable ?? 0)
