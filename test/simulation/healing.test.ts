@@ -413,6 +413,14 @@ test('a StatefulSet keeps its ready pods while it would not recreate them', asyn
   assert.deepEqual(world.deleted, []);
 });
 
+test('a member that has ended counts as down, even while the status of its StatefulSet still counts it', async () => {
+  const app: App = { name: 'db', kind: STATEFUL, replicas: 3 };
+  const world = await missedFor(DAY, app);
+  world.healer.take({ kind: 'gone', uid: world.podsOf(app)[1]?.uid ?? assert.fail() });
+  await world.clock.advanceAsync(MINUTE);
+  assert.deepEqual(world.deleted, []);
+});
+
 test('a disruption budget is kept, also one that two workloads share', async () => {
   const [web, api]: [App, App] = [
     { name: 'web', replicas: 2 },

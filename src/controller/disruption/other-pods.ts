@@ -71,8 +71,19 @@ export function memberIsDown(disruption: Disruption): MaybeHold {
 }
 
 export function replicaIsMissing(disruption: Disruption): MaybeHold {
-  const isMissing = lacksPods(disruption.facts) || failingReleaseHidesLoss(disruption);
+  const isMissing =
+    lacksPods(disruption.facts) ||
+    memberHasEnded(disruption) ||
+    failingReleaseHidesLoss(disruption);
   return isMissing && { kind: 'no-replacement' };
+}
+
+/** A StatefulSet's status counts a pod that has ended until it is removed, but the leader no longer has such a pod. */
+function memberHasEnded({ pod, pods, facts }: Disruption): boolean {
+  if (facts === undefined || !kindOf(pod.owner).needsQuorum) return false;
+  // Behind a deferred release, some members may ask for no secrets, and the leader doesn't have those either.
+  const isDeferred = (facts.updatesOnDelete || facts.partition) && facts.updatedPods !== 'all';
+  return !isDeferred && pods.length < facts.desiredPods;
 }
 
 /**
