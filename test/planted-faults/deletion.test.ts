@@ -33,8 +33,8 @@ noticedBy('simulation/healing', {}, [
   fault(
     'ignores the order of a StatefulSet',
     'other-pods',
-    'kindOf(pod.owner).needsQuorum',
-    'false',
+    'down = kindOf(pod.owner).needsQuorum',
+    'down = false',
   ),
   fault('ignores missing replicas', 'other-pods', 'lacksPods(disruption.facts)', 'false'),
   fault('ignores minReadySeconds', 'other-pods', 'facts?.minReadyMs', '0'),

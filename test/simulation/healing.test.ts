@@ -226,7 +226,8 @@ test('a new leader waits for a pod that its predecessor has deleted to end', asy
 });
 
 test('a replacement that a quota forbids stops the healing, under every later leader too', async () => {
-  const app: App = { name: 'web', replicas: 4, isOverQuota: true };
+  const spec = { strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } } };
+  const app: App = { name: 'web', replicas: 4, isOverQuota: true, spec };
   const world = await missedFor(DAY, app);
   for (let leader = 0; leader < 3; leader++) {
     await world.clock.advanceAsync(2 * MINUTE);
