@@ -121,7 +121,12 @@ export class Quota {
   hasRoomFor(kind: CheckKind, path: string, isRefusing: boolean): boolean {
     const now = this.#clock.now();
     const isPaused = now < this.lastRefusedAt + CHECK_PAUSE_MS;
-    if (!isPaused && !this.isRateKnown) return true;
+    if (!isPaused && !this.isRateKnown) {
+      // While Vault admits nothing, single checks find out when that ends, at growing intervals.
+      const isClosed = isRefusing && (this.rate === 0 || this.#blockMs >= LONG_BLOCK_MS);
+      const probeGapMs = Math.min(2 * this.#blockMs, RESERVED.maxGapMs);
+      return !isClosed || now >= this.checkedAt[kind] + probeGapMs;
+    }
     const { rate } = this;
     const gapMs = Math.min(WINDOW_MS / (RESERVED.share * rate), RESERVED.maxGapMs);
     if (now >= this.checkedAt[kind] + gapMs) return true;
