@@ -43,6 +43,7 @@ const rules = [
   ...(await plane.request<KubeObject>('GET', ROLE)).rules,
   { apiGroups: ['apps'], resources: ['deployments'], verbs: ['get', 'patch'] },
   { apiGroups: [''], resources: ['pods'], verbs: ['delete'] },
+  { apiGroups: [''], resources: ['resourcequotas'], verbs: ['list'] },
   { apiGroups: ['*'], resources: ['leases', 'endpointslices'], verbs: ['*'] },
 ];
 await plane.request('PATCH', ROLE, { rules }, MERGE);

@@ -267,6 +267,8 @@ test('a revoked lease that no rollout rotates is reported with the reason, and i
   });
   const leaseMarks = [{ path, digest: 'unlisted' }];
   await deploy(reporting({ leases: { paths: [path], seconds: 1_800 }, leaseMarks }, 0), 'False');
+  // An app's last pod stays until it has been unready for two minutes.
+  await advanceSeconds(120);
   await untilEvent('web-1', 'VaultSecretStale', /was revoked.*their request has failed/);
   assert.equal((await leader.status()).rotations?.count, 1);
   const labels = {
