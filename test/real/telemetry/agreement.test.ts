@@ -38,7 +38,7 @@ const EXCUSED: readonly (readonly [RegExp, string])[] = [
   [/^A rollout takes its course:/, 'nothing is wrong'],
   [/^A pod starts: (manifest-warning|old-kubelet)$/, 'it is advice, and no state of the pod'],
   [/^A pod starts: unreadable-variables$/, 'the delivery is over, and the kubelet reports the pod'],
-  [/^A pod heals: (replaced|expiring|revoked|no-replacement)$/, 'the pod is gone'],
+  [/^A pod heals: (replaced|corrected|expiring|revoked|no-replacement)$/, 'the pod is gone'],
   [/^The kubelet repeats/, 'the causes are those of the section before it'],
   [/^A leader steps aside:/, 'another controller takes over, so only repeated changes alert'],
 ];
@@ -251,7 +251,8 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
   );
   const problems = workloads.filter(({ severity }) => severity === 'problem');
   const ofApps = problems.filter(
-    ({ reason }) => !/^(refused|unguarded|halted|read-again|pod-not-running)$/.test(reason),
+    ({ reason }) =>
+      !/^(refused|unguarded|halted|no-policy|read-again|pod-not-running)$/.test(reason),
   );
   assert.ok(ofApps.length > 20);
   await evaluate(workloads, [
