@@ -39,10 +39,7 @@ export function upgrade(team: Team): void {
   );
 
   test('the README’s commands work with a private registry, each prints the next, and new pods are served meanwhile', async () => {
-    const pods = async () =>
-      (await podsOf(namespace, ''))
-        .filter(({ metadata }) => !metadata.name.startsWith('new-'))
-        .map(({ metadata }) => metadata.uid);
+    const pods = async () => (await podsOf(namespace, '')).map(({ metadata }) => metadata.uid);
     const running = await pods();
     const [prepare = '', install = ''] = FIVE_COMMANDS.split(/^(?=helm upgrade)/m);
     let printed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
@@ -90,7 +87,7 @@ async function runningVersion(): Promise<string> {
   return (await kubectl('exec', '-n', CONTROLLERS, name, '--', ...program)).trim();
 }
 
-/** Starts one pod after another, and a last one when the work has ended. */
+/** Starts one pod after another, and a last one when the work has ended. Resolves when they are gone. */
 async function whileNewPodsAreServed(team: Team, work: Promise<string>): Promise<string> {
   let isDone = false;
   const serve = async () => {
@@ -103,6 +100,10 @@ async function whileNewPodsAreServed(team: Team, work: Promise<string>): Promise
     }),
     serve(),
   ]);
+  await eventually(
+    'the new pods are gone',
+    async () => !(await team.kubectl('get', 'pods', '-o=name')).includes('pod/new-'),
+  );
   return printed;
 }
 
