@@ -90,8 +90,8 @@ spec:
             .filter(one, one[1] in variables.tls).map(one, {one[0]: one[1] in variables.fileKeys
               ? '/var/run/kubernetes-vault/agent' + string(variables.options[one[1]])
               : '/var/run/secrets/kubernetes.io/serviceaccount/' + variables.options[one[1]].findAll('[^/]+$', 1).join('')}) +
-          (!variables.isSidecar ? [] : [{'REVOKE_ON_EXIT': 'agent-revoke-on-shutdown' in variables.agent
-            ? string('agent-revoke-on-shutdown' in variables.agentFlags) : string(variables.env[?'REVOKE_ON_EXIT'].orValue('false'))}])
+          [{'REVOKE_ON_EXIT': 'agent-revoke-on-shutdown' in variables.agent
+            ? string('agent-revoke-on-shutdown' in variables.agentFlags) : string(variables.env[?'REVOKE_ON_EXIT'].orValue('false'))}]
         ).transformMapEntry(i, entry, entry)
     # The annotations that set its resources, by our names: {'limits-cpu': '1'}. An empty value removes the chart's.
     - name: sizes

@@ -25,6 +25,7 @@ import { resumeOrLogIn } from './sidecar/resume.ts';
 import { startSidecar } from './sidecar/sidecar.ts';
 import { claimState } from './sidecar/state-owner.ts';
 import { Tokens } from './sidecar/tokens.ts';
+import { revokeIfUnused } from './unused-token.ts';
 import { Wait, type WaitDeps } from './waiting.ts';
 
 /** After a failure, the revocation of the token may delay the error report by at most this long. */
@@ -64,6 +65,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const token = tokenOf(login);
   if (token === undefined || !pod.settings.keepRenewing) {
     pod.writeTermination(successMessage(pod, token, secrets?.summary));
+    await revokeIfUnused(pod, login, secrets?.summary);
     return EXIT.written;
   }
 

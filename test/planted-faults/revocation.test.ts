@@ -1,6 +1,27 @@
 /** Rules about which token is revoked, or kept. */
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
+noticedBy('unit/pod/unused-token', {}, [
+  {
+    title: 'revokes a token that the app has',
+    file: 'src/pod/unused-token.ts',
+    from: 'appHasToken(settings)',
+    to: 'false',
+  },
+  {
+    title: 'revokes the token that a sidecar takes over',
+    file: 'src/pod/unused-token.ts',
+    from: 'hasSidecar(settings)',
+    to: 'false',
+  },
+  {
+    title: 'revokes a token that a template has printed',
+    file: 'src/pod/unused-token.ts',
+    from: '!secrets?.isOnlyKv',
+    to: 'false',
+  },
+]);
+
 noticedBy('unit/pod/revocation', {}, [
   {
     title: "revokes a running app's token when a write fails",

@@ -90,12 +90,14 @@ export interface WrittenSecrets {
 }
 
 /** What an init container that exits tells the controllers about its files. */
-interface SecretsSummary {
+export interface SecretsSummary {
   /** The TTL of the secret that expires first, or Infinity if no secret expires. */
   readonly shortestTtlMs: number;
   /** The names of the files and variables that expire. */
   readonly expiring: readonly string[];
   readonly hasLeases: boolean;
+  /** Whether Vault has identified the engine of every secret as KV. */
+  readonly isOnlyKv: boolean;
   /** The problems that were already known when the files were first written. */
   readonly problems: readonly LocalProblem[];
   /** The versions of the secrets, which are reported only if REPORT_VERSIONS is true. */

@@ -4,6 +4,7 @@ import { InitError } from '../../shared/wire/termination.ts';
 import type {
   PodSecrets,
   PodSecretsDeps,
+  SecretsSummary,
   VaultAccess,
   WaitAfter,
   WrittenSecrets,
@@ -92,7 +93,7 @@ async function writeSecrets(
   deadlineAt: number,
   waitAfter?: WaitAfter,
 ): Promise<WrittenSecrets> {
-  const { clock, log, plan, restarts, store, run, environment, settings } = deps;
+  const { clock, log, plan, restarts, store, run, settings } = deps;
   const { token } = access.login;
   const { serviceAccountLogin } = settings;
   const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
@@ -142,31 +143,40 @@ async function writeSecrets(
   // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
   else if (!settings.keepRenewing) save(outputs);
 
-  const answers = answersIn(outputs);
-  if (settings.reportVersions) await extendLeases(deps, reader.access, answers);
-  const reportFrom = clock.now();
-  // A lease has less than its TTL left after a wait, and more after an extension.
-  const ttlOf = ({ lifetime: { ms }, endsAt }: SecretAnswer) =>
-    Math.abs(endsAt - reportFrom - ms) > STALE_AFTER_MS ? endsAt - reportFrom : ms;
+  if (settings.reportVersions) await extendLeases(deps, reader.access, answersIn(outputs));
   return {
-    summary: {
-      shortestTtlMs: Math.min(...answers.map(ttlOf)),
-      expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
-      hasLeases: answers.some(({ lifetime }) => lifetime.kind === 'leased'),
-      problems: emptyVariables(outputs, environment).map((name) => ({
-        reason: 'variable-empty',
-        name,
-        reportFrom,
-      })),
-      versions: settings.reportVersions
-        ? reportVersions(outputs, reader.mounts, settings, reportFrom)
-        : undefined,
-    },
+    summary: summarize(deps, reader, outputs),
     keepFresh: (tokenState, signal) =>
       new Rotation(
         { ...deps, reader, tokenState, signal },
         { restored: known, rendered, outputs, changed },
       ),
+  };
+}
+
+function summarize(
+  { clock, environment, settings }: PodSecretsDeps,
+  reader: SecretReader,
+  outputs: readonly Output[],
+): SecretsSummary {
+  const answers = answersIn(outputs);
+  const reportFrom = clock.now();
+  // A lease has less than its TTL left after a wait, and more after an extension.
+  const ttlOf = ({ lifetime: { ms }, endsAt }: SecretAnswer) =>
+    Math.abs(endsAt - reportFrom - ms) > STALE_AFTER_MS ? endsAt - reportFrom : ms;
+  return {
+    shortestTtlMs: Math.min(...answers.map(ttlOf)),
+    expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
+    hasLeases: answers.some(({ lifetime }) => lifetime.kind === 'leased'),
+    isOnlyKv: answers.every(({ engine }) => engine?.kvVersion !== undefined),
+    problems: emptyVariables(outputs, environment).map((name) => ({
+      reason: 'variable-empty',
+      name,
+      reportFrom,
+    })),
+    versions: settings.reportVersions
+      ? reportVersions(outputs, reader.mounts, settings, reportFrom)
+      : undefined,
   };
 }
 

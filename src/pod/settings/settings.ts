@@ -33,7 +33,7 @@ export interface Settings extends LoginSettings {
   readonly writeCa: boolean;
   /** Whether to keep running as a native sidecar and renew the token. */
   readonly keepRenewing: boolean;
-  /** Whether the sidecar revokes its token, and with it the leases, when it is stopped. */
+  /** Whether a sidecar that is stopped revokes its token and leases, and an init container a token that nothing uses. */
   readonly revokeOnExit: boolean;
   /** Whether to name the versions of the secrets in the termination message, for rollouts. */
   readonly reportVersions: boolean;

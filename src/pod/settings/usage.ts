@@ -26,7 +26,7 @@ General settings (defaults in parentheses; "NAME:" means that a setting applies 
   SUBPATH_COPY         true: also write the files to the folder ..files, for a mount by subPath (false)
   TOKEN_FILE           also write the bare token to this file (mount its directory, not the file)
   KEEP_RENEWING        true: run as a native sidecar that renews the token, and revokes it at the end (false)
-  REVOKE_ON_EXIT       KEEP_RENEWING: false leaves the token and its leases valid at the end (true)
+  REVOKE_ON_EXIT       false: don't revoke a sidecar's token, or an unused token, at the end (true)
   STATE_PATH           private directory that keeps the token and leases across restarts of a sidecar;
                        without KEEP_RENEWING, they are left there for a sidecar that follows (none)
   POD_UID              STATE_PATH: the pod's UID; another pod's state is discarded (from the kubelet's mounts)

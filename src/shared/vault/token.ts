@@ -1,3 +1,4 @@
+import { fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import { Secret } from '../base/secret.ts';
 import { ask, type CallOptions, type VaultClient } from './client/vault-client.ts';
@@ -90,6 +91,8 @@ export interface ClientToken {
   readonly uses: number;
   /** Such a token may be valid, and yet be allowed neither to look itself up nor to renew itself. */
   readonly lacksDefaultPolicy?: boolean | undefined;
+  /** Whether its metadata has a pod's UID. The controllers renew and revoke only such tokens. */
+  readonly hasPodUid?: boolean | undefined;
 }
 
 /**
@@ -116,6 +119,7 @@ async function logIn(
     renewable: auth.boolean('renewable'),
     uses: auth.number('num_uses', 0),
     ...(lacksDefaultPolicy(auth.values) && { lacksDefaultPolicy: true }),
+    ...('kv_uid' in fields(auth.values['metadata']) && { hasPodUid: true }),
   };
 }
 

@@ -20,6 +20,19 @@ function containerFor(VAULT_SECRETS: string, more = {}): Promise<InitContainer> 
   return InitContainer.listening({ environment });
 }
 
+test('an unused token is revoked, unless the controllers have tagged it as theirs to revoke', async () => {
+  await rig.put('shop/app', { a: 'one' });
+  for (const [metadata, left] of [
+    [{ kv_namespace: 'shop' }, 0],
+    [{ kv_uid: 'uid' }, 1],
+  ] as const) {
+    const before = await rig.tokens();
+    await using container = await containerFor(ONE_SECRET);
+    await container.push(await rig.approle.push('shop', { metadata }));
+    assert.deepEqual([await container.ended(), await rig.tokens()], [0, before + left]);
+  }
+});
+
 test('it writes all kinds of secrets to files, but not the token', async () => {
   await rig.put('shop/app', { KEY: 'a b', PORT: 80 });
   await rig.put('shop/api', { key: 'old' });

@@ -55,13 +55,15 @@ async function refusal(role: string, environment: object = {}, jwt = issuer.toke
   return message;
 }
 
-test('a pod with VAULT_ROLE gets its secret without a push, and opens no port', async () => {
+test('a pod with VAULT_ROLE gets its secret without a push, opens no port, and leaves no token', async () => {
+  const before = await rig.tokens();
   await using taken = createServer();
   await once(taken.listen(0, '127.0.0.1'), 'listening');
   const LISTEN_PORT = String((taken.address() as { port: number }).port);
   await using container = start(await jwtRole(), { LISTEN_ADDRESS: '127.0.0.1', LISTEN_PORT });
   assert.equal(await container.ended(), 0);
   assert.equal(container.file('password'), 'swordfish');
+  assert.equal(await rig.tokens(), before);
 });
 
 test('a pod that asks for no secrets gets the token', async () => {

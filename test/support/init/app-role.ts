@@ -26,6 +26,7 @@ export interface AppRole {
 }
 
 interface PushOptions {
+  readonly metadata?: Readonly<Record<string, string>>;
   readonly wrappingTtlSeconds?: number;
   /** Vault's address in the push. By default its real one. */
   readonly vaultAddr?: string;
@@ -56,9 +57,14 @@ export async function appRoleOn(vault: OpenBao, options: AppRoleOptions): Promis
   const client = createVaultClient({ ...place, token }, systemClock);
   return {
     roleId: (role) => roleIds.get(role) ?? assert.fail(`there is no role ${role}`),
-    async push(role, { wrappingTtlSeconds = 60, vaultAddr = vault.addr } = {}) {
+    async push(role, { wrappingTtlSeconds = 60, vaultAddr = vault.addr, metadata = {} } = {}) {
       const name = parseRoleName(role) ?? assert.fail(`${role} is no role name`);
-      const minted = await mintSecretId(client, { mount, role: name, wrappingTtlSeconds });
+      const minted = await mintSecretId(client, {
+        mount,
+        role: name,
+        wrappingTtlSeconds,
+        metadata,
+      });
       return {
         token: minted.token,
         creationTime: minted.creationTime,

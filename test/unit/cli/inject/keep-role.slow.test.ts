@@ -64,6 +64,8 @@ test('an app logs in where its annotations say, and revokes its token only if th
     VAULT_NAMESPACE: undefined,
   });
   for (const pod of [PODS.jwt, PODS.undefinedKeys]) assert.deepEqual(await changesIn(pod), {});
+  const initOnly = await specOf(rolePod({ 'agent-pre-populate-only': 'true' }));
+  assert.equal(envOf(initOnly.initContainers[0]).REVOKE_ON_EXIT, 'false');
 });
 
 test('the chart can make revocation the default, and the same user can be that of the pod', async () => {
