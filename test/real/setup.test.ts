@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { logIn } from '../support/cleanup.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn } from '../support/setup.ts';
 
-test('after setup and its script, Vault accepts the tokens of a real API server', async () => {
+test('after setup and its script, Vault accepts the tokens of a real API server, and cleanup finds what they leave', async () => {
   await using plane = await startControlPlane();
   await using vault = await startOpenBao({ tls: true });
   await kvOn(vault);
   const administrator = new Administrator(vault, 'vault', plane.laptop());
-  const setup = `'${process.execPath}' '${builtProgram('kubernetes-vault')}' setup`;
-  await administrator.types(`${setup} --pod-vault-addr https://vault.vault:8200 >setup.sh`);
+  const program = `'${process.execPath}' '${builtProgram('kubernetes-vault')}'`;
+  await administrator.types(`${program} setup --pod-vault-addr https://vault.vault:8200 >setup.sh`);
   await administrator.types('sh setup.sh');
   const { loginMount, audience } = administrator.values().namespaceRoles;
   const account = { metadata: { name: 'web' } };
@@ -20,4 +21,14 @@ test('after setup and its script, Vault accepts the tokens of a real API server'
   const login = await vault.request('POST', `auth/${loginMount}/login`, { role: 'role-id', jwt });
   // The kubeconfig calls its cluster `k`.
   assert.partialDeepStrictEqual(login, { auth: { policies: ['k-own-role-id'] } });
+
+  const cleanup = (args: string) => administrator.types(`${program} cleanup --yes ${args}`);
+  for (const role of ['default', 'deleted']) await logIn(vault, role, 'k');
+  assert.match(await cleanup(''), /^deleted .*Removed 1 role, 1 token and 1 entity/ms);
+  const pods = '/api/v1/namespaces/default/pods';
+  const spec = { serviceAccountName: 'web', containers: [{ name: 'web', image: 'web' }] };
+  await plane.request('POST', pods, { ...account, spec });
+  await assert.rejects(cleanup('default'), /have pods/);
+  await plane.request('PATCH', `${pods}/web/status`, { status: { phase: 'Succeeded' } });
+  assert.match(await cleanup('default'), /Removed 1 role, 1 token and 2 entities/);
 });

@@ -32,6 +32,8 @@ import { runStatus } from './status.ts';
 
 export { addSubcommands } from './subcommands.ts';
 
+import { runCleanup } from '../../cli/cleanup/run-cleanup.ts';
+
 /** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
 export function choiceProblem(command: CommandLine, variables: Environment): string | undefined {
   const { kind } = command;
@@ -89,6 +91,8 @@ export async function runSubcommand(
       );
     case 'uses':
       return await runUses(command.options, deps);
+    case 'cleanup':
+      return await runCleanup(command.options, { ...deps, stdin: process.stdin });
     case 'setup':
       return await runSetup(command.options, deps);
     case 'status':

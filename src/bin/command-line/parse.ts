@@ -52,7 +52,13 @@ export function parseCommandLine(
   // The commands that are printed with this path may be run in another folder.
   const choice = { context, kubeconfig: path && resolve(path) };
   const cluster = context || kubeconfig ? { choice } : {};
-  if (kind === 'inject' || kind === 'setup' || kind === 'status' || kind === 'uses')
+  if (
+    kind === 'inject' ||
+    kind === 'setup' ||
+    kind === 'status' ||
+    kind === 'uses' ||
+    kind === 'cleanup'
+  )
     return { ...chosen, ...cluster };
   if (kind === 'members' && cluster.choice) {
     return refusal("members reads no kubeconfig: run it in a controller's pod, with kubectl exec");

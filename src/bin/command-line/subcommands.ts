@@ -1,5 +1,6 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
+import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
@@ -12,6 +13,7 @@ import { parsePort } from '../../shared/config/schema/value-types.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import { addCheck } from './check-flags.ts';
+import { addCleanup } from './cleanup-flags.ts';
 import {
   collect,
   KUBERNETES_NAME,
@@ -37,6 +39,7 @@ export type Subcommand =
   | { readonly kind: 'run-app'; readonly options: RunCommand }
   | { readonly kind: 'convert'; readonly options: ConvertCommand }
   | { readonly kind: 'uses'; readonly options: UsesCommand }
+  | { readonly kind: 'cleanup'; readonly options: CleanupCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
   | { readonly kind: 'doctor'; readonly options: DoctorCommand }
   | { readonly kind: 'members'; readonly options: { readonly output: OutputFormat } }
@@ -52,6 +55,7 @@ export function addSubcommands(program: Command, choose: Choose): void {
   addRun(program, (options) => choose({ kind: 'run-app', options }));
   addConvert(program, (options) => choose({ kind: 'convert', options }));
   addUses(program, (options) => choose({ kind: 'uses', options }));
+  addCleanup(program, (options) => choose({ kind: 'cleanup', options }));
   for (const add of [addStatus, addDoctor, addInject, addMembers, addCompletion])
     add(program, choose);
 }

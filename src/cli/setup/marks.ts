@@ -4,7 +4,7 @@ import type { SetupPlan } from './plan.ts';
 export const SETUP_MARK = 'kubernetes-vault setup: ';
 
 /** How the description of a cluster's auth mounts begins. */
-export function clusterMark({ cluster }: SetupPlan): string {
+export function clusterMark(cluster: Pick<SetupPlan['cluster'], 'id'>): string {
   return `${SETUP_MARK}cluster ${cluster.id}, `;
 }
 
@@ -13,7 +13,7 @@ export function clusterMark({ cluster }: SetupPlan): string {
  * a flag would lock every pod out of its secrets.
  */
 export function mountMark(plan: SetupPlan): string {
-  return `${clusterMark(plan)}folder ${plan.kv}/${plan.folder}, controllers in ${plan.namespace}`;
+  return `${clusterMark(plan.cluster)}folder ${plan.kv}/${plan.folder}, controllers in ${plan.namespace}`;
 }
 
 /** Follows the mark if Terraform manages the mounts. The scripts then leave them alone. */

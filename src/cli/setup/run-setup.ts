@@ -97,7 +97,7 @@ async function clusterToRemove(
   }
 }
 
-async function readClusterId(client: KubeClient): Promise<string> {
+export async function readClusterId(client: KubeClient): Promise<string> {
   const request = { name: 'get the namespace kube-system', path: '/api/v1/namespaces/kube-system' };
   const id = (await client.json<Namespace>(request)).metadata?.uid;
   if (!id) throw new Error('the API server names no UID of kube-system');

@@ -3,6 +3,7 @@ import { fields, text } from '../../shared/base/json.ts';
 import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../shared/vault/client/vault-error.ts';
+import { NO_SUCH_TOKEN } from '../../shared/vault/token.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { TokenClaim } from './claim.ts';
 
@@ -66,9 +67,6 @@ export interface Accessors {
   renew(claim: TokenClaim): Promise<number>;
   revoke(claim: TokenClaim): Promise<unknown>;
 }
-
-/** Only the text distinguishes this from a refusal of the controller's own token: both can be a 403. */
-const NO_SUCH_TOKEN = /invalid accessor|bad token/;
 
 export function vaultAccessors(
   client: VaultClient,

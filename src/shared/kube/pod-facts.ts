@@ -44,6 +44,9 @@ export function roleOf(pod: Partial<Pick<PodFacts, 'approle' | 'vaultRole'>>): s
   return pod.approle ?? pod.vaultRole;
 }
 
+/** The field selector for the pods of which `hasEnded` is false. */
+export const NOT_ENDED = 'status.phase!=Succeeded,status.phase!=Failed';
+
 /** False for a pod that is terminating, or whose node does not answer: it may still use its token. */
 export function hasEnded({ phase }: PodFacts): boolean {
   return phase === 'Succeeded' || phase === 'Failed';

@@ -215,6 +215,9 @@ export async function revokeSelf(
   );
 }
 
+/** Vault's error for an unknown accessor. Only the text distinguishes it from a denial of the caller: both can be a 403. */
+export const NO_SUCH_TOKEN = /invalid accessor|bad token/;
+
 /** A token role, and what it sets for its tokens. */
 export interface TokenRole {
   readonly renewable: boolean;

@@ -25,3 +25,8 @@ export function roleOfCreationPath(mount: string, creationPath: string): RoleNam
   if (!creationPath.startsWith(prefix) || !creationPath.endsWith(suffix)) return undefined;
   return parseRoleName(creationPath.slice(prefix.length, -suffix.length));
 }
+
+/** The roles `shop` and `shop.ledger` belong to the namespace `shop`. */
+export function namespaceOfRole(role: string): string {
+  return role.replace(/\..*/, '');
+}

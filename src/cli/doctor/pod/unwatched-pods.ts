@@ -3,10 +3,10 @@ import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { listAll } from '../../../shared/kube/collections.ts';
 import { createPodsApi, type PodScope, podScope } from '../../../shared/kube/follow-pods.ts';
-import { decodePod } from '../../../shared/kube/pod-facts.ts';
+import { decodePod, NOT_ENDED } from '../../../shared/kube/pod-facts.ts';
 import { AGENT_INJECT } from '../../../shared/kube/unserved-request.ts';
 import { about, type Finding } from '../finding.ts';
-import { MAX_REPORTED, NOT_ENDED } from './waiting-pods.ts';
+import { MAX_REPORTED } from './waiting-pods.ts';
 
 /**
  * Finds the pods that lack our init container, and that the controllers cannot report because they do not watch them.

@@ -12,7 +12,7 @@ import { formatDuration } from '../../../shared/base/duration.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { listAll } from '../../../shared/kube/collections.ts';
 import type { Collection } from '../../../shared/kube/list-watch.ts';
-import { type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
+import { NOT_ENDED, type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import { parseRoleName, type RoleName } from '../../../shared/wire/role-name.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
@@ -26,7 +26,6 @@ interface PodsFacts {
   readonly total: number;
 }
 
-export const NOT_ENDED = 'status.phase!=Succeeded,status.phase!=Failed';
 /** Further pods mostly have the same problem. */
 export const MAX_REPORTED = 50;
 /** Deliveries normally take much less. */

@@ -6,6 +6,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
+import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../setup/policies.ts';
 import { about, type Finding } from '../finding.ts';
@@ -18,13 +19,7 @@ import {
 } from './engines.ts';
 import { type Access, type Client, permits, rulesFor } from './policy-matching.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
-import {
-  firstOf,
-  grantsPrefix,
-  type NamespaceRoleSettings,
-  namespaceOfRole,
-  readPolicy,
-} from './vault-settings.ts';
+import { firstOf, grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
 
 export interface GrantsDeps {
   readonly vault: VaultClient;

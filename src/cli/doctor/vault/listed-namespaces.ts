@@ -4,11 +4,12 @@ import { advise } from '../../../shared/base/advice.ts';
 import { type Fields, fields, isPresent } from '../../../shared/base/json.ts';
 import { compileGlob } from '../../../shared/base/pattern.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { NAMESPACE_CLAIM } from '../../setup/roles.ts';
 import { about, type Finding } from '../finding.ts';
 import { ANY_NAME } from './policy-matching.ts';
-import { firstOf, type NamespaceRoleSettings, namespaceOfRole } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 const it = about('namespace-roles.namespaces');
 

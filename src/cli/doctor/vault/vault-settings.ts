@@ -43,11 +43,6 @@ export function grantsPrefix(roles: NamespaceRoleSettings): string {
   return namesOf(roles).grantsPrefix;
 }
 
-/** The roles `shop` and `shop.ledger` belong to the namespace `shop`. */
-export function namespaceOfRole(role: string): string {
-  return role.replace(/\..*/, '');
-}
-
 const MAX_NAMED = 10;
 
 /** Joins the first ten items, and counts the rest. */

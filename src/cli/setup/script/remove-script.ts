@@ -4,12 +4,16 @@ import type { SetupPlan } from '../plan.ts';
 import { setupRoles } from '../roles.ts';
 import { assemble, variables } from './assemble.ts';
 
+/** Vault and OpenBao limit the size of a request's JSON, and logins wait while a batch is deleted. */
+export const ENTITIES_PER_REQUEST = 500;
+
 export function removalScript(plan: SetupPlan): string {
   const logins = setupRoles(plan).filter(({ kind }) => kind === 'login');
   const data = variables({
     LOGIN_ROLES: logins.map(({ path }) => path).join(' '),
     // A cluster that is gone is known only by its name.
-    MARK_PREFIX: plan.cluster.id === '' ? SETUP_MARK : clusterMark(plan),
+    MARK_PREFIX: plan.cluster.id === '' ? SETUP_MARK : clusterMark(plan.cluster),
+    ENTITIES_PER_REQUEST: String(ENTITIES_PER_REQUEST),
   });
   return assemble(plan, {
     about: `# Removes the auth mounts, policies and entities of kubernetes-vault in the cluster ${plan.cluster.name}. It touches no secret.

@@ -76,14 +76,17 @@ plan_logins() {
 plan_entities() {
   all=$(read_if_present -format=json -field=key_info identity/entity/id list=true)
   found=$(one_line_each "$all" | own_entities_and_aliases)
-  entities=$(lines "$found" | sed -n 's/^entity //p')
-  [ -z "$entities" ] ||
-    plan delete-entities identity/entity/batch-delete "{\"entity_ids\": [$(with_commas "$entities")]}" \
-      "delete the entities of these logins: $(lines "$entities" | grep -c .)"
+  for batch in $(lines "$found" | sed -n 's/^entity //p' | in_batches); do
+    plan delete-entities identity/entity/batch-delete "{\"entity_ids\": [$batch]}" \
+      "delete the entities of these logins: $(lines "$batch" | tr , '\n' | grep -c .)"
+  done
   for alias in $(lines "$found" | sed -n 's/^alias //p'); do
     plan delete "identity/entity-alias/id/$alias" '' "delete the alias $alias, and keep its entity"
   done
 }
+
+# Joins lines with commas, and starts a new line for each request.
+in_batches() { awk -v size="$ENTITIES_PER_REQUEST" '{ printf "%s%s", ((NR - 1) % size ? "," : "\n"), $0 }'; }
 
 # Reads one entity on each line, in which each alias has an "id" and then a "mount_accessor".
 own_entities_and_aliases() {

@@ -116,7 +116,7 @@ export function sameCluster(plan: SetupPlan): Check {
   const begins = (text: string) => `startswith(${descriptionIn(DATA, pods)}, ${quoted(text)})`;
   return checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
     {
-      holds: `${begins(clusterMark(plan))} || !${begins('kubernetes-vault setup: ')}`,
+      holds: `${begins(clusterMark(plan.cluster))} || !${begins('kubernetes-vault setup: ')}`,
       otherwise: `auth/${pods} belongs to another cluster. Check the kubeconfig with which this file was printed, or choose another name with --cluster. If the cluster was rebuilt, run: ${skipCommand(plan)}`,
     },
   ]);

@@ -10,10 +10,10 @@ import { LateError, timeoutAt } from '../../base/timeouts.ts';
 import type { VaultAgents } from './http-agents.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
+const MAX_ANSWER_MIB = 1;
 
 interface HttpCall {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'DELETE';
   readonly url: URL;
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
@@ -21,6 +21,7 @@ interface HttpCall {
   readonly deadlineAt: number;
   /** For the TCP and TLS handshakes of a new connection, without DNS. By default, only the deadline limits them. */
   readonly connectMs?: number | undefined;
+  readonly maxAnswerMiB?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Whether the next request should go to another node after this answer, as it does after a failure. */
   readonly leavesNode?: (answer: HttpAnswer) => boolean;
@@ -64,7 +65,7 @@ export class HttpFailure extends Error {
  */
 export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Promise<HttpAnswer> {
   const { promise, resolve, reject } = Promise.withResolvers<HttpAnswer>();
-  const { url, signal, deadlineAt, method, headers } = call;
+  const { url, signal, deadlineAt, method, headers, maxAnswerMiB = MAX_ANSWER_MIB } = call;
   const { origin, protocol } = url;
   const through = agents.through(url);
   const address = through === undefined ? origin : `${origin} through ${through}`;
@@ -91,7 +92,7 @@ export function roundTrip(clock: Clock, agents: VaultAgents, call: HttpCall): Pr
     resolve(answer);
   };
 
-  request.once('response', (response) => read(response, address, answered, fail));
+  request.once('response', (response) => read(response, address, maxAnswerMiB, answered, fail));
   request.on('error', fail);
   const withinMs = deadlineAt - clock.now();
   const stopTimer = clock.callAt(deadlineAt, () => late(withinMs));
@@ -140,6 +141,7 @@ export class OversizeError extends Error {}
 function read(
   response: IncomingMessage,
   origin: string,
+  maxMiB: number,
   done: (answer: HttpAnswer) => void,
   fail: (error: Error) => void,
 ): void {
@@ -147,7 +149,7 @@ function read(
   let size = 0;
   response.on('data', (chunk: Buffer) => {
     size += chunk.length;
-    if (size > MAX_ANSWER_BYTES) fail(new OversizeError('the answer is larger than 1 MiB'));
+    if (size > maxMiB * 2 ** 20) fail(new OversizeError(`the answer is larger than ${maxMiB} MiB`));
     else chunks.push(chunk);
   });
   // Node's own listener returns the connection to the pool.

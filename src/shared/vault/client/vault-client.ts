@@ -34,7 +34,7 @@ export interface VaultClientOptions extends Omit<AgentOptions, 'unverified'> {
 export interface VaultRequest {
   /** For errors, such as `mint a secret_id for role web`. */
   readonly name: string;
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'DELETE';
   /** Below `v1/`, such as `auth/approle/login`. */
   readonly path: string;
   /** Such as `version=3`. */
@@ -53,6 +53,8 @@ export interface VaultRequest {
 export interface CallOptions {
   /** For the whole call, with a redirect and the attempts at other nodes; 10,000 by default. */
   readonly deadlineMs?: number;
+  /** 1 by default. Only a command that lists all of Vault's tokens or entities needs more. */
+  readonly maxAnswerMiB?: number;
   readonly signal?: AbortSignal;
   /** Gets the Date header of the answer: the time by Vault's clock. */
   readonly onDate?: (date: string) => void;
@@ -78,7 +80,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
   const withFailover = failover(clock, options.onFailover);
   let last = { index: '', until: 0 };
   const send = async (request: VaultRequest, callOptions: CallOptions = {}) => {
-    const { deadlineMs = DEFAULT_DEADLINE_MS, signal, onDate, onIndex } = callOptions;
+    const { deadlineMs = DEFAULT_DEADLINE_MS, maxAnswerMiB, signal, onDate, onIndex } = callOptions;
     const { name, method, path } = request;
     const token = request.token === 'none' ? undefined : (request.token ?? options.token?.());
     const recent = request.upToDate && clock.now() < last.until ? last.index : undefined;
@@ -89,7 +91,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const body = request.body === undefined ? undefined : encodeBody(request.body);
     const secrets = secretsOf(request, token);
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
-    const call = { method, headers, body, signal, leavesNode: leaves };
+    const call = { method, headers, body, maxAnswerMiB, signal, leavesNode: leaves };
     const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
       const sendTo = (url: URL) =>
         roundTrip(clock, agents, { ...call, url, deadlineAt, connectMs });

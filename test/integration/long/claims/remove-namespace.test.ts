@@ -3,22 +3,19 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { test } from 'node:test';
 import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import { type Answer, clusterFor, logIn } from '../../../support/cleanup.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
-import { AdminClient } from '../../../support/real/admin-client.ts';
-import { type OpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
+import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
-import { NAMESPACE_ROLE, tokenIssuer } from '../../../support/vault/service-accounts.ts';
-
-interface Answer {
-  readonly data: Record<string, unknown>;
-  readonly auth: { readonly client_token: string };
-}
+import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const PAGE = readFileSync(new URL('../../../../docs/how-to/teams.md', import.meta.url), 'utf8');
 const [VARIABLES = ''] = blocksIn(sectionOf(PAGE, 'Remove a namespace'), 'sh');
-/** There is no cluster, so the two commands that need one are left out. */
+/** Leaves out the two commands that need a whole cluster, and answers the question of `cleanup`. */
 const commandsOf = (heading: string): string =>
-  commandsIn(sectionOf(PAGE, heading)).replace(/^(kubectl|kubernetes-vault uses) .*\n/gm, '');
+  commandsIn(sectionOf(PAGE, heading))
+    .replace(/^(kubectl|kubernetes-vault uses) .*\n/gm, '')
+    .replace(/^kubernetes-vault cleanup/m, 'echo y | $&');
 
 const [DENIED, MISSING] = [{ status: 403 }, { status: 404 }];
 const OTHERS = ['billing', 'shop-eu', 'shop-eu.shop', 'shops', 'workshop'];
@@ -27,23 +24,11 @@ const SECRETS = ['db', 'db/replica', 'a/b/c', 'two%20words', 'deleted'].map(
 );
 const LEDGER = 'apps/shop.ledger/db';
 
-/** Returns a pod's token. Like the controllers, it creates the role only if there is none. */
-async function logIn(vault: OpenBao, role: string, cluster = 'prod'): Promise<string> {
-  const path = `auth/${cluster}-pods/role/${role}`;
-  const shape = { ...NAMESPACE_ROLE, token_policies: `${cluster}-own-folder` };
-  await vault.request('GET', path).catch(() => vault.request('POST', path, shape));
-  const { role_id } = (await vault.request<Answer>('GET', `${path}/role-id`)).data;
-  const { secret_id } = (await vault.request<Answer>('POST', `${path}/secret-id`, {})).data;
-  const client = new AdminClient(`${vault.addr}/v1/`, {});
-  const keys = { role_id, secret_id };
-  const { auth } = await client.request<Answer>('POST', `auth/${cluster}-pods/login`, keys);
-  return auth.client_token;
-}
-
 for (const hasList of [false, true]) {
   test(`a namespace is removed ${hasList ? 'with' : 'without'} a list of namespaces`, async (t) => {
     await using vault = await startOpenBaoPersistent();
     const administrator = new Administrator(vault);
+    using _ = await clusterFor(administrator);
     const follow = (heading: string, variables = '') =>
       administrator.types(`${VARIABLES}${variables}\n${commandsOf(heading)}`);
     const put = (path: string) => vault.request('POST', `secret/data/${path}`, { data: { path } });
@@ -107,7 +92,7 @@ for (const hasList of [false, true]) {
       const roles = await vault.request<Answer>('GET', 'auth/prod-pods/role?list=true');
       assert.deepEqual(roles.data, { keys: OTHERS });
       await assert.rejects(vault.request('GET', 'sys/policies/acl/prod-grants.shop'), MISSING);
-      assert.equal(repeated, '');
+      assert.match(repeated, /^Vault has no roles, tokens or entities/);
     });
 
     const [newPod, newLedger] = [await logIn(vault, 'shop'), await logIn(vault, 'shop.ledger')];

@@ -1,0 +1,42 @@
+import { type Command, InvalidArgumentError } from 'commander';
+import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
+import { readLabel } from '../../cli/setup/options/names.ts';
+import { withKubeconfigFlags } from './common-flags.ts';
+
+export function addCleanup(program: Command, choose: (options: CleanupCommand) => void): void {
+  withKubeconfigFlags(program.command('cleanup'))
+    .description("remove namespaces' roles, tokens and entities from Vault")
+    .argument(
+      '[namespace...]',
+      'namespaces without pods (default: all that no longer exist)',
+      parseNames,
+    )
+    .option('--dry-run', 'only list what would be removed')
+    .option('--yes', "don't ask for confirmation")
+    .option('--include-custom-roles', 'also remove roles that a person has created or changed')
+    .option('--cluster <name>', "the prefix of the mounts' names (default: find it)", parseName)
+    .addHelpText('after', NOTES)
+    .action((namespaces: string[], options: Omit<CleanupCommand, 'namespaces'>) =>
+      choose({ ...options, namespaces }),
+    );
+}
+
+const NOTES = `
+It shows what it would remove, and then asks. Revoking the tokens drops their database users. It deletes no secret.
+It requires an administrator's kubeconfig and Vault login (docs/reference/cleanup.md).
+
+Examples:
+  kubernetes-vault cleanup --dry-run
+  kubernetes-vault cleanup --context prod
+  kubernetes-vault cleanup shop billing --yes
+
+Exit codes: 0 everything is removed, or listed in a dry run; 1 something remains, or cannot be checked; 2 the command line is wrong`;
+
+function parseName(text: string): string {
+  if (readLabel(text) === text) return text;
+  throw new InvalidArgumentError('Use lowercase letters, digits and hyphens, without patterns.');
+}
+
+function parseNames(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, parseName(text)];
+}

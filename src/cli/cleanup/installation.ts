@@ -1,0 +1,70 @@
+/** Finds the auth mounts that `setup` has created for a cluster, and checks that the caller may clean them up. */
+import { elements, fields, text } from '../../shared/base/json.ts';
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { allows } from '../../shared/vault/token.ts';
+import { clusterMark } from '../setup/marks.ts';
+import { namesInVault } from '../setup/plan.ts';
+import type { AdminSession } from './admin-session.ts';
+
+export interface Installation extends ReturnType<typeof namesInVault> {
+  readonly name: string;
+  readonly accountsAccessor: string;
+  readonly podsAccessor: string;
+}
+
+/**
+ * @param id the UID of kube-system
+ * @param wanted the value of `--cluster`
+ */
+export async function findInstallation(
+  vault: AdminSession,
+  id: string,
+  wanted: string | undefined,
+): Promise<Installation> {
+  const mounts = (await vault.read('sys/auth')) ?? {};
+  const ownAccessor = (mount: string) => {
+    const { description, accessor } = fields(mounts[`${mount}/`]);
+    return text(description)?.startsWith(clusterMark({ id })) ? text(accessor) : undefined;
+  };
+  const found = Object.keys(mounts).flatMap((path): Installation[] => {
+    const name = path.replace(/-pods\/$/, '');
+    const names = namesInVault(name);
+    const [accountsAccessor, podsAccessor] = [names.accounts, names.pods].map(ownAccessor);
+    if (!accountsAccessor || !podsAccessor || name !== (wanted ?? name)) return [];
+    return [{ ...names, name, accountsAccessor, podsAccessor }];
+  });
+  if (found[0] === undefined) {
+    const what = wanted === undefined ? 'any auth mounts' : `the auth mounts of ${wanted}`;
+    throw new Error(
+      `setup has not created ${what} in this Vault for the cluster in your kubeconfig, whose UID is ${sanitize(id)}. Check --context, VAULT_ADDR and VAULT_NAMESPACE. To see each mount's cluster, run: vault auth list`,
+    );
+  }
+  if (found.length === 1) return found[0];
+  const names = sanitize(found.map(({ name }) => name).join(', '));
+  throw new Error(`this cluster has several setups in Vault. Choose one with --cluster: ${names}`);
+}
+
+/** Otherwise, a run could delete the roles and then be unable to revoke their tokens. */
+export async function requirePermissions(
+  vault: AdminSession,
+  { pods }: Installation,
+  isDryRun: boolean,
+): Promise<void> {
+  const onEach = isDryRun ? ['read'] : ['read', 'delete'];
+  const required = {
+    [`auth/${pods}/role/`]: ['list'],
+    [`auth/${pods}/role/+`]: onEach,
+    'auth/token/accessors/': ['list', 'sudo'],
+    'auth/token/lookup-accessor': ['update'],
+    'identity/entity-alias/id/': ['list'],
+    'identity/entity-alias/id/+': onEach,
+    'auth/token/revoke-accessor': isDryRun ? [] : ['update'],
+    'identity/entity/batch-delete': isDryRun ? [] : ['update'],
+  };
+  const held = await vault.write('sys/capabilities-self', { paths: Object.keys(required) });
+  const missing = Object.entries(required)
+    .filter(([path, all]) => !all.every((one) => allows(elements(held[path]).map(String), one)))
+    .map(([path, all]) => `\n  path "${path}" { capabilities = ["${all.join('", "')}"] }`);
+  if (missing.length > 0)
+    throw new Error(`your Vault token is missing these permissions:${missing.join('')}`);
+}

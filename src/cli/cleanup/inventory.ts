@@ -1,0 +1,139 @@
+/** Finds the roles, tokens and entity aliases of namespaces. Each is found without the others, so a run can resume anywhere. */
+import { NAMESPACE_ROLE_LIMITS } from '../../controller/delivery/namespace-roles.ts';
+import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
+import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { NO_SUCH_TOKEN } from '../../shared/vault/token.ts';
+import type { AdminSession } from './admin-session.ts';
+import type { Installation } from './installation.ts';
+
+export interface Owned {
+  /** The role that it belongs to, such as `shop` or `shop.ledger`. That role may have been deleted. */
+  readonly role: string;
+}
+
+export interface Role extends Owned {
+  /** Why the controllers couldn't create this role again. Undefined if they could. */
+  readonly whyCustom: string | undefined;
+}
+
+interface Token extends Owned {
+  readonly accessor: string;
+}
+
+/** Its name is left out, because an AppRole's alias is named after the role_id, which is a secret. */
+export interface Alias extends Owned {
+  readonly id: string;
+  readonly entity: string;
+  /** How many aliases its entity has, at any mount. */
+  readonly aliasesOfEntity: number;
+}
+
+type IsWanted = (role: string) => boolean;
+
+/** For `.catch()`: a token can expire at any time. */
+export function ignoreMissingToken(error: unknown): Fields {
+  if (NO_SUCH_TOKEN.test(vaultFailure(error).detail)) return {};
+  throw error;
+}
+
+export class Inventory {
+  readonly #vault: AdminSession;
+  readonly #installation: Installation;
+  /** With these, a second search reads only what is new. The role is undefined for what belongs to another login. */
+  readonly #roleByAccessor = new Map<string, string | undefined>();
+  readonly #roleByAlias = new Map<string, string | undefined>();
+
+  constructor(vault: AdminSession, installation: Installation) {
+    this.#vault = vault;
+    this.#installation = installation;
+  }
+
+  async roles(isWanted: IsWanted): Promise<Role[]> {
+    const path = `auth/${this.#installation.pods}/role`;
+    const names = keysOf(await this.#vault.list(path)).filter(isWanted);
+    const roles: Role[] = [];
+    await this.#vault.forEach('reading roles', names, async (role) => {
+      const settings = await this.#vault.read(`${path}/${role}`);
+      if (settings) roles.push({ role, whyCustom: whyCustom(role, settings, this.#installation) });
+    });
+    return roles;
+  }
+
+  /** Vault can't list the tokens of a role, so this looks up all tokens. */
+  async tokens(isWanted: IsWanted): Promise<Token[]> {
+    const accessors = keysOf(await this.#vault.list('auth/token/accessors'));
+    const unknown = accessors.filter((accessor) => !this.#roleByAccessor.has(accessor));
+    await this.#vault.forEach('looking up tokens', unknown, async (accessor) => {
+      const { path, meta } = await this.#vault
+        .write('auth/token/lookup-accessor', { accessor })
+        .catch(ignoreMissingToken);
+      const isOurs = path === `auth/${this.#installation.pods}/login`;
+      this.#roleByAccessor.set(accessor, isOurs ? text(fields(meta)['role_name']) : undefined);
+    });
+    return accessors.flatMap((accessor) => {
+      const role = this.#roleByAccessor.get(accessor);
+      return role !== undefined && isWanted(role) ? [{ role, accessor }] : [];
+    });
+  }
+
+  async aliases(isWanted: IsWanted): Promise<Alias[]> {
+    const { key_info: listed } = await this.#vault.list('identity/entity-alias/id');
+    const all = Object.entries(fields(listed)).map(([id, value]) => {
+      const info = fields(value);
+      return { id, info, entity: String(info['canonical_id']) };
+    });
+    const unknown = all.filter(({ id }) => !this.#roleByAlias.has(id));
+    await this.#vault.forEach('reading entities', unknown, async ({ id, info }) => {
+      this.#roleByAlias.set(id, await this.#roleOfAlias(id, info));
+    });
+    const byEntity = Map.groupBy(all, ({ entity }) => entity);
+    return [...byEntity].flatMap(([entity, aliases]) =>
+      aliases.flatMap(({ id }) => {
+        const role = this.#roleByAlias.get(id);
+        if (role === undefined || !isWanted(role)) return [];
+        return [{ role, id, entity, aliasesOfEntity: aliases.length }];
+      }),
+    );
+  }
+
+  async #roleOfAlias(id: string, info: Fields): Promise<string | undefined> {
+    const { accountsAccessor, podsAccessor } = this.#installation;
+    const mount = info['mount_accessor'];
+    if (mount !== accountsAccessor && mount !== podsAccessor) return undefined;
+    // Only some versions of Vault include the metadata in the list.
+    const alias =
+      'metadata' in info ? info : await this.#vault.read(`identity/entity-alias/id/${id}`);
+    const metadata = fields(alias?.['metadata']);
+    if (mount === podsAccessor) return text(metadata['role_name']);
+    // The mount's other roles are other logins, such as the controllers' or one for preview namespaces.
+    return metadata['role'] === 'role-id' ? text(info['name']) : undefined;
+  }
+}
+
+function keysOf({ keys }: Fields): string[] {
+  return elements(keys).map(String);
+}
+
+/** Every other setting of a role that the controllers have created is empty, false or zero. */
+const USUAL_SETTINGS: Fields = {
+  ...NAMESPACE_ROLE_LIMITS,
+  bind_secret_id: true,
+  token_type: 'default',
+};
+
+/** Vault doesn't record who has created a role, but the controllers can create only one shape. */
+function whyCustom(
+  role: string,
+  { token_policies: policies, ...settings }: Fields,
+  { ownFolder, grantsPrefix }: Installation,
+): string | undefined {
+  if (role.includes('.')) return 'a role for one app';
+  if (elements(policies).includes(grantsPrefix + role)) return 'set up for a grant';
+  if (String(policies) !== ownFolder) return 'has its own token_policies';
+  const isEmpty = (value: unknown) =>
+    !value || (typeof value === 'object' && Object.keys(value).length === 0);
+  const changed = Object.entries(settings).find(([name, value]) =>
+    name in USUAL_SETTINGS ? value !== USUAL_SETTINGS[name] : !isEmpty(value),
+  );
+  return changed && `has its own ${changed[0]}`;
+}

@@ -1,0 +1,76 @@
+/** Makes every change to Vault. */
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { namespaceOfRole } from '../../shared/wire/role-name.ts';
+import { ENTITIES_PER_REQUEST } from '../setup/script/remove-script.ts';
+import type { AdminSession } from './admin-session.ts';
+import { namespacesWithPods } from './cluster.ts';
+import type { Installation } from './installation.ts';
+import { type Alias, type Inventory, ignoreMissingToken } from './inventory.ts';
+import type { Leftovers } from './report.ts';
+
+export interface Cleanup {
+  readonly vault: AdminSession;
+  readonly kube: KubeClient;
+  readonly installation: Installation;
+  readonly inventory: Inventory;
+  /** Queries the cluster for the namespaces that must not be touched. */
+  readonly findInUse: () => Promise<ReadonlySet<string>>;
+}
+
+interface Outcome {
+  readonly removed: Leftovers;
+  /** The namespaces that have come into use since they were listed. */
+  readonly skipped: readonly string[];
+}
+
+/** Removes the confirmed roles, and everything that belongs to them by now. */
+export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Outcome> {
+  const { vault, kube, installation, inventory, findInUse } = cleanup;
+  const names = new Set(Object.values(confirmed).flatMap((all) => all.map(({ role }) => role)));
+  // The question may have waited for a long time.
+  const inUse = new Set(await findInUse());
+  const isWanted = (role: string) => names.has(role) && !inUse.has(namespaceOfRole(role));
+
+  // The roles go first, or a login could create another token and entity.
+  const roles: { role: string }[] = [];
+  await vault.forEach('deleting roles', confirmed.roles, async ({ role }) => {
+    for (const name of await namespacesWithPods(kube, namespaceOfRole(role))) inUse.add(name);
+    if (!isWanted(role)) return;
+    await vault.delete(`auth/${installation.pods}/role/${role}`);
+    roles.push({ role });
+  });
+
+  // The cluster is queried after Vault, so none of these tokens can belong to a pod that starts later.
+  const found = {
+    tokens: await inventory.tokens(isWanted),
+    aliases: await inventory.aliases(isWanted),
+  };
+  for (const name of await findInUse()) inUse.add(name);
+  const tokens = found.tokens.filter(({ role }) => isWanted(role));
+  const aliases = found.aliases.filter(({ role }) => isWanted(role));
+  await vault.forEach('revoking tokens', tokens, ({ accessor }) =>
+    vault.write('auth/token/revoke-accessor', { accessor }).catch(ignoreMissingToken),
+  );
+  await deleteEntities(vault, aliases);
+
+  const skipped = new Set([...names].map(namespaceOfRole)).intersection(inUse);
+  return { removed: { roles, tokens, aliases }, skipped: [...skipped].sort() };
+}
+
+/** As in the uninstall, an entity that also has another login only loses its alias. */
+async function deleteEntities(vault: AdminSession, aliases: readonly Alias[]): Promise<void> {
+  const entities: string[] = [];
+  const ofSharedEntities: Alias[] = [];
+  for (const [entity, own] of Map.groupBy(aliases, (alias) => alias.entity)) {
+    if (own.length === own[0]?.aliasesOfEntity) entities.push(entity);
+    else ofSharedEntities.push(...own);
+  }
+  const batches = Map.groupBy(entities, (_, index) => Math.floor(index / ENTITIES_PER_REQUEST));
+  const deleteBatch = (ids: string[]) =>
+    vault.write('identity/entity/batch-delete', { entity_ids: ids });
+  // One at a time, so that other namespaces' logins get their turn at Vault's identity store.
+  await vault.forEach('deleting batches of entities', [...batches.values()], deleteBatch, 1);
+  await vault.forEach('deleting aliases', ofSharedEntities, ({ id }) =>
+    vault.delete(`identity/entity-alias/id/${id}`),
+  );
+}

@@ -1,0 +1,230 @@
+/** The built `cleanup`, with the manual's Vault policy, in a Vault that the real script has set up for two clusters. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { afterEach, test } from 'node:test';
+import { type Answer, clusterFor, contentsOf, logIn } from '../../../support/cleanup.ts';
+import { blocksIn } from '../../../support/docs/markdown.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { startOpenBao } from '../../../support/real/openbao.ts';
+import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
+import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
+
+const PAGE = readFileSync(
+  new URL('../../../../docs/reference/cleanup.md', import.meta.url),
+  'utf8',
+);
+const POLICY = blocksIn(PAGE, 'hcl').join('');
+
+const vault = await shared(startOpenBao());
+const proxy = await shared(faultyProxy(vault.addr));
+const issuer = tokenIssuer();
+const write = (path: string, body: object) => vault.request<Answer>('POST', path, body);
+const renew = (token: string) => vault.requestAs(token, 'POST', 'auth/token/renew-self');
+const refusing = (status: number, error: string) => ({
+  status,
+  body: JSON.stringify({ errors: [error] }),
+});
+await kvOn(vault);
+for (const name of ['prod', 'preprod'])
+  await new Administrator(vault).setsUp(planFor(vault, issuer, name));
+await write('sys/policies/acl/cleanup', { policy: POLICY });
+const { auth } = await write('auth/token/create', { policies: ['cleanup'] });
+
+/** Both logins of a pod. Returns its token. */
+async function startPod(namespace: string, name = 'prod'): Promise<string> {
+  await write(`auth/${name}-accounts/login`, { role: 'role-id', jwt: issuer.token({ namespace }) });
+  return await logIn(vault, namespace, name);
+}
+
+type Cluster = Awaited<ReturnType<typeof clusterFor>>;
+
+/** Returns both outputs, and then the exit code. */
+async function cleanup(
+  args: string,
+  { input = '', arrange = (_: Cluster): unknown => undefined } = {},
+): Promise<string> {
+  const login = { VAULT_ADDR: proxy.url, VAULT_TOKEN: auth.client_token };
+  const administrator = new Administrator(vault, 'vault', login);
+  using cluster = await clusterFor(administrator);
+  cluster.namespaces.push('busy', 'idle');
+  cluster.withPods.push('busy', 'deleted-by-force');
+  arrange(cluster);
+  return await administrator.types(
+    `set +e; printf '${input}' | kubernetes-vault cleanup ${args} 2>&1; printf "exit $?"`,
+  );
+}
+
+async function changesNothing(...args: Parameters<typeof cleanup>): Promise<string> {
+  const before = await contentsOf(vault);
+  const output = await cleanup(...args);
+  assert.deepEqual(await contentsOf(vault), before);
+  return output;
+}
+
+// All of this has to survive every test.
+for (const name of ['busy', 'idle', 'deleted-by-force']) await startPod(name);
+await startPod('shop', 'preprod');
+await logIn(vault, 'not_a_namespace');
+await write('auth/token/create', { meta: { role_name: 'shop' } });
+await write('auth/prod-accounts/role/previews', {
+  role_type: 'jwt',
+  bound_audiences: 'kubernetes-vault',
+  user_claim: '/kubernetes.io/serviceaccount/name',
+  user_claim_json_pointer: true,
+});
+await write('auth/prod-accounts/login', {
+  role: 'previews',
+  jwt: issuer.token({ namespace: 'shop', name: 'preview' }),
+});
+const person = (await write('identity/entity', { name: 'person' })).data['id'];
+async function addAlias(mount: string, name: string): Promise<void> {
+  const { accessor } = (await vault.request<Answer>('GET', `sys/auth/${mount}`)).data;
+  await write('identity/entity-alias', { name, canonical_id: person, mount_accessor: accessor });
+}
+await addAlias('preprod-accounts', 'person');
+const kept = await contentsOf(vault);
+
+afterEach(async () => {
+  proxy.insteadOf(undefined);
+  assert.match(await cleanup('--yes --include-custom-roles'), /exit 0$/);
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('20 deleted namespaces are listed, and removed only after a confirmation', async () => {
+  for (let n = 0; n < 20; n += 1) await startPod(`pr-${n}`);
+  const listed = await changesNothing('--dry-run --yes');
+  assert.equal(listed.match(/^pr-\d+ +1 +1 +2$/gm)?.length, 20, listed);
+  assert.match(listed, /drops its database users.*\nexit 0$/);
+  for (const input of ['', 'n\n', 'yesterday\n'])
+    assert.match(await changesNothing('', { input }), /not confirmed.*exit 1$/s);
+  assert.match(
+    await cleanup('', { input: 'y\n' }),
+    /Removed 20 roles, 20 tokens and 40 entities of 20 namespaces.\nexit 0$/,
+  );
+  assert.match(await changesNothing(''), /^Vault has no .*\nexit 0$/);
+});
+
+test('only a named namespace is removed, even if it exists, with the entities of its earlier roles', async () => {
+  await startPod('shop-eu');
+  const before = await contentsOf(vault);
+  await startPod('shop');
+  await vault.request('DELETE', 'auth/prod-pods/role/shop');
+  await startPod('shop');
+  await cleanup('shop --yes', { arrange: ({ namespaces }) => namespaces.push('shop') });
+  assert.deepEqual(await contentsOf(vault), before);
+});
+
+test('an entity that has another login only loses its alias', async () => {
+  await addAlias('prod-accounts', 'shop');
+  await startPod('shop');
+  await cleanup('shop --yes');
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('roles that a person has created or changed need their own confirmation', async () => {
+  const changes = {
+    'shop.ledger': {},
+    granted: { token_policies: 'prod-own-folder,prod-grants.granted' },
+    other: { token_policies: 'other' },
+    bound: { token_bound_cidrs: '127.0.0.0/8' },
+    shorter: { token_period: '1h' },
+  };
+  for (const [role, change] of Object.entries(changes)) {
+    await logIn(vault, role);
+    await write(`auth/prod-pods/role/${role}`, change);
+  }
+  const before = await contentsOf(vault);
+  for (const args of ['--yes', '']) {
+    await startPod('shop');
+    assert.match(await cleanup(args, { input: 'n\ny\n' }), /custom roles remain.*\nexit 1$/);
+    assert.deepEqual(await contentsOf(vault), before);
+  }
+  assert.match(await cleanup('', { input: 'y\ny\n' }), /Removed 5 roles.*\nexit 0$/);
+});
+
+test('nothing is removed for a namespace with pods, a pattern, or the wrong cluster', async () => {
+  await startPod('shop');
+  assert.match(await changesNothing('shop busy --yes'), /have pods.*: busy\..*exit 1$/s);
+  for (const name of ["'sh*'", "''", 'shop.ledger'])
+    assert.match(await changesNothing(`${name} --yes`), /exit 2$/);
+  assert.match(await changesNothing('--cluster preprod --yes'), /has not created.*exit 1$/s);
+  const arrange = (cluster: Cluster) => (cluster.uid = 'uid-of-pro');
+  assert.match(await changesNothing('shop --yes', { arrange }), /has not created.*exit 1$/s);
+});
+
+test('neither an error of the API server nor a partial list counts as gone', async () => {
+  await startPod('shop');
+  for (const failing of ['namespaces/kube-system', 'namespaces', 'pods', 'namespaces/shop/pods']) {
+    for (const status of [403, 404, 500]) {
+      const onRequest = (path: string) => (path === failing ? status : undefined);
+      const arrange = (cluster: Cluster) => (cluster.onRequest = onRequest);
+      assert.match(await changesNothing('--yes', { arrange }), /exit 1$/);
+    }
+  }
+  const arrange = (cluster: Cluster) => (cluster.namespaces = ['busy']);
+  assert.match(await changesNothing('--yes', { arrange }), /list of namespaces is incomplete/);
+});
+
+test('a namespace that gets a pod during the run keeps its role and its token', async () => {
+  const token = await startPod('shop');
+  await startPod('blog');
+  const arrange = (cluster: Cluster) => {
+    cluster.onRequest = (path) =>
+      void (path === 'namespaces/shop/pods' && cluster.withPods.push('shop'));
+  };
+  assert.match(
+    await cleanup('--yes', { arrange }),
+    /Removed 1 role.*came into use.*: shop\..*exit 1$/s,
+  );
+  await renew(token);
+});
+
+test('a namespace that gets a pod after its role is deleted keeps its tokens', async () => {
+  await startPod('shop');
+  const arrange = ({ withPods }: Cluster) =>
+    proxy.insteadOf(({ method }) => void (method === 'DELETE' && withPods.push('shop')));
+  assert.match(
+    await cleanup('--yes', { arrange }),
+    /Removed 1 role, 0 tokens and 0 entities.*exit 1$/s,
+  );
+});
+
+test('a token that appears after the listing is revoked too, and one that has expired is no error', async () => {
+  await startPod('shop');
+  const lists = [{ status: 200, body: '{"data": {"keys": ["expired"]}}' }];
+  proxy.insteadOf(({ url }) => (url.includes('token/accessors') ? lists.pop() : undefined));
+  assert.match(await cleanup('--yes'), /Found 1 role, 0 tokens.*Removed 1 role, 1 token.*exit 0$/s);
+});
+
+for (const step of [/^DELETE .*role\/shop/, /revoke-accessor/, /batch-delete/]) {
+  test(`a run that has stopped at ${step} can be repeated`, async () => {
+    for (const name of ['blog', 'shop']) await startPod(name);
+    proxy.insteadOf(({ method, url }) =>
+      step.test(`${method} ${url}`) ? refusing(403, 'permission denied') : undefined,
+    );
+    assert.match(await cleanup('--yes'), /removal is incomplete.*\nexit 1$/);
+    proxy.insteadOf(undefined);
+    assert.match(await cleanup('--yes'), /exit 0$/);
+    assert.deepEqual(await contentsOf(vault), kept);
+  });
+}
+
+test('it waits for a rate limit, and reports its progress meanwhile', async () => {
+  await startPod('shop');
+  const refusals = Array.from({ length: 6 }, () => refusing(429, 'rate limit quota exceeded'));
+  proxy.insteadOf(({ method }) => (method === 'DELETE' ? refusals.pop() : undefined));
+  assert.match(await cleanup('--yes'), /deleting roles: 0 of 1\n.*exit 0$/s);
+});
+
+test('a missing permission is reported before the first change', async () => {
+  await startPod('shop');
+  await write('sys/policies/acl/cleanup', { policy: POLICY.replace(/.*revoke-accessor.*/, '') });
+  const [real, dry] = [await changesNothing('--yes'), await changesNothing('--dry-run')];
+  await write('sys/policies/acl/cleanup', { policy: POLICY });
+  assert.match(
+    real,
+    /permissions:\n {2}path "auth\/token\/revoke-accessor".*\nNothing was changed/,
+  );
+  assert.match(dry, /exit 0$/);
+});
