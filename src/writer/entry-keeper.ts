@@ -4,6 +4,7 @@ import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
 import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
+import { deletionCheckAt } from '../pod/secrets/refresh/scheduled-deletion.ts';
 import { backoffDelay } from '../shared/base/backoff.ts';
 import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
@@ -72,7 +73,7 @@ export class EntryKeeper {
     const found = await this.#get(startedAt);
     const latest = found.size === 0 ? undefined : await this.#read(reading, found, startedAt);
     const dueTimes = [...reading.reader.answers.values()].flatMap((one) =>
-      one ? replacedAt(one) : [],
+      one ? [replacedAt(one), deletionCheckAt(one, clock)] : [],
     );
     for (const [secret, before] of found) {
       // What the writer remembers may be old, so it only restores a Secret that is gone.
@@ -128,7 +129,7 @@ export class EntryKeeper {
     try {
       if (this.#sources instanceof InitError) throw this.#sources;
       const content = await readEntry(deps, this.#entry, this.#sources, kept);
-      this.problems.succeeded(this.#entry.name);
+      this.problems.wasRead(this.#entry.name, [...reading.reader.answers.values()]);
       return content;
     } catch (error) {
       if (!(error instanceof InitError)) throw error;

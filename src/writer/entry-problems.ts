@@ -1,6 +1,11 @@
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../pod/base/problems.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
+import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { problemReasonOf, REJECTION_GRACE_MS } from '../pod/secrets/refresh/refresher.ts';
+import {
+  deletionWarning,
+  withoutPastDeletions,
+} from '../pod/secrets/refresh/scheduled-deletion.ts';
 import { messageOf } from '../shared/base/errors.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { expiresSoon } from '../shared/wire/life.ts';
@@ -25,6 +30,7 @@ export class EntryProblems {
   readonly #repairs = new Map<string, Edit & { readonly at: number; since: number | undefined }>();
   readonly #ownedSince = new Map<string, number>();
   readonly #expiries = new Map<string, Expiry | undefined>();
+  #deletions: readonly LocalProblem[] = [];
 
   constructor(deps: PodSecretsDeps) {
     this.#deps = deps;
@@ -50,7 +56,11 @@ export class EntryProblems {
       expiry ? of(secret, 'expired', expiry.expiresAt - clock.wallClock() + clock.now()) : [],
     );
     const owned = [...this.#ownedSince].map(([secret, at]) => of(secret, 'secret-has-owner', at));
-    return [...this.#failures.values(), ...contested, ...expired, ...owned];
+    const ofRefresh = withoutPastDeletions(
+      [...this.#failures.values(), ...this.#deletions],
+      clock.now(),
+    );
+    return [...ofRefresh, ...contested, ...expired, ...owned];
   }
 
   /** The time that is left for each certificate that should have been replaced by now. */
@@ -65,6 +75,14 @@ export class EntryProblems {
 
   succeeded(secret: string): void {
     this.#failures.delete(secret);
+  }
+
+  /** Records that all of the entry's secrets have been read from Vault. */
+  wasRead(entry: string, answers: readonly (SecretAnswer | undefined)[]): void {
+    this.succeeded(entry);
+    this.#deletions = answers
+      .flatMap((answer) => deletionWarning(answer, this.#deps.clock) ?? [])
+      .map((warning) => ({ ...warning, name: `Secret ${entry}` }));
   }
 
   /** @param startedAt when the attempt began, because a timeout takes as long as the grace period */

@@ -1,7 +1,7 @@
 /** What the init container reports, what the leader reads, and which versions a revision keeps, on a real Vault. */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { examinePodLeases } from '../../src/cli/doctor/pod/leases.ts';
 import { readEngines } from '../../src/cli/doctor/vault/engines.ts';
@@ -12,7 +12,7 @@ import { readMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
 import { restoreSecret } from '../../src/controller/rollouts/report/vault-commands.ts';
 import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
 import { commandsIn } from '../../src/shared/base/advice.ts';
-import { systemClock } from '../../src/shared/base/clock.ts';
+import { stoppable, systemClock } from '../../src/shared/base/clock.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { createVaultClient, type VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import {
@@ -20,13 +20,19 @@ import {
   RetryableVaultError,
   type VaultError,
 } from '../../src/shared/vault/client/vault-error.ts';
+import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import {
   encodeExpiry,
   encodeRevisions,
   MAX_RECORD_BYTES,
   RECORD_KEY,
 } from '../../src/shared/wire/revision-record.ts';
-import { isSameVersion, parseVersions } from '../../src/shared/wire/versions.ts';
+import {
+  isSameVersion,
+  parseVersions,
+  type VersionReport,
+} from '../../src/shared/wire/versions.ts';
+import { Writer } from '../../src/writer/writer.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { virtualPod } from '../support/init/virtual-pod.ts';
@@ -34,10 +40,12 @@ import { shared } from '../support/installation/shared.ts';
 import { asPod } from '../support/kube/pod-json.ts';
 import { aPod } from '../support/kube/pods.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
-import { grants } from '../support/rollouts/rollout-world.ts';
+import { grants, RolloutWorld } from '../support/rollouts/rollout-world.ts';
 import { realReader } from '../support/secrets/real-reader.ts';
 import { Administrator } from '../support/setup.ts';
 import { until } from '../support/until.ts';
+import { ModelApi } from '../support/writer/model-api.ts';
+import { listOf } from '../support/writer/writer-world.ts';
 
 const rig = await shared(secretsVault());
 const post = (path: string, body: object = {}) => rig.vault.request('POST', path, body);
@@ -489,3 +497,103 @@ test('without a usable record, a pod reads the latest versions', async () => {
   const first = await start(line);
   assert.deepEqual([first.files, first.warnings], [{ a: 'wrong' }, '']);
 });
+
+/**
+ * Gives a leader on virtual time the report of a real init container, and Vault's current response for the secret's metadata.
+ * @param minutes how far Vault's clock has moved on
+ */
+async function eventsOfLeader(report: VersionReport, name: string, minutes = 1): Promise<string> {
+  const metadata = JSON.stringify(await rig.vault.request('GET', `secret/metadata/shared/${name}`));
+  const world = new RolloutWorld(5);
+  const model = { ...world.kv.client };
+  world.kv.client.send = async (request, how) => {
+    if (request.path !== `secret/metadata/shared/${name}`) return await model.send(request, how);
+    how?.onDate?.(new Date(Date.now() + minutes * 60_000).toUTCString());
+    return metadata;
+  };
+  world.add({ report });
+  await world.advanceSeconds(20);
+  return world.events().join('\n');
+}
+
+test('the leader reports a named version as lost exactly when Vault no longer returns it', async () => {
+  const write = () => rig.put('shared/named', { a: 'one' });
+  const apply = (verb: string) => () => post(`secret/${verb}/shared/named`, { versions: [1] });
+  await write();
+  const report = await reportOf('a = secret/shared/named?version=1#a');
+  const nineWrites = () => Promise.all(Array.from({ length: 9 }, write));
+  for (const [step, isLost] of [
+    [nineWrites, false],
+    [apply('delete'), true],
+    [apply('undelete'), false],
+    [write, true],
+    [() => rig.vault.request('DELETE', 'secret/metadata/shared/named').then(write), false],
+    [apply('destroy'), true],
+  ] as const) {
+    await step();
+    const read = rig.vault.request('GET', 'secret/data/shared/named?version=1');
+    await (isLost ? assert.rejects(read) : read);
+    const expected = isLost
+      ? /^\S+ VaultVersionLost .*version 1 of secret\/shared\/named.*$/
+      : /^$/;
+    assert.match(await eventsOfLeader(report, 'named'), expected);
+  }
+});
+
+/** What a sidecar and a writer report about a secret, this many minutes from now. */
+async function problemsOfPods(source: string, minutes: number): Promise<string[]> {
+  const api = new ModelApi();
+  const list = listOf('secrets', { a: { keys: { a: source } } });
+  api.lists.set('shop/secrets-writer', list);
+  const reasons = [];
+  for (const isWriter of [false, true]) {
+    using pod = await realReader(rig.vault);
+    const { vault, login } = pod.reader.access;
+    const listFile = folder.write(`pod-${++pods}/.kubernetes-secrets.json`, list);
+    const clock = stoppable({ ...systemClock, wallClock: () => Date.now() + minutes * 60_000 });
+    using _timers = { [Symbol.dispose]: () => clock.stop() };
+    const sidecar = virtualPod({
+      ...{ clock, vault, newToken: async () => login },
+      environment: {
+        KEEP_RENEWING: 'true',
+        CREDENTIALS_PATH: dirname(listFile),
+        VAULT_SECRETS: isWriter ? '' : `a = ${source}`,
+      },
+      ...(isWriter && {
+        planPodSecrets: (deps) =>
+          new Writer(deps, listFile, (path, patch) => api.send(path, patch)),
+      }),
+    });
+    const probe = isWriter ? '/livez/secrets' : '/readyz';
+    await until(
+      'the secret is delivered',
+      async () =>
+        (await sidecar.get(probe)).status < 400 || assert.fail(JSON.stringify(sidecar.lines)),
+    );
+    const { problems = [] } = parseExpiry((await sidecar.get('/expiry')).body);
+    reasons.push(...problems.map(({ reason }) => reason));
+  }
+  return reasons;
+}
+
+for (const place of ['secret', 'mount']) {
+  test(`with delete_version_after on the ${place}, the leader, a sidecar and a writer warn, until their advice is followed`, async () => {
+    const name = `scheduled-by-${place}`;
+    const setting = place === 'mount' ? 'secret/config' : `secret/metadata/shared/${name}`;
+    const expectWarnings = async (query: string, minutes: number, areDue: boolean) => {
+      const source = `secret/shared/${name}${query}#a`;
+      const events = await eventsOfLeader(await reportOf(`a = ${source}`), name, minutes);
+      assert.match(events, areDue ? /^\S+ VaultDeletionScheduled .*version 1 .*$/ : /^$/);
+      const expected = Array(areDue ? 2 : 0).fill('deletion-scheduled');
+      assert.deepEqual(await problemsOfPods(source, minutes), expected);
+    };
+    await post(setting, { delete_version_after: '1000m' });
+    await rig.put(`shared/${name}`, { a: 'one' });
+    await post(setting, { delete_version_after: '0s' });
+    await expectWarnings('', 880, false);
+    await expectWarnings('', 920, true);
+    await rig.put(`shared/${name}`, { a: 'one' });
+    await expectWarnings('', 920, false);
+    await expectWarnings('?version=1', 920, true);
+  });
+}

@@ -99,6 +99,7 @@ export class HealingWorld {
       hasVault: () => this.hasVault,
       deadlines: () => new Map(),
       corrections: () => new Map(),
+      checkNamedVersions: async () => 'readable',
       onOutdated() {},
       onReplace: () => void this.counted++,
     });

@@ -193,6 +193,7 @@ function blocked(names: Names): Samples<BlockedReason> {
       { detail: GUARD_DENIAL },
     ],
     'needs-deleted': [{ detail: 'secret/apps/shop/db' }],
+    'needs-version': [{ detail: 'version 1 of secret/apps/shop/db' }],
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],
     'over-quota': [{ detail: 'compute' }],
     'pod-refused': [{}],
@@ -241,6 +242,8 @@ function warnings(names: Names): Samples<SecretWarning['reason']> {
     unreadable: [{ detail: 'secret/metadata/apps/shop/api (403 permission denied)' }],
     deleted: [{ ...DELETED, detail: names.paths[0] }],
     'version-lost': [{ detail: lost?.detail ?? '' }],
+    'named-version-lost': [{ detail: `version 1 of ${names.paths[0]}` }],
+    'deletion-scheduled': [{ detail: `version 2 of ${names.paths[0]} at 2026-01-08T12:00:00Z` }],
     'wrong-version': [{ detail: `${names.workload}-7d4b9c6f5-x2k8p` }],
   };
 }

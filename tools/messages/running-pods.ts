@@ -36,6 +36,7 @@ const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   'engine-changed': ['api-key'],
   'renewal-denied': ['db.json'],
   'notify-failed': ['db.json'],
+  'deletion-scheduled': ['api-key'],
   'entry-missing': ['Secret registry'],
   'entry-unusable': ['Secret registry'],
   'secret-not-owned': ['Secret shop/registry'],

@@ -31,6 +31,9 @@ const LATEST: KvMetadata = {
   canUndelete: false,
   readable: [2, 3],
   hasExpiringVersions: false,
+  oldest: 2,
+  deleted: [],
+  nearDeletions: [],
   asOf: 4,
 };
 

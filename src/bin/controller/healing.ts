@@ -22,6 +22,8 @@ export function startHealing(
     hasVault: () => contact.isUsable(),
     deadlines: () => rollouts?.deadlines() ?? new Map(),
     corrections: () => rollouts?.corrections() ?? new Map(),
+    checkNamedVersions: async (uid, signal) =>
+      (await rollouts?.checkNamedVersions(uid, signal)) ?? 'readable',
     onOutdated: (workload) => rollouts?.refetch(workload),
     onReplace(cause) {
       if (cause === 'missed') replacedPods.inc();

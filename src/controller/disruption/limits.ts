@@ -22,6 +22,8 @@ export interface Budget {
 
 /** These are fetched only for a pod that is about to be stopped. */
 export interface Limits {
+  /** Whether Vault still has the versions that the pod's paths name with `?version=`. */
+  readonly namedVersions: 'readable' | 'lost' | 'unknown';
   readonly hasVault: boolean;
   readonly lacksPolicy: boolean;
   readonly isNodeTainted: boolean;

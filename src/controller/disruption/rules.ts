@@ -33,6 +33,7 @@ export interface Rule {
 const MIN_LIFETIME_MS = 50_000;
 
 const KUBERNETES_WAITS = 'Kubernetes waits by itself';
+const ALWAYS_CHECKED = 'every rollout checks that, even one that stops no pod first';
 const COSTS_NOTHING = 'stopping it costs nothing';
 const IS_THE_REPAIR = 'it repairs the pod that is down';
 const LIKE_A_RELEASE = 'like a release, it must also reach a lone pod';
@@ -66,7 +67,7 @@ export const RULES: readonly Rule[] = [
     when: 'It would come back with another release, as under `OnDelete` or below a raised partition; or with a secret that is deleted or has failed',
     test: replacementWouldDiffer,
     isAboutPod: true,
-    except: { rollout: 'every rollout checks that, even one that stops no pod first' },
+    except: { rollout: ALWAYS_CHECKED },
   },
   {
     reasons: ['exempt'],
@@ -145,6 +146,16 @@ export const RULES: readonly Rule[] = [
       facts
         ? (plan?.generation ?? facts.generation) !== facts.generation && { kind: 'changed' }
         : { kind: 'not-checked' },
+  },
+  {
+    reasons: ['bad-version', 'no-vault'],
+    when: "Vault no longer has [a version that its paths name](rollouts.md#named-versions), or doesn't respond to that check",
+    needs: 'namedVersions',
+    test: ({ limits: { namedVersions } }) =>
+      namedVersions !== 'readable' && {
+        kind: namedVersions === 'lost' ? 'bad-version' : 'no-vault',
+      },
+    except: { rollout: ALWAYS_CHECKED },
   },
   {
     reasons: ['no-policy'],

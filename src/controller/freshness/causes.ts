@@ -50,6 +50,7 @@ export const CAUSES: Readonly<Record<Reason, Cause>> = {
   'engine-changed': { impact: 'at-risk', team: 'platform', ask: 'nobody' },
   'renewal-denied': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'notify-failed': { impact: 'at-risk', team: 'app', ask: 'nobody' },
+  'deletion-scheduled': { impact: 'at-risk', team: 'app', ask: 'platform' },
   'entry-missing': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
   'entry-unusable': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
   'secret-not-owned': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },

@@ -112,10 +112,8 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
     remedy: "find the cause in the sidecar's log, and check Vault and the role's access",
   });
   // If the sidecar has also reported the cause, a second Event would only repeat it.
-  return [
-    ...reported,
-    reported.some(needsAction) ? { ...overdue, skipsEventsAndMetrics: true } : overdue,
-  ];
+  const hasCause = reported.some((one) => needsAction(one) && one.reason !== 'deletion-scheduled');
+  return [...reported, hasCause ? { ...overdue, skipsEventsAndMetrics: true } : overdue];
 }
 
 /**

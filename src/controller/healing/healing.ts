@@ -34,6 +34,10 @@ export interface HealingDeps extends EventReporterDeps {
   readonly spentBudgets: RecentMap<true>;
   readonly clock: Clock;
   readonly hasVault: () => boolean;
+  readonly checkNamedVersions: (
+    uid: string,
+    signal: AbortSignal,
+  ) => Promise<Limits['namedVersions']>;
   /** The pods whose lease or certificate is due for rotation, by UID. */
   readonly deadlines: () => ReadonlyMap<string, Deadline>;
   /** The pods that have to be deleted to get a corrected value, by UID. */
@@ -258,9 +262,10 @@ export class Healing {
 
   /** @throws KubeError; the signal's reason */
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
-    const { kube, policy, hasVault, spentBudgets } = this.#deps;
+    const { kube, policy, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
       hasVault: async () => hasVault(),
+      namedVersions: () => checkNamedVersions(pod.uid, signal),
       lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
       isNodeTainted: () => isNodeTainted(kube, pod),
       exceededQuotas: () => exceededQuotasOf(kube, pod, signal),

@@ -55,6 +55,15 @@ export function grantedVersions(
   });
 }
 
+/** The same for the versions that the pod's paths name. Undefined if it names none, as most pods do. */
+export function grantedNamedVersions(
+  settings: GrantSettings,
+  namespace: string,
+  { namedVersions: versions, vaultNamespace }: VersionReport,
+): GrantedVersion[] | undefined {
+  return versions && grantedVersions(settings, namespace, { versions, vaultNamespace });
+}
+
 /** The same for the pod's leases, for which `rollouts.leaseMounts` counts too. */
 export function grantedLeases(
   settings: GrantSettings,

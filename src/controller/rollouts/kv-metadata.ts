@@ -6,6 +6,7 @@ import {
   RetryableVaultError,
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
+import { deletionWarningAt } from '../../shared/wire/life.ts';
 import { type KvVersion, NO_VERSION } from '../../shared/wire/versions.ts';
 
 /** A secret's latest version, and which other versions Vault still has. */
@@ -20,6 +21,12 @@ export interface KvMetadata extends KvVersion {
   readonly readable: readonly number[];
   /** `delete_version_after` has scheduled the deletion of one of those. */
   readonly hasExpiringVersions: boolean;
+  /** The versions whose scheduled deletion is near enough for a warning. */
+  readonly nearDeletions: readonly { readonly version: number; readonly deletesAt: number }[];
+  /** The number of the oldest version that Vault lists. `max_versions` has removed those before it. */
+  readonly oldest: number;
+  /** The numbers of the listed versions that are deleted or destroyed. */
+  readonly deleted: readonly number[];
   /** Vault's time at its answer, in milliseconds since the Unix epoch. */
   readonly asOf: number;
 }
@@ -33,6 +40,9 @@ const NO_SECRET = {
   canUndelete: false,
   readable: [],
   hasExpiringVersions: false,
+  nearDeletions: [],
+  oldest: 0,
+  deleted: [],
 };
 
 /** Whether the metadata proves that Vault can no longer return this version. */
@@ -45,6 +55,17 @@ export function isLost(
   const existed = createdAt < asOf;
   if (!existed || readable.includes(createdAt)) return false;
   return readable.length < MAX_READABLE || readable.some((other) => other < createdAt);
+}
+
+/** Like `isLost`, for a path with `?version=`. Such a path also accepts a recreated secret's version of that number. */
+export function lacksNumber(
+  { version, createdAt }: KvVersion,
+  metadata: KvMetadata | undefined,
+): boolean {
+  if (metadata === undefined || metadata.asOf <= createdAt) return false;
+  return (
+    version < metadata.oldest || version > metadata.version || metadata.deleted.includes(version)
+  );
 }
 
 /**
@@ -74,7 +95,8 @@ export async function readMetadata(
   const { current_version: current, versions } = fields(answer.values['data']);
   const version = count(current);
   if (version === 0) return { ...NO_SECRET, asOf: vaultTime };
-  const latest = fields(fields(versions)[String(version)]);
+  const entryOf = (number: number | undefined) => fields(fields(versions)[String(number)]);
+  const latest = entryOf(version);
   const createdAt = time(latest['created_time']);
   if (version === undefined || createdAt === undefined) {
     throw new RetryableVaultError('malformed', name, 'the answer names no version');
@@ -83,10 +105,14 @@ export async function readMetadata(
   // second, so Vault's real time can be up to a second later.
   const isReadable = ({ destroyed, deletion_time }: Fields) =>
     destroyed !== true && vaultTime + 1_000 <= (time(deletion_time) ?? Infinity);
-  const readable = Object.values(fields(versions))
-    .map(fields)
-    .filter(isReadable)
-    .slice(-MAX_READABLE);
+  const numbers = Object.keys(fields(versions)).map(Number);
+  const readable = numbers.map(entryOf).filter(isReadable).slice(-MAX_READABLE);
+  const nearDeletions = numbers.flatMap((number) => {
+    const entry = entryOf(number);
+    const [writtenAt, deletesAt] = [time(entry['created_time']), time(entry['deletion_time'])];
+    const isNear = writtenAt && deletesAt && deletionWarningAt(writtenAt, deletesAt) <= vaultTime;
+    return isNear && isReadable(entry) ? { version: number, deletesAt } : [];
+  });
   return {
     version,
     createdAt,
@@ -95,6 +121,9 @@ export async function readMetadata(
     canUndelete: !isReadable(latest) && latest['destroyed'] !== true,
     readable: compact(readable.flatMap(({ created_time }) => time(created_time) ?? [])),
     hasExpiringVersions: readable.some(({ deletion_time }) => time(deletion_time) !== undefined),
+    nearDeletions: compact(nearDeletions.slice(-MAX_READABLE)),
+    oldest: numbers[0] ?? version,
+    deleted: compact(numbers.filter((one) => !isReadable(entryOf(one))).slice(-MAX_READABLE)),
     asOf: vaultTime,
   };
 }

@@ -5,6 +5,7 @@ import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
 import { findOutage } from './decide/outage.ts';
@@ -22,7 +23,7 @@ import type { Schedule } from './schedule.ts';
 import { Starter } from './starter.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { TrackedWorkloads } from './tracked-workloads.ts';
-import { polledPathsOf } from './vault-view.ts';
+import { lostNamedVersions, namedPathsOf, polledPathsOf, viewOfVault } from './vault-view.ts';
 import { type PollerDeps, VersionPoller } from './version-poller.ts';
 import type { Change } from './versions-annotation.ts';
 
@@ -149,6 +150,20 @@ export class Reconciler implements Disposable {
 
   requestCheck(uid: string): void {
     this.#requestingPods.add(uid);
+  }
+
+  async checkNamedVersions(
+    pods: readonly RolloutPod[],
+    signal: AbortSignal,
+  ): Promise<Limits['namedVersions']> {
+    const isAnyLost = () =>
+      lostNamedVersions(pods, viewOfVault({ pods }, this.#evidence.lookUp)).length > 0;
+    // The regular polls show when a lost version is back.
+    if (isAnyLost()) return 'lost';
+    for (const path of namedPathsOf(pods))
+      if (!this.#knowsAllPods || (await this.#poller.recheck(path, signal)) === 'failed')
+        return 'unknown';
+    return isAnyLost() ? 'lost' : 'readable';
   }
 
   refetch(owner: Owner): void {

@@ -5,9 +5,10 @@ import type { PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import type { Correction } from './decide/workload-status.ts';
-import { grantedLeases, grantedVersions } from './granted-paths.ts';
+import { grantedLeases, grantedNamedVersions, grantedVersions } from './granted-paths.ts';
 import { RealSecrets, type Writer } from './real-secrets.ts';
 import { type Memory, Reconciler, type ReconcilerDeps } from './reconciler.ts';
 import type { DecodedRolloutPod, RolloutPod } from './rollout-pod.ts';
@@ -61,6 +62,18 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     return this.work?.corrections;
   }
 
+  /** Asks Vault whether it still has the versions that this pod's replacement would name with `?version=`. */
+  async checkNamedVersions(uid: string, signal: AbortSignal): Promise<Limits['namedVersions']> {
+    const pod = this.pods.get(uid);
+    if (pod === undefined) return 'readable';
+    // A pod that was missed, or whose init container fails, has no report. The other pods of its workload may have one.
+    const neighbours = this.#byNamespace.get(pod.owner.namespace)?.values() ?? [];
+    const pods = pod.held
+      ? [pod]
+      : [...neighbours].filter(({ owner }) => ownerKey(owner) === ownerKey(pod.owner));
+    return (await this.work?.checkNamedVersions(pods, signal)) ?? 'unknown';
+  }
+
   /** Workloads are not watched, so this is how the leader learns of a change before its next interval. */
   refetch(workload: Owner): void {
     this.work?.refetch(workload);
@@ -87,6 +100,7 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     // Healing keeps the same object, so a copy would double the memory.
     const stored = Object.assign(pod, {
       grantedVersions: held?.report ? grantedVersions(settings, namespace, held.report) : [],
+      namedVersions: held?.report && grantedNamedVersions(settings, namespace, held.report),
       grantedLeases: held ? grantedLeases(settings, namespace, held) : [],
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
     });

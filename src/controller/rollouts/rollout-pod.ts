@@ -41,6 +41,8 @@ export interface RolloutPod extends Replica, Holder {
   readonly realSecrets: readonly string[];
   /** The reported versions whose Vault paths the leading controller is allowed to poll for the pod's namespace. */
   readonly grantedVersions: readonly GrantedVersion[];
+  /** The same for the versions that its paths name with `?version=`. */
+  readonly namedVersions?: readonly GrantedVersion[] | undefined;
   readonly grantedLeases: readonly GrantedLease[];
   /** When this controller first saw the pod's report, in milliseconds on the monotonic clock. */
   readonly reportSeenAt: number;
@@ -64,7 +66,7 @@ const EMPTY_REPORT: ParsedVersionReport = {
 /** The RolloutController adds the other fields when it stores the pod. */
 export type DecodedRolloutPod = Omit<
   RolloutPod,
-  'grantedVersions' | 'grantedLeases' | 'reportSeenAt'
+  'grantedVersions' | 'namedVersions' | 'grantedLeases' | 'reportSeenAt'
 >;
 
 /**

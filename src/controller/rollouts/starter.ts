@@ -5,6 +5,7 @@ import { lookupSelf } from '../../shared/vault/token.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
+import { namedPathsOf } from './vault-view.ts';
 import type { PollerDeps, VersionPoller } from './version-poller.ts';
 import { type Change, formatVersionsAnnotation, isRotation } from './versions-annotation.ts';
 import { isGuarded, type Kube, patchVersionsAnnotation } from './workloads-api.ts';
@@ -36,13 +37,15 @@ export class Starter {
   }
 
   /**
-   * New pods read the latest versions, and need Vault to start. So the leader first makes sure that Vault answers, and that
-   * the versions which have earned these turns are still the latest.
+   * New pods read the latest versions, and need Vault to start. So the leader first makes sure that Vault answers, that
+   * the versions which have earned these turns are still the latest, and that those which paths name still exist.
    */
   async startAll(due: readonly TrackedWorkload[], signal: AbortSignal): Promise<void> {
     if (due.length === 0) return;
-    const pathsOf = ({ status }: TrackedWorkload) =>
-      status.changes.flatMap(({ metadataPath }) => metadataPath ?? []);
+    const pathsOf = ({ status, pods }: TrackedWorkload) => [
+      ...status.changes.flatMap(({ metadataPath }) => metadataPath ?? []),
+      ...namedPathsOf(pods),
+    ];
     const paths = [...new Set(due.flatMap(pathsOf))];
     const rechecks = await Promise.all(
       paths.map((path) => this.#deps.poller.recheck(path, signal)),

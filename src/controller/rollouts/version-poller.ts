@@ -94,11 +94,12 @@ export class VersionPoller {
   async recheck(path: string, signal: AbortSignal): Promise<'skipped' | 'read' | 'failed'> {
     const [secret, now] = [this.#schedule.get(path), this.#deps.clock.now()];
     if (secret === undefined) return 'skipped';
-    if (!isLeaseListPath(path) && now - secret.checkedAt <= RECENT_MS) return 'skipped';
+    const isRecent = secret.result !== undefined && now - secret.checkedAt <= RECENT_MS;
+    if (isRecent && !isLeaseListPath(path)) return 'skipped';
     // An early read that finds the same version would count it as settled.
     if (secret.unsettledSince !== undefined) return 'skipped';
     await this.#read(secret, signal);
-    return secret.checkedAt >= now ? 'read' : 'failed';
+    return secret.result && secret.checkedAt >= now ? 'read' : 'failed';
   }
 
   takeNews(): ReadonlySet<string> {

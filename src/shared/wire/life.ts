@@ -1,4 +1,4 @@
-/** The stages in the life of a lease or certificate. Every fraction that rotations and warnings go by is in this file. */
+/** The stages in the life of a lease, certificate or KV version. Every fraction that rotations and warnings go by is in this file. */
 
 /** Times are in milliseconds since the Unix epoch. */
 export interface Life {
@@ -50,6 +50,14 @@ export function lifeFrom(startedAt: number, lifetimeMs: number): Life {
 /** Renewals are due at half of a lifetime at the latest, so in its last third, they are overdue. */
 export function expiresSoon(leftMs: number, lifetimeMs: number): boolean {
   return leftMs < expiryWindow(lifetimeMs);
+}
+
+/**
+ * Returns when to start warning that `delete_version_after` will delete a KV version. The warning covers only the last tenth of
+ * the version's lifetime, because whoever uses that setting usually writes the next version in time.
+ */
+export function deletionWarningAt(createdAt: number, deletesAt: number): number {
+  return deletesAt - Math.min((deletesAt - createdAt) / 10, WEEK_MS);
 }
 
 function expiryWindow(lifetimeMs: number): number {

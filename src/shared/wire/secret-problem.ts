@@ -21,6 +21,7 @@ export interface SecretProblem {
    * In milliseconds since the Unix epoch. Its meaning depends on the reason:
    * - `variable-expired`, `variable-outdated`: when the value changed. A container that started later has the new value.
    * - `variable-expires`, `restart-postponed`: when the expiry or the restart will happen.
+   * - `deletion-scheduled`: when Vault will delete the version.
    * - all others: when the problem began.
    */
   readonly time: number;
@@ -40,6 +41,10 @@ const FOR_A_JOB = 'in a Job, read the secret from a file instead';
 /** A rollout comes first, because `restart` can stop all replicas at once, and gives a wrong value to all of them. */
 export const ADD_ON_CHANGE =
   'add the annotation pod.boostport.com/vault-on-change: rollout (or restart for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
+
+/** A version keeps its deletion time when the setting changes, and a secret can't override its mount's setting with 0s. */
+export const AVOID_DELETION =
+  'write the secret again, and update any ?version= in its path. To keep new versions indefinitely, first set delete_version_after to 0s on both the secret and its mount';
 
 /** For each reason, a message that says what has happened, and a remedy that says what to do. Problems are listed in this order. */
 const MESSAGES = {
@@ -96,6 +101,10 @@ const MESSAGES = {
   'notify-failed': () => [
     'the file has changed, but the app has not confirmed that at NOTIFY_URL, so it may still use the old value',
     `check that the app answers a POST there with 2xx, or ${FIND_CAUSE}`,
+  ],
+  'deletion-scheduled': ({ time }) => [
+    `Vault will delete the secret's version at ${time} because of delete_version_after, and it can't be read after that`,
+    AVOID_DELETION,
   ],
   'entry-missing': () => [
     'Vault has no secret at its path, so it is not written',
@@ -187,13 +196,17 @@ export function encodeProbeWarning(problems: readonly SecretProblem[]): string {
 
 /** With these limits, all problems of a pod fit into the largest response that a controller accepts. */
 const MAX_NAMES_BYTES = 2_000;
+const MAX_PROBLEMS_BYTES = 3_500;
+/** A problem's JSON without its names, keys and editors, on average. */
+const PROBLEM_BYTES = 75;
 const MAX_NAME_LENGTH = 100;
 const MAX_KEYS_BYTES = 120;
 const MAX_EDITORS_BYTES = 110;
 
-/** Shortens each problem's list of names to an equal share of `MAX_NAMES_BYTES`. */
+/** Shortens each problem's list of names to an equal share of the space for names. */
 export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[] {
-  const bytes = MAX_NAMES_BYTES / problems.length;
+  const spareBytes = MAX_PROBLEMS_BYTES - problems.length * PROBLEM_BYTES;
+  const bytes = Math.min(MAX_NAMES_BYTES, spareBytes) / problems.length;
   return problems.map(({ reason, names, time, keys = [], editors = [] }) => ({
     reason,
     names: fitNames(names, bytes),

@@ -76,6 +76,8 @@ export interface VersionReport {
   readonly leaseMarks?: readonly LeaseMark[];
   readonly unfollowed: readonly Unfollowed[];
   readonly versions: readonly SecretVersion[];
+  /** The versions that paths name with `?version=`. They start no rollout. Missing before 1.0.0-rc.6. */
+  readonly namedVersions?: readonly SecretVersion[];
 }
 
 export interface ParsedVersionReport extends VersionReport {
@@ -107,10 +109,11 @@ export function encodeVersions(report: VersionReport, bytes: number): string {
     // Leaders up to 1.0.0-rc.2 ignore the seconds, and warn that they don't follow the lease.
     ...(leases ? [['lease', fitNames(leases.paths, MAX_PATHS_BYTES), leases.seconds]] : []),
     ...unfollowed.map(({ reason, paths }) => [reason, fitNames(paths, MAX_PATHS_BYTES)]),
-    ...versions.map((kv) => ['kv', kv.mount, kv.name, kv.version, kv.createdAt, kv.isOptional]),
+    ...versions.map((kv) => versionRow('kv', kv)),
     ['end'],
-    // These come last, so that they never displace a version.
+    // These come last, so that they never displace a version that starts rollouts.
     ...(report.leaseMarks ?? []).map(({ path, digest }) => ['mark', path, digest]),
+    ...(report.namedVersions ?? []).map((kv) => versionRow('named', kv)),
   ];
   let room = bytes;
   const fits = (line: string) => {
@@ -121,6 +124,10 @@ export function encodeVersions(report: VersionReport, bytes: number): string {
     .map((row) => `\n${JSON.stringify(row)}`)
     .filter(fits)
     .join('');
+}
+
+function versionRow(kind: string, kv: SecretVersion): unknown[] {
+  return [kind, kv.mount, kv.name, kv.version, kv.createdAt, kv.isOptional];
 }
 
 /** Returns undefined if the message has no report. A pod can write anything there, so invalid lines are skipped. */
@@ -136,6 +143,9 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
       ? { path, digest }
       : [],
   );
+  const versionsOf = (wanted: string) =>
+    rows.flatMap(([kind, ...row]) => (kind === wanted && parseSecretVersion(row)) || []);
+  const namedVersions = versionsOf('named');
   return {
     vaultNamespace: typeof vaultNamespace === 'string' ? vaultNamespace : undefined,
     replaceAfterSeconds:
@@ -146,19 +156,24 @@ export function parseVersions(message: string): ParsedVersionReport | undefined 
       const row = rows.find((one) => one[0] === reason && one !== leases);
       return row === undefined ? [] : { reason, paths: parseNames(row[1]) };
     }),
-    versions: rows.flatMap((row) => parseSecretVersion(row) ?? []),
+    versions: versionsOf('kv'),
+    ...(namedVersions.length > 0 && { namedVersions }),
     isComplete: lines.includes(LAST_LINE),
   };
 }
 
-function parseSecretVersion([kind, ...row]: readonly unknown[]): SecretVersion | undefined {
+function parseSecretVersion(row: readonly unknown[]): SecretVersion | undefined {
   const [mount, name] = [text(row[0]), text(row[1])];
   const [version, createdAt] = [count(row[2]), count(row[3])];
-  if (kind !== 'kv' || !mount || !name || version === undefined || createdAt === undefined) return;
+  if (!mount || !name || version === undefined || createdAt === undefined) return;
   return { mount, name, version, createdAt, isOptional: row[4] === true };
 }
 
 /** Returns the path as users write it, such as `secret/shop/api`, sanitised for logs and Events. */
 export function displayPath({ mount, name }: KvPath): string {
   return sanitize(mount + name);
+}
+
+export function displayVersion(secret: KvPath & KvVersion): string {
+  return `version ${secret.version} of ${displayPath(secret)}`;
 }

@@ -82,6 +82,11 @@ export class ModelKv {
     return latest === undefined || latest.isDeleted ? { ...NO_VERSION, value: 'missing' } : latest;
   }
 
+  readNumber(name: string, version: number): StoredVersion {
+    const stored = this.#written.get(`${name} ${version}`);
+    return stored && !stored.isDeleted ? stored : { ...NO_VERSION, value: 'missing' };
+  }
+
   hasLease(key: string): boolean {
     return this.#clock.wallClock() < (this.leases.get(key) ?? 0);
   }

@@ -17,7 +17,7 @@ export interface WorkloadSpec {
   readonly namespace: string;
   readonly name: string;
   readonly replicas: number;
-  /** Below `secret/`. A `?` at the end makes one optional. */
+  /** Below `secret/`. A `?` at the end makes one optional, and `?version=1` names a version. */
   readonly secrets: readonly string[];
   /** A real Secret in `envFrom`. A pod with this and no `secrets` has no init container. */
   readonly realSecret?: string;
@@ -493,9 +493,16 @@ export class ModelWorkload {
       this.#now(),
     );
     const versions = this.spec.secrets.map((line) => {
-      const name = line.replace('?', '');
+      const [name = '', query] = line.split('?');
+      const number = Number(query?.split('=')[1]);
+      const secret = {
+        mount: 'secret/',
+        name,
+        isOptional: line.endsWith('?'),
+        isNamed: number > 0,
+      };
       const pin = pins.find(({ path }) => path === `secret/${name}`);
-      return { mount: 'secret/', name, isOptional: name !== line, ...kv.read(name, pin) };
+      return { ...secret, ...(secret.isNamed ? kv.readNumber(name, number) : kv.read(name, pin)) };
     });
     const fails = versions.some(
       (one) => one.value === 'unusable' || !(one.version || one.isOptional),
@@ -526,7 +533,8 @@ export class ModelWorkload {
     };
     const message = encodeToken(token, {
       ...nothing,
-      versions,
+      versions: versions.filter(({ isNamed }) => !isNamed),
+      namedVersions: versions.filter(({ isNamed, version }) => isNamed && version > 0),
       ...lease,
       ...certificateReport(certificateSeconds),
       ...this.spec.report,

@@ -137,7 +137,7 @@ export class RolloutWorld {
     };
     const all = { ...usual, readsAfterMs: 2_000, readyAfterMs: 5_000, ...spec };
     for (const name of all.secrets) {
-      if (!name.endsWith('?') && !this.kv.latest.has(name)) this.kv.put(name, 'first');
+      if (!name.includes('?') && !this.kv.latest.has(name)) this.kv.put(name, 'first');
     }
     const workload = new (all.kind === 'Rollout' ? ModelRollout : ModelWorkload)(this, all);
     this.workloads.push(workload);
@@ -164,6 +164,8 @@ export class RolloutWorld {
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
         policy,
         hasVault: () => !kv.isDown,
+        checkNamedVersions: (uid, signal) =>
+          (this.#rollouts ?? assert.fail()).checkNamedVersions(uid, signal),
         onOutdated: (workload) => this.#rollouts?.refetch(workload),
         corrections: () => this.#rollouts?.corrections() ?? new Map(),
         deadlines: () => this.#rollouts?.deadlines() ?? new Map(),

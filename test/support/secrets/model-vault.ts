@@ -40,6 +40,8 @@ export class ModelVault {
   roleLacks: readonly string[] = [];
   readonly #lacks = new Map<Life, readonly string[]>();
   readonly kv = new Map<string, Readonly<Record<string, string>>>();
+  /** Added to the metadata of every KV secret. */
+  kvMetadata: object = {};
   readonly tokens = new Map<string, Life>();
   /** The leases, keyed by the name of their database user. */
   readonly leases = new Map<string, Life & { readonly token: Life; readonly path: string }>();
@@ -172,7 +174,7 @@ export class ModelVault {
     }
     const data = this.kv.get(path.replace('secret/data/', ''));
     if (data === undefined) throw new FinalVaultError('missing', name, 'HTTP 404');
-    return { data: { data, metadata: { version: 1 } } };
+    return { data: { data, metadata: { version: 1, ...this.kvMetadata } } };
   }
 
   #answerLogin(name: string, { jwt }: Readonly<Record<string, unknown>>): object {

@@ -13,6 +13,7 @@ import { lifeOf, type Verdict } from '../../pods/verdict.ts';
 import type { Verdicts } from '../evidence.ts';
 import { isLost } from '../kv-metadata.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
+import { lostNamedVersions } from '../vault-view.ts';
 import { isRotation } from '../versions-annotation.ts';
 import {
   currentRevision,
@@ -195,6 +196,7 @@ function findDifference(
     const { hasFailed, hasWorked, pins, versions } = next.revision ?? own;
     if (hasFailed && !hasVersionsOf(pod, hasWorked ? pins : versions)) return 'bad-version';
   }
+  if (lostNamedVersions([pod], status.vault).length > 0) return 'bad-version';
   // If Vault has lost the pod's own version, the replacement reads the latest one.
   const getsBadVersion = pod.grantedVersions.some((secret) => {
     const latest = status.vault.get(secret.path);

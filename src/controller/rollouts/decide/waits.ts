@@ -2,9 +2,10 @@
 
 import { firstOf } from '../../../shared/base/rules.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
-import { displayPath } from '../../../shared/wire/versions.ts';
+import { displayPath, displayVersion } from '../../../shared/wire/versions.ts';
 import { isLost } from '../kv-metadata.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { lostNamedVersions } from '../vault-view.ts';
 import { versionsIn } from '../versions-annotation.ts';
 import { isGood, isHeldBack, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import type { Finding, Situation } from './situation.ts';
@@ -13,6 +14,7 @@ import type { Progress } from './workload-status.ts';
 
 const RULES = [
   secretIsDeleted,
+  namedVersionIsLost,
   releaseIsUnfinished,
   versionIsHeldBack,
   writesGoOn,
@@ -29,6 +31,11 @@ function secretIsDeleted({ pods, vault }: Situation): Finding {
     .flatMap((pod) => pod.grantedVersions)
     .find((secret) => !secret.isOptional && vault.get(secret.path)?.isDeleted);
   return deleted && { state: 'outdated', reason: 'needs-deleted', detail: displayPath(deleted) };
+}
+
+function namedVersionIsLost({ pods, vault }: Situation): Finding {
+  const [lost] = lostNamedVersions(pods, vault);
+  return lost && { state: 'outdated', reason: 'needs-version', detail: displayVersion(lost) };
 }
 
 /** A revision on top of an unfinished release would be what `kubectl rollout undo` then takes back. */

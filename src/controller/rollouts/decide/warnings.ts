@@ -1,13 +1,13 @@
 /** Finds what is wrong with the secrets in a workload's pods, apart from their being outdated. */
 
-import { formatDuration } from '../../../shared/base/duration.ts';
-import { displayPath, OWN_TOKEN_PATH } from '../../../shared/wire/versions.ts';
+import { formatDuration, formatTime } from '../../../shared/base/duration.ts';
+import { displayPath, displayVersion, OWN_TOKEN_PATH } from '../../../shared/wire/versions.ts';
 import { lifeOfLeases } from '../../pods/verdict.ts';
 import type { Evidence } from '../evidence.ts';
 import { isLost } from '../kv-metadata.ts';
 import { listed } from '../listed.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
-import type { VaultView } from '../vault-view.ts';
+import { lostNamedVersions, namedVersionsOf, type VaultView } from '../vault-view.ts';
 import { hasVersionsOf } from './revisions.ts';
 import type { Situation } from './situation.ts';
 import type { Progress, SecretWarning } from './workload-status.ts';
@@ -24,6 +24,8 @@ export function findWarnings(
   const all = [
     ...pods.flatMap((pod) => POD_CHECKS.flatMap((check) => check(pod, evidence))),
     ...findLostVersion(pods, vault, progress),
+    ...findLostNamedVersions(situation),
+    ...findNearDeletions(situation),
     ...findWrongVersion(situation),
   ];
   return [...new Map(all.map((warning) => [warning.reason, warning])).values()];
@@ -95,12 +97,30 @@ export function findLostVersion(
   const holders = pods.flatMap(({ name, grantedVersions }) =>
     grantedVersions
       .filter((one) => !vault.get(one.path)?.isDeleted && isLost(one, vault.get(one.path)))
-      .map((one) => ({ name, lost: `version ${one.version} of ${displayPath(one)}` })),
+      .map((one) => ({ name, lost: displayVersion(one) })),
   );
   if (holders.length === 0) return [];
   const versions = listed(holders.map(({ lost }) => lost));
   const names = listed(holders.map(({ name }) => name));
   return [{ reason: 'version-lost', detail: `${versions}, still in use by ${names}` }];
+}
+
+function findLostNamedVersions({ pods, vault }: Situation): SecretWarning[] {
+  const lost = lostNamedVersions(pods, vault).map(displayVersion);
+  return lost.length > 0 ? [{ reason: 'named-version-lost', detail: listed(lost) }] : [];
+}
+
+/** Only the latest and the named versions count. If any other is deleted, new pods read the latest one instead. */
+function findNearDeletions({ pods, vault }: Situation): SecretWarning[] {
+  if (!vault.values().some((metadata) => metadata?.nearDeletions.length)) return [];
+  const latest = pods
+    .flatMap((pod) => pod.grantedVersions)
+    .map((one) => ({ ...one, version: vault.get(one.path)?.version ?? 0 }));
+  const deletions = [...latest, ...namedVersionsOf(pods)].flatMap((one) => {
+    const near = vault.get(one.path)?.nearDeletions.find(({ version }) => version === one.version);
+    return near ? `${displayVersion(one)} at ${formatTime(near.deletesAt)}` : [];
+  });
+  return deletions.length > 0 ? [{ reason: 'deletion-scheduled', detail: listed(deletions) }] : [];
 }
 
 /** Names a pod that has missed its revision's pins, as while the record was deleted. No init container reads twice. */

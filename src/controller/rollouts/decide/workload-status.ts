@@ -33,7 +33,9 @@ export type SecretWarning = Cause<
   | 'too-many'
   | 'unreadable'
   | 'deleted'
+  | 'deletion-scheduled'
   | 'version-lost'
+  | 'named-version-lost'
   | 'wrong-version'
 >;
 
@@ -70,6 +72,7 @@ export type Progress =
   | ({ readonly state: 'outdated' } & Cause<
       | Blocker['reason']
       | 'needs-deleted'
+      | 'needs-version'
       | 'over-quota'
       | 'pod-refused'
       | 'no-policy'

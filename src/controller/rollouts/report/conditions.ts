@@ -11,6 +11,7 @@ import type { Explanation } from '../../../shared/base/explanation.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../../shared/kube/volume-restore.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
+import { AVOID_DELETION } from '../../../shared/wire/secret-problem.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { HALT_AFTER_STUCK_NAMESPACES, MAX_ROLLOUTS_PER_NAMESPACE } from '../decide/pacing.ts';
 import type {
@@ -52,6 +53,7 @@ type MessageTemplate = (
 ) => readonly [message: string, remedy: AssignedAdvice];
 
 const USE_RESTART_REMEDY = forApp`use vault-on-change: restart`;
+const NAME_ANOTHER_VERSION = forApp`change or remove ?version= in the path and deploy that, or undelete the version if it was only deleted`;
 const LEAK_PAGE = 'docs/how-to/leaked-secret.md';
 const LEASES_PAGE = 'docs/reference/revocation.md#which-leases-the-leader-watches';
 const UNNOTICED = 'a revoked lease would go unnoticed';
@@ -212,6 +214,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `new pods could not start, because ${path} is deleted`,
     forApp`${restoreSecret(path)}`,
   ],
+  'needs-version': (version) => [
+    `new pods could not start, because Vault no longer has ${version}`,
+    NAME_ANOTHER_VERSION,
+  ],
   'read-again': (_, { restart }) => [
     'the new pods have read another version',
     forPlatform`check that pods and controllers use the same Vault, and run ${restart}`,
@@ -220,6 +226,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     `Vault no longer has ${versionsAndPods}, so any new pod reads the latest version`,
     forApp`if the latest value is wrong, write a good one before a pod is replaced, and if the old one has leaked, delete those pods (${LEAK_PAGE})`,
   ],
+  'named-version-lost': (versions) => [
+    `Vault no longer has ${versions}, which the pods request with ?version=, so their replacements could not start`,
+    forApp`don't delete the running pods; ${NAME_ANOTHER_VERSION}`,
+  ],
   'wrong-version': (pod, { deletePod }) => [
     `the pod ${pod} is crashing with different versions of its secrets from those recorded for its revision`,
     forApp`run ${deletePod(pod)}`,
@@ -227,6 +237,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   deleted: (path, { restoreSecret }) => [
     `the latest version of ${path} is deleted or destroyed, and the running pods keep the value that they have`,
     forApp`before a new pod needs the secret, ${restoreSecret(path)}`,
+  ],
+  'deletion-scheduled': (versionsAndTimes) => [
+    `Vault will delete ${versionsAndTimes} because of delete_version_after, and new pods can't read a deleted version`,
+    forPlatform`${AVOID_DELETION}`,
   ],
   lease: (paths) => [
     `nothing renews the lease of ${paths}, because the pod's init container is too old`,

@@ -34,7 +34,9 @@ const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], EventRe
 /** These warnings have the state `unfollowed`, although a change would still start a rollout. */
 const EVENT_REASON_BY_REASON: Readonly<Record<string, EventReason>> = {
   deleted: 'VaultSecretDeleted',
+  'deletion-scheduled': 'VaultDeletionScheduled',
   'version-lost': 'VaultVersionLost',
+  'named-version-lost': 'VaultVersionLost',
   'wrong-version': 'VaultRolloutStuck',
   'not-recorded': 'VaultVersionsNotRecorded',
   'record-full': 'VaultVersionsNotRecorded',

@@ -21,6 +21,7 @@ import { type RequestedSecret, requestKey } from '../read/request.ts';
 import { createsSecret, dueInMs, endNow, recordFailedRead } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
+import { deletionCheckAt, deletionWarning, withoutPastDeletions } from './scheduled-deletion.ts';
 
 export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
 /** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
@@ -68,8 +69,11 @@ export class SecretRefresher {
 
   /** Returns this secret's problems, attributed to the file or variable `name` that uses the secret. */
   problems(name: string): LocalProblem[] {
-    const problems = [this.#failure, this.#renewalDenied];
-    return problems.flatMap((problem) => (problem ? { ...problem, name } : []));
+    const { clock, reader } = this.#deps;
+    const answer = reader.answers.get(requestKey(this.requested.request));
+    const problems = [this.#failure, this.#renewalDenied, deletionWarning(answer, clock)];
+    const named = problems.flatMap((problem) => (problem ? { ...problem, name } : []));
+    return withoutPastDeletions(named, clock.now());
   }
 
   /**
@@ -112,7 +116,9 @@ export class SecretRefresher {
     const dueAt =
       clock.now() + dueInMs(this.#deps, request, current, this.#intervalMs(current), changedAt);
     if (current === undefined || !isRevocable(current))
-      return await this.#pauseBeforeRead(dueAt - clock.now());
+      return await this.#pauseBeforeRead(
+        Math.min(dueAt, deletionCheckAt(current, clock)) - clock.now(),
+      );
     let checkAt = clock.now() + (checkNow ? 0 : refreshDelayMs(this.#deps));
     for (;;) {
       await this.#pauseUntilRequest(Math.min(checkAt, dueAt) - clock.now());

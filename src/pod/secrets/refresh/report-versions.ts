@@ -30,6 +30,8 @@ type Tracking =
   | { readonly kind: 'by-version'; readonly version: SecretVersion }
   | { readonly kind: 'by-expiry'; readonly lifetimeMs: number }
   | { readonly kind: 'by-lease'; readonly endsAt: number; readonly mark: LeaseMark | undefined }
+  /** The path names a version, which never changes. But Vault can lose it. */
+  | { readonly kind: 'named'; readonly version: SecretVersion }
   /** The leader cannot tell, for the given reason. */
   | { readonly kind: 'unfollowed'; readonly reason: Unfollowed['reason'] }
   /** The secret never becomes outdated. */
@@ -47,6 +49,7 @@ export function reportVersions(
   now: number,
 ): VersionReport {
   const versions = new Map<string, SecretVersion>();
+  const named = new Map<string, SecretVersion>();
   const unfollowed: { reason: Unfollowed['reason']; path: string }[] = [];
   let shortestMs = Infinity;
   const leasedPaths = new Set<string>();
@@ -62,6 +65,8 @@ export function reportVersions(
       leasesEndAt = Math.min(leasesEndAt, tracking.endsAt);
     } else if (tracking.kind === 'unfollowed') {
       unfollowed.push({ reason: tracking.reason, path: source.request.path });
+    } else if (tracking.kind === 'named') {
+      named.set(JSON.stringify(tracking.version), tracking.version);
     } else if (tracking.kind === 'by-version') {
       const current = tracking.version;
       const path = current.mount + current.name;
@@ -85,6 +90,7 @@ export function reportVersions(
       return paths.size === 0 ? [] : { reason, paths: [...paths] };
     }),
     versions: [...versions.values()],
+    ...(named.size > 0 && { namedVersions: [...named.values()] }),
   };
 }
 
@@ -92,7 +98,10 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   const unfollowed = (reason: Unfollowed['reason']): Tracking => ({ kind: 'unfollowed', reason });
   // A version that the pod's author has named never changes. One that the revision keeps is followed like any other:
   // it appears only in the query that was sent, `answer.request`.
-  if (namesVersion(request)) return { kind: 'constant' };
+  if (namesVersion(request)) {
+    const version = answer && versionIn(answer, optional);
+    return version ? { kind: 'named', version } : { kind: 'constant' };
+  }
   if (answer === undefined) {
     // Vault has no such secret. It is reported without a version, so that its creation starts a rollout.
     const engine = engines.cached(request.path);
@@ -109,10 +118,14 @@ function trackingOf({ request, answer, optional }: OutputSource, engines: Engine
   }
   // A generated secret differs on every request, so there is no newer version to follow.
   if (isGenerated(answer)) return { kind: 'constant' };
+  const version = versionIn(answer, optional);
+  return version ? { kind: 'by-version', version } : unfollowed('unversioned');
+}
+
+function versionIn(answer: SecretAnswer, isOptional: boolean): SecretVersion | undefined {
   const path = kvPathOf(answer.request.path, answer.engine);
   const version = secretVersionOf(answer);
-  if (path === undefined || version === undefined) return unfollowed('unversioned');
-  return { kind: 'by-version', version: { ...path, ...version, isOptional: optional } };
+  return path && version && { ...path, ...version, isOptional };
 }
 
 /** A new token has no lease ID, and a lease in another Vault namespace is not listed in the pod's own. */

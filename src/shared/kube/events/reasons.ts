@@ -89,7 +89,13 @@ const TABLE = {
   VaultVersionLost: {
     type: 'Warning',
     object: 'workload',
-    meaning: 'Vault has lost a version that pods still use, and no rollout is replacing them',
+    meaning:
+      'Vault has lost a version that pods still use, and no rollout is replacing them. If a path [names that version](rollouts.md#named-versions), new pods cannot start',
+  },
+  VaultDeletionScheduled: {
+    type: 'Warning',
+    object: 'workload',
+    meaning: 'Vault will [soon delete](#scheduled-deletions) a version that new pods would read',
   },
   VaultSecretDeleted: {
     type: 'Warning',
