@@ -237,3 +237,17 @@ test('a pod that has failed long after our rollout, or with its own release, is 
     assert.deepEqual([world.deleted, world.conditions()], [[], ['stuck pod-to-delete']]);
   }
 });
+
+test('a rollout that resumes after a long stall gets another 10 minutes to create its next pod', async () => {
+  const { world, web, write } = await anApp({ replicas: 3 }, false);
+  await write('bad');
+  await write('good', 700);
+  assert.deepEqual(world.conditions(), ['stuck pod-to-delete']);
+  web.isRefused = true;
+  web.delete(web.pods.find(({ state }) => state === 'crashing') ?? assert.fail());
+  await world.advanceSeconds(590);
+  const noNewPod = messageFor('VaultRolloutStuck', 'no-new-pod');
+  assert.doesNotMatch(world.events().join('\n'), noNewPod);
+  await world.advanceSeconds(20);
+  assert.match(world.events().join('\n'), noNewPod);
+});

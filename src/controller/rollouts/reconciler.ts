@@ -8,6 +8,7 @@ import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
+import { isHeldUp } from './decide/ongoing-rollout.ts';
 import { findOutage } from './decide/outage.ts';
 import { pace } from './decide/pacing.ts';
 import type { Correction, WorkloadStatus } from './decide/workload-status.ts';
@@ -336,6 +337,8 @@ export class Reconciler implements Disposable {
     const { state } = status.progress;
     workload.status = status;
     workload.isDirty = false;
+    if (isHeldUp(status.progress, workload.blocker))
+      workload.heldUpAt = this.#deps.clock.wallClock();
     if (state === previous.state) return;
     workload.lastTransitionAt = this.#deps.clock.wallClock();
     const wasInProgress =

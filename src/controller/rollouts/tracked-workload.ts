@@ -85,6 +85,7 @@ export class TrackedWorkload implements ObservedWorkload {
   /** The fields read from the workload object. Undefined until it has been fetched from the API server. */
   facts: WorkloadFacts | undefined;
   templateChangedAt: number | undefined;
+  heldUpAt: number | undefined;
   /** Oldest first. */
   revisions: readonly Revision[] = [];
   recordProblem: RecordProblem | undefined;

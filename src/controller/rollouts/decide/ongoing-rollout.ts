@@ -7,7 +7,7 @@ import { isRotation, listsUnversioned } from '../versions-annotation.ts';
 import { awaitedPod } from './correction.ts';
 import { hasAllPods, isAborted, isPromoted, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import type { Finding, Situation } from './situation.ts';
-import type { Progress, StuckReason } from './workload-status.ts';
+import type { Blocker, Progress, StuckReason } from './workload-status.ts';
 
 /** The command that deletes them has to fit into an Event. */
 const MAX_PODS_TO_DELETE = 10;
@@ -23,6 +23,7 @@ const RULES = [
   oldPodBlocks,
   makesProgress,
   awaitsPromotion,
+  hasJustResumed,
 ];
 
 const OVER = { state: 'current' } as const;
@@ -108,6 +109,17 @@ function awaitsPromotion({ facts, changes }: Situation): Finding {
   return changes.some(isRotation) && !isPromoted(facts)
     ? { state: 'stuck', reason: 'unpromoted' }
     : { state: 'waiting', reason: 'promotion' };
+}
+
+/** A StatefulSet stops a pod before it creates the next, so it has no recent pod for a while after it has resumed. */
+function hasJustResumed({ heldUpAt = -Infinity, now }: Situation): Finding {
+  return now < heldUpAt + STUCK_AFTER_MS && { state: 'rolling' };
+}
+
+/** Whether Kubernetes has a known reason to create no pod, such as a failing pod or a pause. */
+export function isHeldUp(progress: Progress, blocker: Blocker | undefined): boolean {
+  if (progress.state === 'stuck') return progress.reason !== 'no-new-pod';
+  return progress.state === 'outdated' && progress.reason === blocker?.reason;
 }
 
 function stuck(reason: StuckReason, { name }: RolloutPod): Progress {

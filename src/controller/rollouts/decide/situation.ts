@@ -32,6 +32,8 @@ export interface ObservedWorkload extends SecretUser {
   readonly facts: WorkloadFacts | undefined;
   /** When the leader last saw the pod template change, in milliseconds since the Unix epoch. */
   readonly templateChangedAt: number | undefined;
+  /** When a pod or a setting last held the rollout up, in milliseconds since the Unix epoch. */
+  readonly heldUpAt: number | undefined;
   readonly revisions: readonly Revision[];
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
