@@ -289,8 +289,9 @@ tests:
             exp_annotations:
               summary: kubernetes-vault cannot use Vault
               description: >-
-                Vault is unreachable, sealed or overloaded. New pods get no credential until it
-                works again.
+                Vault is unreachable, sealed or overloaded, or its audit disk is full. New pods get no
+                credential until it works again, so don't delete running pods. See
+                docs/how-to/vault-outage.md.
 
   - name: a rate limit lasts for a quarter of an hour
     interval: 1m

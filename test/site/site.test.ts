@@ -93,6 +93,8 @@ for (const [query, wanted] of [
   ['check CI', 'check-in-ci'],
   ['second cluster', 'second-cluster'],
   ['preview environment', 'preview-namespaces'],
+  ['Vault outage', 'vault-outage'],
+  ['audit log', 'audit-log'],
 ] as const) {
   test(`a search for ${query} finds ${wanted}, and only pages of the manual`, async () => {
     const { page } = await windowOf(1400);

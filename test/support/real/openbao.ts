@@ -123,6 +123,11 @@ export class OpenBao implements AsyncDisposable {
     return this.#process?.pid ?? 0;
   }
 
+  /** The only key share, for tests that unseal it as a person does. */
+  get unsealKey(): string {
+    return this.#unsealKey;
+  }
+
   /** The file of the audit device, if there is one: a line of JSON for each request and each answer. */
   get auditFile(): string {
     return this.#folder.file(AUDIT_FILE);

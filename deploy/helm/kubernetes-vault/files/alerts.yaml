@@ -196,8 +196,9 @@ groups:
         annotations:
           summary: kubernetes-vault cannot use Vault
           description: >-
-            Vault is unreachable, sealed or overloaded. New pods get no credential until it works
-            again.
+            Vault is unreachable, sealed or overloaded, or its audit disk is full. New pods get no
+            credential until it works again, so don't delete running pods. See
+            docs/how-to/vault-outage.md.
 
       - alert: KubernetesVaultRateLimited
         expr: max by (cluster) (kubernetesvault_vault_rate_limited) == 1
