@@ -1,6 +1,7 @@
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../pod/base/problems.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
+import { caProblems } from '../pod/secrets/read/ca-expiry.ts';
 import { problemReasonOf, REJECTION_GRACE_MS } from '../pod/secrets/refresh/refresher.ts';
 import {
   deletionWarning,
@@ -55,12 +56,15 @@ export class EntryProblems {
     const expired = [...this.#expiries].flatMap(([secret, expiry]) =>
       expiry ? of(secret, 'expired', expiry.expiresAt - clock.wallClock() + clock.now()) : [],
     );
+    const ofCas = [...this.#expiries].flatMap(([secret, expiry]) =>
+      caProblems(`Secret ${secret}`, expiry?.caExpiresAt, clock),
+    );
     const owned = [...this.#ownedSince].map(([secret, at]) => of(secret, 'secret-has-owner', at));
     const ofRefresh = withoutPastDeletions(
       [...this.#failures.values(), ...this.#deletions],
       clock.now(),
     );
-    return [...ofRefresh, ...contested, ...expired, ...owned];
+    return [...ofRefresh, ...contested, ...expired, ...ofCas, ...owned];
   }
 
   /** The time that is left for each certificate that should have been replaced by now. */

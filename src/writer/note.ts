@@ -25,6 +25,8 @@ export interface Note {
 export interface Expiry {
   readonly renewAt: number;
   readonly expiresAt: number;
+  /** Set only if a CA of any issued certificate needs a warning. */
+  readonly caExpiresAt?: number;
 }
 
 export function encodeNote({ entry, keyCount, kv1, issued, expiry, change }: Note): string {
@@ -34,6 +36,7 @@ export function encodeNote({ entry, keyCount, kv1, issued, expiry, change }: Not
     ...(kv1.length > 0 && { kv1 }),
     ...(issued.length > 0 && { issued }),
     ...(expiry && { renewAt: new Date(expiry.renewAt), expiresAt: new Date(expiry.expiresAt) }),
+    ...(expiry?.caExpiresAt && { caExpiresAt: new Date(expiry.caExpiresAt) }),
     ...(change && { [change.isNew ? 'createdAt' : 'changedAt']: new Date(change.changedAt) }),
   });
 }
@@ -44,7 +47,9 @@ export function parseNote(annotations: StringMap = {}): Note | undefined {
   if (entry === undefined || keyCount === undefined) return undefined;
   const [renewAt, expiresAt] = [time(note['renewAt']), time(note['expiresAt'])];
   const texts = (name: string) => elements(note[name]).flatMap((one) => text(one) ?? []);
-  const expiry = renewAt && expiresAt ? { renewAt, expiresAt } : undefined;
+  const caExpiresAt = time(note['caExpiresAt']);
+  const expiry =
+    renewAt && expiresAt ? { renewAt, expiresAt, ...(caExpiresAt && { caExpiresAt }) } : undefined;
   const changedAt = time(note['changedAt'] ?? note['createdAt']);
   const change = changedAt ? { changedAt, isNew: 'createdAt' in note } : undefined;
   return { entry, keyCount, kv1: texts('kv1'), issued: texts('issued'), expiry, change };

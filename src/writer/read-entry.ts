@@ -1,6 +1,7 @@
 /** Makes the content of an entry's Secrets from Vault's answers. */
 import { isSecretKey } from '../pod/secrets/plan/references.ts';
 import { keepDigits, type SecretAnswer } from '../pod/secrets/read/answer.ts';
+import { caExpiryOf } from '../pod/secrets/read/ca-expiry.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { RequestedSecret } from '../pod/secrets/read/request.ts';
 import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/outputs.ts';
@@ -141,7 +142,8 @@ function firstExpiry(generated: readonly SecretAnswer[], clock: Clock): Expiry |
     expiresAt: onWallClock(first.endsAt),
   };
   expiries.set(first, expiry);
-  return expiry;
+  const caExpiresAt = caExpiryOf(generated);
+  return { ...expiry, ...(caExpiresAt && { caExpiresAt }) };
 }
 
 /** When an answer is due, on the monotonic clock. */

@@ -351,6 +351,26 @@ tests:
                 controller's log says why. A certificate from files must be replaced. When it
                 expires, the metrics cannot be read.
 
+  - name: only one of Vault's nodes has a CA that expires, until it is replaced
+    interval: 1m
+    input_series:
+      - { series: 'kubernetesvault_certificate_not_after_timestamp_seconds{instance="a",certificate="vault-ca"}', values: 9000000 86400 9000000x15 }
+      - { series: 'kubernetesvault_certificate_expires_soon{instance="a",certificate="vault-ca"}', values: 0 1 0x15 }
+      - { series: 'kubernetesvault_certificate_not_after_timestamp_seconds{instance="a",certificate="vault"}', values: 3600x15 }
+      - { series: 'kubernetesvault_certificate_expires_soon{instance="a",certificate="vault"}', values: 0x15 }
+    alert_rule_test:
+      - { eval_time: 30s, alertname: KubernetesVaultCertificateChainExpiring }
+      - eval_time: 9m
+        alertname: KubernetesVaultCertificateChainExpiring
+        exp_alerts:
+          - exp_labels: { severity: warning, certificate: vault-ca }
+            exp_annotations:
+              summary: A certificate that kubernetes-vault depends on (vault-ca) is valid only until 1970-01-02 00:00:00 +0000 UTC
+              description: >-
+                After that, new connections to Vault fail, and pods get no secrets. `kubernetes-vault status` names
+                the certificate, and docs/reference/expiry.md explains how to replace it.
+      - { eval_time: 12m, alertname: KubernetesVaultCertificateChainExpiring }
+
   - name: the watch breaks again and again
     interval: 15s
     input_series:

@@ -46,6 +46,8 @@ const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   'api-server-unavailable': ['Secret shop/registry'],
   'secret-contested': ['Secret shop/db'],
   'secret-has-owner': ['Secret shop/db'],
+  'ca-expires': ['tls.crt', 'tls.key'],
+  'connection-expires': ['VAULT_CACERT'],
   'restart-postponed': ['API_KEY'],
   'variable-outdated': ['API_KEY'],
   'variable-expires': ['DB_USER', 'DB_PASSWORD'],

@@ -1,4 +1,5 @@
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
+import { type ChainLink, chainOf, readCertificates } from '../../shared/base/certificate-chain.ts';
 import { ownAddresses, unfitPodIp } from '../../shared/base/ip.ts';
 import { readText as read } from '../../shared/base/keep-fresh.ts';
 import {
@@ -17,20 +18,26 @@ import type { ControllerContext } from './context.ts';
 
 type ServeMetricsDeps = ControllerContext & { readonly vault: VaultClient };
 
+interface ServedMetrics extends Disposable {
+  /** Empty while the server has no certificate. */
+  chain(): readonly ChainLink[];
+}
+
 /** @throws ListenError */
-export async function serveMetrics(deps: ServeMetricsDeps): Promise<Disposable> {
+export async function serveMetrics(deps: ServeMetricsDeps): Promise<ServedMetrics> {
   const { settings, metrics, logger } = deps;
   const { address, port, certificate, clients } = settings.prometheus;
   const endpoint = { port, address, portKey: 'prometheus.port', addressKey: 'prometheus.address' };
   if (certificate.kind === 'none')
-    return await serve(plainMetricsServer(metrics, logger), endpoint);
+    return Object.assign(await serve(plainMetricsServer(metrics, logger), endpoint), {
+      chain: () => [],
+    });
   const server = new TlsMetricsServer(metrics, logger, {
     checksClients: clients.kind !== 'anyone',
   });
   const running = new DisposableStack();
   running.use(await serve(server, endpoint));
-  keepCertificates(deps, server, running);
-  return running;
+  return Object.assign(running, { chain: keepCertificates(deps, server, running) });
 }
 
 /** Keeps the server's certificate and the CAs of its clients up to date. */
@@ -38,11 +45,13 @@ function keepCertificates(
   { settings, metrics, vault, logger, clock, random }: ServeMetricsDeps,
   server: TlsMetricsServer,
   running: DisposableStack,
-): void {
+): ServedMetrics['chain'] {
+  let chain: readonly ChainLink[] = [];
   const upkeep = { logger, clock, random };
   const { certificate, clients } = settings.prometheus;
   const show = (identity: ServerIdentity) => {
     server.setIdentity(identity);
+    chain = chainOf(readCertificates(identity.chain));
     const { credentials } = metrics;
     credentials.certificateNotBefore.set(identity.notBefore / 1_000);
     credentials.certificateNotAfter.set(identity.notAfter / 1_000);
@@ -58,13 +67,14 @@ function keepCertificates(
   if (certificate.kind === 'files') {
     running.defer(keepIdentityOfFiles({ files: certificate, read, show, ...upkeep }));
   }
-  if (clients.kind === 'anyone') return;
+  if (clients.kind === 'anyone') return () => chain;
   const readCa = (mount: string) => readCaCertificate(vault, mount);
   const cas =
     clients.kind === 'signed-by-file'
       ? { names: [clients.file], read, pace: FROM_FILES }
       : { names: clients.mounts, read: readCa, pace: FROM_VAULT };
   running.defer(keepClientCas(cas, (pem) => server.trustClientCas(pem), upkeep));
+  return () => chain;
 }
 
 interface Host {

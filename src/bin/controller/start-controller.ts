@@ -7,6 +7,7 @@ import type { PodEvent } from '../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
 import { MemoryMonitor } from '../../shared/telemetry/memory-monitor.ts';
+import { registerCertificateMetrics } from '../../shared/telemetry/metrics/certificate-expiry.ts';
 import { registerCheckMetrics } from '../../shared/telemetry/metrics/oldest-checks.ts';
 import { type ControllerDeps, createControllerContext } from './context.ts';
 import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
@@ -47,7 +48,9 @@ export async function startController(
   starting.defer(() => context.kube.close());
 
   const vault = starting.use(openVault(context));
-  starting.use(await serveMetrics({ ...context, vault: vault.waitingClient }));
+  const scraped = starting.use(await serveMetrics({ ...context, vault: vault.waitingClient }));
+  const chains = () => ({ ...vault.chains(), metrics: scraped.chain() });
+  registerCertificateMetrics(context, chains);
   const reporting = starting.use(startReporting(context));
   const memory = starting.use(new MemoryMonitor({ ...context, readMemory: deps.readMemory }));
 
@@ -81,7 +84,7 @@ export async function startController(
   const healthEndpoint = { port: settings.health.port, portKey: 'health.port' };
   starting.use(await startHealthServer(healthEndpoint, checks, context.logger));
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
-  starting.use(await serveStatus({ ...context, ...parts, checks, oldestChecks, history }));
+  starting.use(await serveStatus({ ...context, ...parts, checks, chains, oldestChecks, history }));
   starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();

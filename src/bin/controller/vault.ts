@@ -1,5 +1,6 @@
 import { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
 import { Throttle } from '../../controller/quota/throttle.ts';
+import { type ChainLink, chainOf, readCertificates } from '../../shared/base/certificate-chain.ts';
 import { every } from '../../shared/base/clock.ts';
 import { readText as read } from '../../shared/base/keep-fresh.ts';
 import { patience } from '../../shared/base/patience.ts';
@@ -8,12 +9,14 @@ import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import { serviceAccountDir } from '../../shared/kube/api/credentials.ts';
 import { keepIdentityOfFiles } from '../../shared/telemetry/certificates.ts';
 import type { CheckState, ReadinessCheck } from '../../shared/telemetry/health.ts';
+import type { OwnChains } from '../../shared/telemetry/metrics/certificate-expiry.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import {
   type CaMounts,
   fetchCaBundle,
   fetchUnverifiedCaBundle,
 } from '../../shared/vault/ca/ca-bundle.ts';
+import { followServedChain } from '../../shared/vault/ca/served-chain.ts';
 import {
   fileTrust,
   mountTrust,
@@ -21,7 +24,7 @@ import {
   untrustedCertificateHandler,
   type VaultTrust,
 } from '../../shared/vault/ca/trust.ts';
-import { routesOf, vaultAgents } from '../../shared/vault/client/http-agents.ts';
+import { type AgentOptions, routesOf, vaultAgents } from '../../shared/vault/client/http-agents.ts';
 import {
   createVaultClient,
   type VaultClient,
@@ -46,8 +49,7 @@ export interface ControllerVault extends Disposable {
   readonly throttle: Pick<Throttle, 'takePermit'>;
   /** The CA certificates that verify Vault, as PEM. They are pushed to the pods as well. */
   ca(): string | undefined;
-  /** As PEM, without its key. */
-  clientCertificate(): string | undefined;
+  chains(): Pick<OwnChains, 'vault' | 'client'>;
   /** NaN without a valid token. */
   tokenLeftMs(): number;
   /**
@@ -68,7 +70,8 @@ export function openVault(context: ControllerContext): ControllerVault {
   const { settings, variables, clock, logger, metrics } = context;
   const open = new DisposableStack();
   const { address, namespace, ownToken, skipTokenRoleNameValidation } = settings.vault;
-  const { trust, certificate, newAgents } = prepareConnections(context, open);
+  const { trust, clientChain, newAgents } = prepareConnections(context, open);
+  const served = open.use(followServedChain({ address, clock, trust, newAgents }));
 
   const reportIfUntrusted = untrustedCertificateHandler(trust, clock, logger);
   let lastError: unknown;
@@ -128,7 +131,7 @@ export function openVault(context: ControllerContext): ControllerVault {
     waitingClient: { ...client, send: (...call) => ready.then(() => client.send(...call)) },
     throttle,
     ca: () => trust.pem(),
-    clientCertificate: () => certificate()?.chain,
+    chains: () => ({ vault: served.current(), client: clientChain() }),
     tokenLeftMs: () => keeper.status().leftMs || Number.NaN,
     ready,
     check: { name: 'vault-token', state: () => readiness(trust, keeper) },
@@ -144,13 +147,13 @@ function prepareConnections(context: ControllerContext, open: DisposableStack) {
   const routes = routesOf(variables);
   const notice = routes(url)?.notice;
   if (notice !== undefined) logger.info({}, notice);
-  const certificate = followClientCertificate(context, open);
+  const { certificate, clientChain } = followClientCertificate(context, open);
   const trust = trustFor(context, () => ({ routes, serverName, clientCertificate: certificate() }));
   open.defer(() => trust.stop());
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
-  const newAgents = () =>
-    open.adopt(vaultAgents({ routes, serverName }, tls), (agents) => agents.destroy());
-  return { trust, certificate, newAgents };
+  const newAgents = (options?: AgentOptions) =>
+    open.adopt(vaultAgents({ ...options, routes, serverName }, tls), (agents) => agents.destroy());
+  return { trust, clientChain, newAgents };
 }
 
 /** The error for a request that cannot be sent, because the controller has never had a token. */
@@ -212,14 +215,16 @@ function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
 /** The client certificate for Vault, if one is configured. It follows its files. */
 function followClientCertificate(context: ControllerContext, open: DisposableStack) {
   const { clientCertificate: files } = context.settings.vault;
-  if (files === undefined) return () => undefined;
+  if (files === undefined) return { certificate: () => undefined, clientChain: () => [] };
   let current = files.first;
+  let links: readonly ChainLink[] = [];
   const show = (next: KeyPair) => {
+    links = chainOf(readCertificates(next.chain));
     // A new object would open new connections.
     if (next.chain !== current.chain || next.key.reveal() !== current.key.reveal()) current = next;
   };
   open.defer(keepIdentityOfFiles({ ...context, files, read, show }));
-  return () => current;
+  return { certificate: () => current, clientChain: () => links };
 }
 
 function trustFor(

@@ -1,10 +1,16 @@
 /** What a server shows without credentials: whether it answers, its certificate and its clock. */
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { get as httpGet, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import { get as httpsGet, type RequestOptions } from 'node:https';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { PushTarget } from '../../controller/delivery/eligibility.ts';
+import {
+  type ChainLink,
+  chainOf,
+  mostUrgent,
+  presentedBy,
+} from '../../shared/base/certificate-chain.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import { type FailedConnection, failedConnection } from '../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
@@ -32,6 +38,8 @@ export type HttpProbe =
 
 /** How to connect: what verifies the server, or an agent that knows. */
 type ProbeOptions = Pick<RequestOptions, 'ca' | 'servername' | 'agent'> & {
+  /** The same CAs, parsed. They determine the certificate's chain. */
+  readonly trusted?: readonly X509Certificate[];
   readonly headers?: Readonly<Record<string, string>>;
 };
 
@@ -58,7 +66,7 @@ export async function httpProbe(url: URL, given: ProbeOptions, clock: Clock): Pr
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const get = isSecure ? httpsGet : httpGet;
       const request = get(url, options, (answer) => {
-        if (isSecure) certificate = seenCertificate(answer.socket as TLSSocket);
+        if (isSecure) certificate = seenCertificate(answer.socket as TLSSocket, given.trusted);
         resolve(answer);
       });
       const leaveNode = followNode(request);
@@ -116,9 +124,8 @@ export async function tlsProbe({ ip: host, port }: PushTarget, clock: Clock): Pr
 export interface SeenCertificate {
   /** Node's error code if the certificate cannot be verified. */
   readonly untrusted: string | undefined;
-  /** Milliseconds since the Unix epoch. */
-  readonly notBefore: number;
-  readonly notAfter: number;
+  /** The certificate, and the CAs that it depends on. */
+  readonly chain: readonly ChainLink[];
   /** The subject alternative names, sanitised. */
   readonly names: string;
   readonly selfSigned: boolean;
@@ -127,29 +134,29 @@ export interface SeenCertificate {
 }
 
 /** Reads the certificate of a connection that was made with `rejectUnauthorized: false`. */
-function seenCertificate(socket: TLSSocket): SeenCertificate | undefined {
-  const { raw } = socket.getPeerCertificate();
-  if (raw === undefined) return undefined;
+function seenCertificate(
+  socket: TLSSocket,
+  trusted?: readonly X509Certificate[],
+): SeenCertificate | undefined {
   // The type is Error, but the value is an error code.
   const error: unknown = socket.authorizationError;
   try {
-    const certificate = new X509Certificate(raw);
+    const presented = presentedBy(socket.getPeerCertificate(true));
+    const [certificate] = presented;
+    if (certificate === undefined) return undefined;
     const { subject, issuer } = certificate;
     return {
       untrusted: socket.authorized ? undefined : sanitize(String(error)),
-      notBefore: certificate.validFromDate.getTime(),
-      notAfter: certificate.validToDate.getTime(),
+      chain: chainOf(presented, trusted),
       names: sanitize(certificate.subjectAltName ?? 'none'),
       selfSigned: subject === issuer && certificate.verify(certificate.publicKey),
       isFor: (ip) => certificate.checkIP(ip) !== undefined,
     };
   } catch {
-    // OpenSSL accepted it, but Node cannot parse it.
+    // There is no certificate, or Node cannot parse it.
     return undefined;
   }
 }
-
-const WEEK_MS = 7 * 24 * 3_600_000;
 
 /** What the certificate is verified by, and how to fix that. */
 export interface TrustSource {
@@ -158,21 +165,23 @@ export interface TrustSource {
   readonly remedy: string;
   /** Replaces the usual remedy for a certificate that has other names. */
   readonly remedyForName?: string;
+  /** Replaces the usual remedy for a CA that expires. */
+  readonly remedyForCa?: string;
 }
 
 /** @param now the wall clock, in milliseconds since the Unix epoch */
 export function checkCertificate(
   check: string,
-  { untrusted, notBefore, notAfter, names }: SeenCertificate,
+  { untrusted, chain, names }: SeenCertificate,
   trust: TrustSource,
   now: number,
 ): Finding {
   const it = about(check);
-  const day = new Date(notAfter).toISOString().slice(0, 10);
-  if (notAfter <= now) {
-    const remedy = 'renew it, and find out why that did not happen in time';
-    return it.failed(`it expired on ${day}`, remedy);
-  }
+  const expiry = checkExpiry(check, chain, now, trust.remedyForCa);
+  const hasExpired = chain.some(({ notAfter }) => notAfter <= now);
+  if (hasExpired && untrusted !== undefined && expiry.result === 'warning')
+    return it.failed(expiry.reason, expiry.remedy);
+  const notBefore = chain[0]?.notBefore ?? now;
   if (notBefore > now) {
     const from = new Date(notBefore).toISOString();
     return it.failed(`it is not valid before ${from}`, 'check the clocks of both machines');
@@ -184,11 +193,35 @@ export function checkCertificate(
   if (untrusted !== undefined) {
     return it.failed(`it cannot be verified with ${trust.by} (${untrusted})`, trust.remedy);
   }
-  const left = notAfter - now;
-  if (left < Math.min(WEEK_MS, (notAfter - notBefore) / 4)) {
-    return it.warning(`it expires in ${formatDuration(left)}`, 'make sure it gets renewed');
-  }
-  return it.ok(`it is verified with ${trust.by}, and is valid until ${day}`);
+  if (expiry.result !== 'ok') return expiry;
+  return it.ok(`it is verified with ${trust.by}, and is valid until ${lastDayOf(chain)}`);
+}
+
+/** Warns if a certificate or one of its CAs has expired, or soon will. */
+export function checkExpiry(
+  check: string,
+  chain: readonly ChainLink[],
+  now: number,
+  remedyForCa = 'renew or replace that CA',
+): Finding {
+  const it = about(check);
+  const link = mostUrgent(chain, now);
+  if (link === undefined || now < link.warnAt)
+    return it.ok(`it is valid until ${lastDayOf(chain)}`);
+  const [when, remedy] =
+    link.notAfter <= now
+      ? [
+          `expired on ${lastDayOf([link])}`,
+          'renew it, and find out why that did not happen in time',
+        ]
+      : [`expires in ${formatDuration(link.notAfter - now)}`, 'make sure it gets renewed'];
+  return link.isCa
+    ? it.warning(`its CA "${link.name}" ${when}`, remedyForCa)
+    : it.warning(`it ${when}`, remedy);
+}
+
+function lastDayOf(chain: readonly ChainLink[]): string {
+  return new Date(Math.min(...chain.map(({ notAfter }) => notAfter))).toISOString().slice(0, 10);
 }
 
 /** Latency and a header in whole seconds explain this much. */
@@ -231,7 +264,9 @@ export async function examineNodes(
     const length: number = isLastChance ? left : 1;
     const nodes = await Promise.all(Array.from({ length }, examine));
     left -= length;
-    good ??= nodes.find(isUsable);
+    const usable = nodes.filter(isUsable);
+    // Each node may have a certificate of its own.
+    good = usable.find(warnsOfCertificate) ?? good ?? usable[0];
     bad ??= nodes.find((findings) => !isUsable(findings));
     if (good && (bad || !searches)) break;
   }
@@ -245,6 +280,12 @@ export async function examineNodes(
     const reason = `one node at this address works, but not another: ${other.reason}`;
     return about(other.check).warning(reason, remedy);
   });
+}
+
+function warnsOfCertificate(findings: readonly Finding[]): boolean {
+  return findings.some(
+    ({ check, result }) => check.endsWith('.certificate') && result === 'warning',
+  );
 }
 
 /** Whether a server is worth further requests. It still is with a wrong clock. */

@@ -126,7 +126,10 @@ function controllerLines(controller: ControllerStatus, status: Status): Line[] {
     ...checks.map(({ name, problem }) => problem && `${name}: ${problem}`),
     ...credentials
       .filter(({ expiresSoon }) => expiresSoon || pod === status.source)
-      .map(({ name, expires }) => `${name}: ${say.timeLeft(expires, status.time)}`),
+      .map(
+        ({ name, expires, expiresSoon }) =>
+          `${expiresSoon ? `${say.MARKS.warning} ` : ''}${name}: ${say.timeLeft(expires, status.time)}`,
+      ),
   ];
   return [
     { severity, text: `${pod}  ${text}${takeover ? `, ${takeover}` : ''}` },

@@ -33,6 +33,8 @@ interface Cause {
   readonly isRevoked?: true;
   /** The app may renew the token itself, so `status` only warns. */
   readonly isUncertain?: true;
+  /** It is announced long ahead, often by many pods at once, while their sidecars work normally. */
+  readonly isForecast?: true;
 }
 
 export const CAUSES: Readonly<Record<Reason, Cause>> = {
@@ -50,7 +52,7 @@ export const CAUSES: Readonly<Record<Reason, Cause>> = {
   'engine-changed': { impact: 'at-risk', team: 'platform', ask: 'nobody' },
   'renewal-denied': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'notify-failed': { impact: 'at-risk', team: 'app', ask: 'nobody' },
-  'deletion-scheduled': { impact: 'at-risk', team: 'app', ask: 'platform' },
+  'deletion-scheduled': { impact: 'at-risk', team: 'app', ask: 'platform', isForecast: true },
   'entry-missing': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
   'entry-unusable': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
   'secret-not-owned': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
@@ -60,6 +62,8 @@ export const CAUSES: Readonly<Record<Reason, Cause>> = {
   'api-server-unavailable': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'secret-contested': { impact: 'at-risk', team: 'app', ask: 'namespace-admin' },
   'secret-has-owner': { impact: 'at-risk', team: 'app', ask: 'nobody' },
+  'ca-expires': { impact: 'at-risk', team: 'platform', ask: 'platform', isForecast: true },
+  'connection-expires': { impact: 'at-risk', team: 'platform', ask: 'platform', isForecast: true },
   'restart-postponed': { impact: 'notice', team: 'platform', ask: 'nobody' },
   'variable-outdated': { impact: 'notice', team: 'platform', ask: 'nobody' },
   'variable-expires': { impact: 'notice', team: 'platform', ask: 'nobody' },

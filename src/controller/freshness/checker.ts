@@ -13,8 +13,8 @@ import type { PollHistory } from './poll-history.ts';
 import type { PollSchedule } from './poll-schedule.ts';
 import {
   canExpire,
+  isSidecarFailure,
   NOT_CHECKED,
-  needsAction,
   type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
@@ -235,7 +235,7 @@ export class Checker implements Disposable {
     this.#evaluate(pod);
     const problems = this.#podsWithProblems.get(uid)?.problems ?? [];
     // Rollouts wait for a writer's answer, so it must not queue behind thousands of healthy sidecars.
-    const needsAttention = listsSecrets || !pod.isReady || problems.some(needsAction);
+    const needsAttention = listsSecrets || !pod.isReady || problems.some(isSidecarFailure);
     this.#schedule.markPolled(pod, needsAttention, clock.now());
   }
 

@@ -1,6 +1,7 @@
 /** Determines the problems with a running pod's secrets and token, and how serious each of them is. */
 
 import { asking, forPlatform, type Remedy } from '../../shared/base/advice.ts';
+import { CA_NOTICE_MS } from '../../shared/base/certificate-chain.ts';
 import { formatTime } from '../../shared/base/duration.ts';
 import type { Explanation } from '../../shared/base/explanation.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -37,6 +38,11 @@ export interface PodProblem extends Explanation {
 
 export function needsAction({ impact }: PodProblem): boolean {
   return impact !== 'notice';
+}
+
+/** Whether the problem can explain why a sidecar doesn't do its work. */
+export function isSidecarFailure(problem: PodProblem): boolean {
+  return needsAction(problem) && !CAUSES[problem.reason].isForecast;
 }
 
 /** A sidecar's response when the leader polls it for problems and overdue renewals. */
@@ -112,8 +118,10 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
     remedy: "find the cause in the sidecar's log, and check Vault and the role's access",
   });
   // If the sidecar has also reported the cause, a second Event would only repeat it.
-  const hasCause = reported.some((one) => needsAction(one) && one.reason !== 'deletion-scheduled');
-  return [...reported, hasCause ? { ...overdue, skipsEventsAndMetrics: true } : overdue];
+  return [
+    ...reported,
+    reported.some(isSidecarFailure) ? { ...overdue, skipsEventsAndMetrics: true } : overdue,
+  ];
 }
 
 /**
@@ -142,7 +150,11 @@ export function problemsWithoutSidecar(
     replacement && verdict.state === 'revoked'
       ? [revokedLease(replacement, renewal?.risk === 'gone')]
       : expiringSecret(held, verdict, now, replacement ?? withoutPlan(renewal?.risk));
-  const problems = [...ofSecrets, ...(held.token?.problems ?? []).map(toPodProblem)];
+  // The init container reports a CA's expiry however distant that is, because it can't do so later.
+  const reported = (held.token?.problems ?? []).filter(
+    ({ reason, time }) => reason !== 'ca-expires' || time - now <= CA_NOTICE_MS,
+  );
+  const problems = [...ofSecrets, ...reported.map(toPodProblem)];
 
   // The token gets a problem of its own only if no secret already reports its end.
   const expiresAt = nearEndOfToken(held, renewal?.endsAt, now);

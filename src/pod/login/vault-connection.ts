@@ -65,9 +65,14 @@ function caReloader({ ca, caFile }: FixedVault, deps: ConnectionDeps): IssuingVa
   if (caFile === undefined || !settings.keepRenewing) return () => ca;
   let trusted = ca;
   let lastProblem: string | undefined;
+  let parsed: { readonly text: string; readonly bundle: string } | undefined;
+  const parseIfChanged = (text: string) => {
+    if (parsed?.text !== text) parsed = { text, bundle: certificateBundle(text) };
+    return parsed.bundle;
+  };
   return () => {
     try {
-      const bundle = readPemFile(caFile, readFile, certificateBundle);
+      const bundle = readPemFile(caFile, readFile, parseIfChanged);
       lastProblem = undefined;
       if (bundle === trusted) return trusted;
       trusted = bundle;

@@ -15,6 +15,7 @@ import { awaitOutputs, readOutputs, STALE_AFTER_MS } from './first-outputs.ts';
 import { KUBELET_ENV_FILE } from './plan/annotations.ts';
 import { planSecrets, type SecretPlan } from './plan/plan.ts';
 import type { SecretAnswer } from './read/answer.ts';
+import { caExpiryOf, caProblems } from './read/ca-expiry.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
@@ -164,16 +165,19 @@ function summarize(
   // A lease has less than its TTL left after a wait, and more after an extension.
   const ttlOf = ({ lifetime: { ms }, endsAt }: SecretAnswer) =>
     Math.abs(endsAt - reportFrom - ms) > STALE_AFTER_MS ? endsAt - reportFrom : ms;
+  const empty = emptyVariables(outputs, environment).map((name) => ({
+    reason: 'variable-empty' as const,
+    name,
+  }));
+  const ofCas = outputs.flatMap((output) =>
+    caProblems(output.name, caExpiryOf(answersIn([output])), clock),
+  );
   return {
     shortestTtlMs: Math.min(...answers.map(ttlOf)),
     expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),
     hasLeases: answers.some(({ lifetime }) => lifetime.kind === 'leased'),
     isOnlyKv: answers.every(({ engine }) => engine?.kvVersion !== undefined),
-    problems: emptyVariables(outputs, environment).map((name) => ({
-      reason: 'variable-empty',
-      name,
-      reportFrom,
-    })),
+    problems: [...empty, ...ofCas].map((problem) => ({ ...problem, reportFrom })),
     versions: settings.reportVersions
       ? reportVersions(outputs, reader.mounts, settings, reportFrom)
       : undefined,

@@ -8,6 +8,7 @@ import { Renewal, tokenRestriction } from '../credential/renewal.ts';
 import { type Login, loginWithToken } from '../login/login.ts';
 import { requestTokenWithRetries } from '../login/service-account.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
+import { followConnectionExpiry } from './connection-expiry.ts';
 import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
 import type { SidecarHealth } from './probes.ts';
 import type { Tokens } from './tokens.ts';
@@ -94,12 +95,13 @@ export function startSidecar(
   if (restriction !== undefined) {
     log.warn({}, `the sidecar will keep restarting, because ${restriction}`);
   }
+  const connectionProblems = followConnectionExpiry(pod, firstLogin.ca, signal);
   const { spent, denials } = current;
   return {
     needsPush: serviceAccountLogin
       ? logInForever(serviceAccountLogin)
       : Promise.race([spent, denials.needsPush]),
-    problems: () => current.problems(),
+    problems: () => [...current.problems(), ...connectionProblems()],
     expiry: () => current.expiry(),
     stop(outcome) {
       controller.abort();

@@ -20,7 +20,7 @@ export interface SecretProblem {
   /**
    * In milliseconds since the Unix epoch. Its meaning depends on the reason:
    * - `variable-expired`, `variable-outdated`: when the value changed. A container that started later has the new value.
-   * - `variable-expires`, `restart-postponed`: when the expiry or the restart will happen.
+   * - `variable-expires`, `ca-expires`, `connection-expires`, `restart-postponed`: when the expiry or the restart will happen.
    * - `deletion-scheduled`: when Vault will delete the version.
    * - all others: when the problem began.
    */
@@ -141,6 +141,14 @@ const MESSAGES = {
   'secret-has-owner': () => [
     'it has an owner reference that the writer may not remove, so deleting that owner would delete the Secret',
     'stop the owner from managing the Secret, and remove metadata.ownerReferences with kubectl edit',
+  ],
+  'ca-expires': ({ time }) => [
+    `a CA in the certificate's chain is valid only until ${time}, and clients reject the certificate after that`,
+    "renew that CA in Vault's PKI engine, and only then replace the certificate (docs/reference/expiry.md)",
+  ],
+  'connection-expires': ({ time }) => [
+    `a certificate for the connection to Vault is valid only until ${time}, and the sidecar cannot renew secrets after that`,
+    "renew it, and recreate the pod if Vault's CA is in the pod's spec (docs/reference/expiry.md)",
   ],
   'restart-postponed': ({ time }) => [
     `the secret has changed, and the app keeps the old value until its restart at about ${time}`,

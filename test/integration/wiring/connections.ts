@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { periodicToken, provisionVault } from '../../support/real/provision-vault.ts';
+import { createTestCa, days } from '../../support/real/test-ca.ts';
 import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
 import { CLIENT_REFUSED, scrape } from '../../support/telemetry/scrape.ts';
 import { jwtMountOn } from '../../support/vault/service-accounts.ts';
@@ -100,7 +101,28 @@ test("the controller shows its certificate to Vault, and pushes Vault's CA", asy
   const tls = { caCert: vault.caFile, clientCert, clientKey };
   await using leader = await localLeader(home, { vault: { addr, tls } });
   assert.equal((await pushedPod()).push.vaultCas?.trim(), vault.caPem?.trim());
-  assert.match(await credentialsOf(leader), /^Vault token, Vault's CA.*, Client certificate/);
+  const all = /^Vault token, Vault's CA.*, Vault's certificate, Client certificate/;
+  await advanceUntil('status lists them', async () => all.test(await credentialsOf(leader)));
+});
+
+// Proves: registerCertificateMetrics
+test("status and the metrics warn of Vault's CA, until the bundle has its successor", async () => {
+  const ca = await createTestCa('root', days(-365, 1));
+  const { certPem: cert, keyPem: key } = await ca.issue('vault', ['127.0.0.1'], days(-1, 365));
+  await using front = await faultyProxy(vault.addr, vault.caPem, { tls: { cert, key } });
+  const tls = { caCert: home.write('old-ca.crt', ca.caPem) };
+  await using leader = await localLeader(home, { vault: { addr: front.url, tls } });
+  const expiresSoon = () => leader.metric('certificate_expires_soon', { certificate: 'vault-ca' });
+  const warnings = async () =>
+    (await leader.status()).controllers[0]?.credentials.flatMap((one) =>
+      one.expiresSoon ? one.name : [],
+    );
+  await advanceUntil('the metric warns', async () => (await expiresSoon()) === 1);
+  assert.deepEqual(await warnings(), [`Vault's CA "root"`]);
+
+  home.write('old-ca.crt', `${ca.caPem}\n${(await ca.reissued(days(-1, 365))).caPem}`);
+  await advanceUntil('the warning ends', async () => (await expiresSoon()) === 0);
+  assert.deepEqual(await warnings(), []);
 });
 
 test('the client certificate follows its files', async () => {
@@ -183,7 +205,8 @@ for (const [source, tls] of Object.entries(METRICS_TLS)) {
     assert.match(text, /^\w+_not_before_timestamp_seconds [1-9]/m);
     await assert.rejects(scrape(url, trust), CLIENT_REFUSED);
     await assert.rejects(scrape(url, { ...ownIdentity, ...trust }), CLIENT_REFUSED);
-    assert.equal(await credentialsOf(leader), 'Vault token, Metrics certificate');
+    const ca = source === 'Vault' ? `Metrics certificate's CA "CA of servers", ` : '';
+    assert.equal(await credentialsOf(leader), `Vault token, ${ca}Metrics certificate`);
   });
 }
 

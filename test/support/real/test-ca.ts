@@ -13,8 +13,14 @@ interface Certificate {
 
 /** The time in which a certificate is valid, in milliseconds from now. By default from an hour ago, for a day. */
 export interface Validity {
+  readonly now?: number;
   readonly fromMs?: number;
   readonly untilMs?: number;
+}
+
+/** A validity in days from now. */
+export function days(from: number, until: number): Validity {
+  return { fromMs: from * 24 * hourMs, untilMs: until * 24 * hourMs };
 }
 
 /** A CA for one test. */
@@ -24,6 +30,9 @@ export interface TestCa {
   issue(commonName: string, names: readonly string[], validity?: Validity): Promise<Certificate>;
   /** A CA whose own certificate this one has signed. */
   intermediate(commonName: string, validity?: Validity): Promise<TestCa>;
+  /** Another certificate with this CA's name and key: self-signed, or signed by `parent`. */
+  reissued(validity: Validity, parent?: TestCa): Promise<TestCa>;
+  readonly issuer: Issuer;
 }
 
 interface Issuer {
@@ -32,12 +41,17 @@ interface Issuer {
 }
 
 /** Creates a CA whose certificates are valid from an hour ago until a day from now. */
-export function createTestCa(commonName = 'test CA'): Promise<TestCa> {
-  return createCa(commonName);
+export function createTestCa(commonName = 'test CA', valid?: Validity): Promise<TestCa> {
+  return createCa(commonName, undefined, valid);
 }
 
-async function createCa(commonName: string, parent?: Issuer, valid?: Validity): Promise<TestCa> {
-  const keys = await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+async function createCa(
+  commonName: string,
+  parent?: Issuer,
+  valid?: Validity,
+  sameKeys?: webcrypto.CryptoKeyPair,
+): Promise<TestCa> {
+  const keys = sameKeys ?? (await crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']));
   const subject = [{ CN: [commonName] }];
   const certificate = await x509.X509CertificateGenerator.create({
     ...validity(valid),
@@ -59,6 +73,8 @@ async function createCa(commonName: string, parent?: Issuer, valid?: Validity): 
     caPem: certificate.toString('pem'),
     issue: (name, names, when) => issue(issuer, name, names, when),
     intermediate: (name, when) => createCa(name, issuer, when),
+    reissued: (when, by) => createCa(commonName, by?.issuer, when, keys),
+    issuer,
   };
 }
 
@@ -92,8 +108,7 @@ async function issue(
   return { certPem: certificate.toString('pem'), keyPem: String(keyPem) };
 }
 
-function validity({ fromMs = -hourMs, untilMs = 24 * hourMs }: Validity = {}) {
+function validity({ now = Date.now(), fromMs = -hourMs, untilMs = 24 * hourMs }: Validity = {}) {
   const serialNumber = `01${randomBytes(15).toString('hex')}`;
-  const now = Date.now();
   return { serialNumber, notBefore: new Date(now + fromMs), notAfter: new Date(now + untilMs) };
 }

@@ -25,7 +25,7 @@ export interface AnsweringServer extends AsyncDisposable {
   /** The number of opened connections. */
   connections(): number;
   /** Uses another certificate for new connections. */
-  show(identity: ServerIdentity): void;
+  show(identity: ServerIdentity, options?: { resumesSessions: boolean }): void;
 }
 
 /** PEM. */
@@ -70,8 +70,11 @@ export async function answeringServer(
     ca: identity === false ? undefined : identity.certPem,
     requests,
     connections: () => connections,
-    show(other) {
-      if ('setSecureContext' in server) server.setSecureContext(optionsOf(other));
+    show(other, options) {
+      if (!('setSecureContext' in server)) return;
+      const keys = server.getTicketKeys();
+      server.setSecureContext(optionsOf(other));
+      if (options?.resumesSessions) server.setTicketKeys(keys);
     },
     async [Symbol.asyncDispose]() {
       server.closeAllConnections();

@@ -57,6 +57,8 @@ export class WriterWorld implements Disposable {
   /** The version of the KV engine at `old/`, which has one secret. */
   oldKvVersion = 1;
   certificatesIssued = 0;
+  /** Replaces fields in the answers of `pki/`. */
+  issuedFields: object = {};
   readonly #folder = new ScratchFolder('writers');
   #pods = 0;
 
@@ -107,7 +109,9 @@ export class WriterWorld implements Disposable {
       const { certPem: certificate, keyPem: private_key } =
         PAIRS[serial_number % PAIRS.length] ?? {};
       const expiration = now + CERTIFICATE_SECONDS;
-      return { data: { certificate, private_key, serial_number, expiration } };
+      return {
+        data: { certificate, private_key, serial_number, expiration, ...this.issuedFields },
+      };
     }
     if (!path.startsWith('database/static-creds/')) return undefined;
     const password = `password-${Math.floor(now / ROTATION_SECONDS)}`;

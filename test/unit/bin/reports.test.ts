@@ -155,7 +155,8 @@ test('S30 the metrics count renewals, and show the granted and the remaining TTL
   await rig.advanceMs(1_199_500);
   rig.vault.server.seal();
   await rig.advanceMs(900_000);
-  assert.equal(await of('vault_token_lifetime_seconds'), 1_800);
+  // The renewal has not extended the token, so the alert must see its last quarter.
+  assert.equal(await of('vault_token_lifetime_seconds'), 3_600);
   assert.equal(await of('vault_token_renewal_requests_total'), 2);
   assert.equal(await of('vault_token_renewal_request_failures_total'), 1);
   await rig.advanceMs(900_000);
@@ -204,4 +205,12 @@ test('a watch that ends is counted by how it ended, and nothing else is', async 
     const counted = (await metrics.expose()).match(/(?<=restarts_total\{cause=")\w+(?="\} 1$)/gm);
     assert.deepEqual(counted ?? [], causes);
   }
+});
+
+test("a shorter period becomes the token's lifetime, so that no alert fires", async () => {
+  const rig = ownTokenRig({ source: 'fixed', seconds: 3_600 });
+  await rig.advanceMs(500);
+  granting(600)(rig.vault);
+  await rig.advanceMs(1_800_000);
+  assert.equal(sampleOf(await rig.metrics.expose(), 'vault_token_lifetime_seconds'), 600);
 });

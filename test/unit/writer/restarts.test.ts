@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NOTE } from '../../../src/writer/note.ts';
+import { createTestCa, days } from '../../support/real/test-ca.ts';
 import type { Change } from '../../support/writer/model-api.ts';
 import { CERTIFICATE_SECONDS, PAIRS, WriterWorld } from '../../support/writer/writer-world.ts';
 
@@ -206,3 +207,22 @@ test('a Role that is missing although the entry names its namespace is reported,
   await world.advanceSeconds(30);
   assert.deepEqual(await old.problems(), ['secret-not-written jobs/db']);
 });
+
+for (const [what, ofCa, ofLeaf, problems] of [
+  ['is about to expire', days(-365, 20), days(0, 1), ['ca-expires shop/tls']],
+  ['expires before the leaf, but not soon', days(-365, 40), days(0, 90), []],
+  ['is short-lived, and was not due at the issuance', days(-0.9, 0.1), days(-0.2, 0.05), []],
+] as const) {
+  test(`a CA that ${what} causes ${problems.length} warnings and no new certificate, also after a restart`, async () => {
+    using world = new WriterWorld();
+    const now = world.clock.wallClock();
+    const ca = await createTestCa('root', { ...ofCa, now });
+    const { certPem, keyPem } = await ca.issue('a.test', ['a.test'], { ...ofLeaf, now });
+    world.issuedFields = { certificate: certPem, private_key: keyPem, ca_chain: [ca.caPem] };
+    const pod = await world.start({ tls: { keys: PAIR } });
+    assert.deepEqual(await pod.problems(), problems);
+    pod.restart();
+    await world.advanceSeconds(120);
+    assert.deepEqual([await pod.problems(), world.certificatesIssued], [problems, 1]);
+  });
+}

@@ -464,6 +464,20 @@ groups:
             controller's log says why. A certificate from files must be replaced. When it expires,
             the metrics cannot be read.
 
+      # Each check may reach another node of Vault, so the rule looks back. The rule above covers the metrics certificate.
+      - alert: KubernetesVaultCertificateChainExpiring
+        expr: |
+          min by (cluster, certificate) (min_over_time(kubernetesvault_certificate_not_after_timestamp_seconds[10m]))
+            and max by (cluster, certificate) (max_over_time(kubernetesvault_certificate_expires_soon{certificate!="metrics"}[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A certificate that kubernetes-vault depends on ({{ $labels.certificate }}) is valid only until {{ $value | humanizeTimestamp }}'
+          description: >-
+            After that, {{ if eq $labels.certificate "metrics-ca" }}the metrics cannot be read{{ else }}new connections
+            to Vault fail, and pods get no secrets{{ end }}. `kubernetes-vault status` names the certificate, and
+            docs/reference/expiry.md explains how to replace it.
+
       - alert: KubernetesVaultWatchBroken
         expr: sum by (cluster, instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[5m])) > 10
         for: 5m

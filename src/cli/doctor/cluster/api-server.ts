@@ -14,6 +14,7 @@ import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
 import type { Query } from '../../../shared/kube/list-watch.ts';
 import { isTooOldFor, readVersion } from '../../../shared/kube/versions.ts';
+import { trustedCas } from '../../../shared/vault/client/http-agents.ts';
 import { A_REAL_SECRET } from '../../../shared/wire/from-vault.ts';
 import type { KubeNode, List } from '../../../shared/wire/kubernetes.ts';
 import { about, type Finding } from '../finding.ts';
@@ -60,7 +61,9 @@ async function examineNode({ server, proxy, tls }: KubeAccess, clock: Clock): Pr
   const url = new URL(`${server.href.replace(/\/$/, '')}/version`);
   const { Agent } = url.protocol === 'https:' ? https : http;
   const agent = new Agent({ ...throughProxy(proxy), timeout: PROXY_DEADLINE_MS });
-  const probe = await httpProbe(url, { agent, ca: tls.ca, servername: tls.servername }, clock);
+  const { ca, servername } = tls;
+  const trusted = trustedCas(ca?.toString());
+  const probe = await httpProbe(url, { agent, ca, servername, trusted }, clock);
   const origin = proxy === undefined ? url.origin : `${url.origin} through ${proxy.name}`;
   if (probe.kind === 'failed') {
     const { problem, detail } = probe;

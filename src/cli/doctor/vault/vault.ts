@@ -1,6 +1,8 @@
 /** Whether Vault works, and accepts the controller's token. */
 
+import type { X509Certificate } from 'node:crypto';
 import { advise } from '../../../shared/base/advice.ts';
+import { chainOf, readCertificates } from '../../../shared/base/certificate-chain.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { connectionRemedy } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
@@ -16,6 +18,7 @@ import { CaFetchError, fetchCaBundle } from '../../../shared/vault/ca/ca-bundle.
 import {
   type AgentOptions,
   routesOf,
+  trustedCas,
   vaultAgents,
 } from '../../../shared/vault/client/http-agents.ts';
 import { createVaultClient, type VaultClient } from '../../../shared/vault/client/vault-client.ts';
@@ -41,6 +44,7 @@ import { about, type Finding } from '../finding.ts';
 import {
   checkCertificate,
   checkClock,
+  checkExpiry,
   examineNodes,
   type HttpProbe,
   httpProbe,
@@ -61,6 +65,10 @@ export async function examineVault(
   const routes = routesOf(variables);
   const connection = { routes, serverName, clientCertificate: clientCertificate?.first };
   const { findings, ca } = await examineHealth(settings.vault, connection, clock, patiently);
+  if (clientCertificate !== undefined) {
+    const chain = chainOf(readCertificates(clientCertificate.first.chain));
+    findings.push(checkExpiry('vault.client-certificate', chain, clock.wallClock()));
+  }
   if (!isUsable(findings)) {
     return { findings: [...findings, ofToken.skipped('cannot query Vault')] };
   }
@@ -96,11 +104,17 @@ async function examineHealth(
   const url = apiUrl(vault.address, `sys/health?${ALWAYS_200}`);
   const through = connection.routes?.(url)?.proxy?.name;
   const address = through === undefined ? vault.address : `${vault.address} through ${through}`;
-  const verification = trust && { ...trust, remedyForName: remedyForName(vault.serverName) };
+  const verification = trust && {
+    ...trust,
+    remedyForName: remedyForName(vault.serverName),
+    remedyForCa:
+      'renew or replace that CA, and give a new root CA to the controllers and the pods first (docs/how-to/new-ca.md)',
+  };
+  const trusted = url.protocol === 'https:' ? trustedCas(ca) : [];
   const examine = async () => {
-    const probe = await patiently(() => askHealth(url, { ...connection, ca }, clock)).catch(
-      vaultFailure,
-    );
+    const probe = await patiently(() =>
+      askHealth(url, { ...connection, ca }, trusted, clock),
+    ).catch(vaultFailure);
     if (!isVaultError(probe)) return checkHealth(address, probe, verification, clock);
     return [
       reachable.failed(
@@ -126,9 +140,18 @@ function remedyForName(serverName: string | undefined): string {
  * Asks over a new connection. It resumes no TLS session, in which the node would not show its certificate.
  * @throws RetryableVaultError for a rate limit
  */
-async function askHealth(url: URL, connection: AgentOptions, clock: Clock): Promise<HttpProbe> {
+async function askHealth(
+  url: URL,
+  connection: AgentOptions,
+  trusted: readonly X509Certificate[],
+  clock: Clock,
+): Promise<HttpProbe> {
   const agents = vaultAgents(connection);
-  const options = { ...agents.requestOptions(url), headers: { 'x-vault-request': 'true' } };
+  const options = {
+    ...agents.requestOptions(url),
+    trusted,
+    headers: { 'x-vault-request': 'true' },
+  };
   const probe = await httpProbe(url, options, clock).finally(() => agents.destroy());
   if (probe.kind === 'failed' || probe.status !== 429 || isFromVault(fieldsIn(probe.body)))
     return probe;

@@ -9,7 +9,7 @@ import { type WakeTimer, wakeTimer } from '../../../shared/base/driver.ts';
 import type { Term } from '../../../shared/base/term.ts';
 import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
-import { needsAction, type PodProblem } from '../problems.ts';
+import { isSidecarFailure, type PodProblem } from '../problems.ts';
 import type { PodWithSidecar } from '../running-pod.ts';
 import type { WriterDeployment, WriterList } from './deployments.ts';
 import { type Absence, type AbsenceReporter, absenceReporter, explainAbsence } from './report.ts';
@@ -160,7 +160,7 @@ function judge(
 ): JudgedWriter {
   // One bad entry keeps the pod unready while the writer goes on with the others. That has its own Event and alert.
   const explainsItself = ({ sidecar, problems }: WriterPod) =>
-    sidecar === 'answers' && problems.some(needsAction);
+    sidecar === 'answers' && problems.some(isSidecarFailure);
   if (deployment.hasReadyPod || pods.some(explainsItself))
     return { deployment, downSince: undefined, absence: undefined };
 

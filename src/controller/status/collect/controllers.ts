@@ -1,12 +1,10 @@
-import { X509Certificate } from 'node:crypto';
 import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { type GetTextOptions, getText } from '../../../shared/base/get-text.ts';
 import { hostPort } from '../../../shared/base/ip.ts';
-import { parseCertificates } from '../../../shared/base/pem.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Peer } from '../../../shared/kube/peers.ts';
-import { type ControllerStatus, type OwnCredential, timeText, unreachable } from '../status.ts';
+import { type ControllerStatus, unreachable } from '../status.ts';
 
 const FRESH_MS = 2_000;
 /** A controller whose machine has vanished must not hold up the page. */
@@ -67,32 +65,4 @@ async function readChecks(
   } catch (error) {
     return unreachable(pod, `cannot reach its health port, ${address}: ${messageOf(error)}`);
   }
-}
-
-/** When something began and when it ends, in milliseconds since the Unix epoch. */
-export interface Validity {
-  readonly name: string;
-  readonly from: number;
-  readonly to: number;
-}
-
-const MONTH_MS = 30 * 24 * 3_600_000;
-
-/** Whatever is renewed automatically has been renewed before the last fifth of its life. */
-export function ownCredential({ name, from, to }: Validity, now: number): OwnCredential {
-  const expiresSoon = to - now <= Math.min((to - from) / 5, MONTH_MS);
-  return { name, expires: to === Infinity ? null : timeText(to), expiresSoon };
-}
-
-/** A bundle of public CAs has over a hundred, and does not show which of them matters. */
-const MAX_CERTIFICATES = 4;
-
-export function certificatesIn(pem: string | undefined, kind: string): Validity[] {
-  if (pem === undefined || pem.split('-----BEGIN').length > MAX_CERTIFICATES + 1) return [];
-  return parseCertificates(pem).map((one) => {
-    const { subject, validFrom, validTo } = new X509Certificate(one);
-    const commonName = /^CN=(.*)$/m.exec(subject)?.[1];
-    const name = commonName === undefined ? kind : `${kind} "${sanitize(commonName)}"`;
-    return { name, from: Date.parse(validFrom), to: Date.parse(validTo) };
-  });
 }

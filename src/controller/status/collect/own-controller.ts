@@ -1,13 +1,14 @@
 /** What a controller knows at first hand: who leads, and its own health, fitness and credentials. */
+
+import { type ChainLink, noticePeriod } from '../../../shared/base/certificate-chain.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { podOfHolder } from '../../../shared/kube/leader-lease.ts';
 import type { ReadinessCheck } from '../../../shared/telemetry/health.ts';
 import type { MemoryMonitor } from '../../../shared/telemetry/memory-monitor.ts';
-import type { Metric } from '../../../shared/telemetry/metrics/metric-kit.ts';
+import type { OwnChains } from '../../../shared/telemetry/metrics/certificate-expiry.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { UNFIT_REASONS, type UnfitReason } from '../../../shared/wire/unfit.ts';
 import { type ControllerStatus, type Leadership, type OwnCredential, timeText } from '../status.ts';
-import { certificatesIn, ownCredential } from './controllers.ts';
 
 interface Fitness {
   readonly unfitness: { readonly reason: UnfitReason; readonly detail: string } | undefined;
@@ -30,11 +31,8 @@ export interface OwnController {
     /** The identities of the last two leaders. */
     readonly leaders: readonly string[];
   };
-  readonly vault: {
-    tokenLeftMs(): number;
-    ca(): string | undefined;
-    clientCertificate(): string | undefined;
-  };
+  readonly vault: { tokenLeftMs(): number };
+  readonly chains: () => OwnChains;
 }
 
 export function leadership({ election, roster, clock }: OwnController): Leadership | null {
@@ -60,29 +58,35 @@ export function ownStatus(own: OwnController, node: string | undefined): Control
       const state = check.state();
       return { name: check.name, problem: state === 'ok' ? null : state.reason };
     }),
-    credentials: ownCredentials(own),
+    credentials: [...ownToken(own), ...ownCertificates(own)],
     memory: own.memory.states(),
     ...fitnessStatus(fitness, node, clock),
   };
 }
 
-function ownCredentials({ vault, metrics, clock }: OwnController): OwnCredential[] {
-  const now = clock.wallClock();
-  const { tokenLifetime, certificateNotBefore, certificateNotAfter } = metrics.credentials;
-  const msOf = (seconds: Metric) => (seconds.samples()[0]?.[1] ?? Number.NaN) * 1_000;
-  const tokenEnd = now + vault.tokenLeftMs();
-  const validities = [
-    { name: 'Vault token', from: tokenEnd - msOf(tokenLifetime), to: tokenEnd },
-    ...certificatesIn(vault.ca(), "Vault's CA"),
-    ...certificatesIn(vault.clientCertificate(), 'Client certificate'),
-    {
-      name: 'Metrics certificate',
-      from: msOf(certificateNotBefore),
-      to: msOf(certificateNotAfter),
-    },
+function ownToken({ vault, metrics, clock }: OwnController): OwnCredential[] {
+  const leftMs = vault.tokenLeftMs();
+  if (Number.isNaN(leftMs)) return [];
+  const lifetimeMs = (metrics.credentials.tokenLifetime.samples()[0]?.[1] ?? 0) * 1_000;
+  const expires = leftMs === Infinity ? null : timeText(clock.wallClock() + leftMs);
+  return [{ name: 'Vault token', expires, expiresSoon: leftMs <= noticePeriod(lifetimeMs) }];
+}
+
+/** Lists each chain from its root to its leaf. */
+function ownCertificates({ chains, clock }: OwnController): OwnCredential[] {
+  const { vault, client, metrics } = chains();
+  const listed = (chain: readonly ChainLink[], leaf: string, ca: string) =>
+    chain.toReversed().map(({ name, isCa, notAfter, warnAt }) => ({
+      name: isCa ? `${ca} "${name}"` : leaf,
+      expires: timeText(notAfter),
+      expiresSoon: warnAt <= clock.wallClock(),
+    }));
+  const clientName = client[0]?.name ? ` "${client[0].name}"` : '';
+  return [
+    ...listed(vault, "Vault's certificate", "Vault's CA"),
+    ...listed(client, `Client certificate${clientName}`, "Client certificate's CA"),
+    ...listed(metrics, 'Metrics certificate', "Metrics certificate's CA"),
   ];
-  // What this controller does not have, or not yet, has no end.
-  return validities.filter(({ to }) => to > 0).map((one) => ownCredential(one, now));
 }
 
 function fitnessStatus(

@@ -136,11 +136,15 @@ function certificateExpiry(text: unknown): number {
   const [, type = '', ssh] = /^(\S+)-cert-v01@openssh\.com (\S+)/.exec(text) ?? [];
   try {
     if (ssh !== undefined) return sshValidBefore(type, Buffer.from(ssh, 'base64'));
-    const encoded = text.includes('-----') ? text : Buffer.from(text, 'base64');
-    return parseTime(new X509Certificate(encoded).validTo);
+    return parseTime(decodeCertificate(text).validTo);
   } catch {
     return NEVER;
   }
+}
+
+/** Vault returns PEM, or DER in base64. Anything else throws. */
+export function decodeCertificate(text: string): X509Certificate {
+  return new X509Certificate(text.includes('-----') ? text : Buffer.from(text, 'base64'));
 }
 
 /**

@@ -12,6 +12,7 @@ import type {
 } from '../../context/pod-secrets.ts';
 import type { SecretPlan } from '../plan/plan.ts';
 import type { SecretAnswer } from '../read/answer.ts';
+import { caExpiryOf, caProblems } from '../read/ca-expiry.ts';
 import { pathsToRead } from '../read/engine.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from '../read/request.ts';
 import {
@@ -75,6 +76,7 @@ export class Rotation implements SecretRotation {
   #outputs: readonly Output[];
   /** One problem for each file or variable that could not be updated, and for each variable that is empty. */
   #outputProblems: readonly (LocalProblem & { readonly error?: InitError })[] = [];
+  #caProblems: readonly LocalProblem[] = [];
   /** The most recently queued write. Each write is chained to it, so that writes never overlap. */
   #writing: Promise<unknown> = Promise.resolve();
   #cancelExpiryTimer: Cancel | undefined;
@@ -113,6 +115,7 @@ export class Rotation implements SecretRotation {
     return [
       ...this.#blameQuotes([...secretProblems, ...this.#outputProblems]),
       ...appProblems.flat(),
+      ...this.#caProblems,
     ];
   }
 
@@ -264,10 +267,13 @@ export class Rotation implements SecretRotation {
     outputs: readonly Output[],
     { fromSavedState = false } = {},
   ): void {
-    const { plan } = this.#deps;
+    const { plan, clock } = this.#deps;
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
     if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
+    this.#caProblems = outputs.flatMap((output) =>
+      caProblems(output.name, caExpiryOf(answersIn([output])), clock),
+    );
     this.#recordOutputProblems(rendered);
     this.#syncRefreshers(
       [...rendered, ...outputs].flatMap(({ sources }) => sources),

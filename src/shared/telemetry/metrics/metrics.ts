@@ -169,7 +169,7 @@ function credentialMetrics() {
     tokenTtl: unknownGauge('vault_token_ttl_seconds', "Remaining TTL of the controller's token"),
     tokenLifetime: unknownGauge(
       'vault_token_lifetime_seconds',
-      "TTL of the controller's token when it was last renewed",
+      "TTL of the controller's token when it was last renewed. For vault.token, a renewal that doesn't extend it is ignored",
     ),
     certificateRenewals: counter(
       'vault_certificate_renewal_requests_total',
@@ -178,6 +178,16 @@ function credentialMetrics() {
     certificateRenewalFailures: counter(
       'vault_certificate_renewal_request_failures_total',
       'Failed requests for a metrics certificate',
+    ),
+    chainNotAfter: gauge(
+      'certificate_not_after_timestamp_seconds',
+      "When a certificate expires (Unix time). vault: Vault's own; client: the controller's, for Vault; metrics: the metrics server's. With the suffix -ca: the most urgent CA in its chain",
+      ['certificate'],
+    ),
+    chainExpiresSoon: gauge(
+      'certificate_expires_soon',
+      '1 if a certificate has expired or should have been renewed by now, otherwise 0',
+      ['certificate'],
     ),
     certificateNotBefore: unknownGauge(
       'metrics_certificate_not_before_timestamp_seconds',

@@ -49,6 +49,8 @@ export interface AgentOptions extends VaultTls {
   readonly serverName?: string | undefined;
   /** Accepts any certificate, and resumes no session, so that no other connection inherits that. */
   readonly unverified?: boolean;
+  /** Gets the server's certificate. Each request then makes a full handshake, because only that shows a certificate. */
+  readonly onHandshake?: (peer: PeerCertificate) => void;
 }
 
 /**
@@ -95,7 +97,7 @@ export function vaultAgents(options: AgentOptions, tls = (): VaultTls => options
 }
 
 function agentFactory(options: AgentOptions) {
-  const { ca, serverName, unverified = false } = options;
+  const { ca, serverName, unverified = false, onHandshake } = options;
   // One context for all connections: parsing the bundle for each would cost more than the handshake.
   let context = ca === undefined ? undefined : secureContextOf(options);
   return (protocol: string, proxy: WebProxy | undefined): Agent => {
@@ -107,7 +109,11 @@ function agentFactory(options: AgentOptions) {
     return new HttpsAgent({
       ...common,
       secureContext: context,
-      checkServerIdentity: (host, shown) => checkVaultIdentity(serverName ?? host, shown),
+      checkServerIdentity(host, shown) {
+        onHandshake?.(shown);
+        return checkVaultIdentity(serverName ?? host, shown);
+      },
+      ...(onHandshake && { maxCachedSessions: 0, keepAlive: false }),
       ...(unverified && { rejectUnauthorized: false, maxCachedSessions: 0 }),
     });
   };
@@ -118,6 +124,16 @@ function secureContextOf({ ca, clientCertificate: pair }: VaultTls) {
   const own = pair && { cert: pair.chain, key: pair.key.reveal() };
   const trusted = ca === undefined ? systemRoots() : parseCertificates(ca);
   return createSecureContext(clientTls({ ...own, ca: trusted }));
+}
+
+/** The CAs that verify a server: those in `ca`, or else the system's. None if they can't be read. */
+export function trustedCas(ca: string | undefined): X509Certificate[] {
+  try {
+    const pems = ca === undefined ? systemRoots() : parseCertificates(ca);
+    return pems.map((pem) => new X509Certificate(pem));
+  } catch {
+    return [];
+  }
 }
 
 /** The system's, or Node's own where an image has none, with those of NODE_EXTRA_CA_CERTS. */

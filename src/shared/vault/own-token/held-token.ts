@@ -136,12 +136,14 @@ export class HeldToken {
     const { renewable, ttlSeconds } = answer;
     const ttlMs = ttlSeconds * 1_000;
     const shrinks = ttlMs < this.#grantedMs * FULL;
+    const isAtMaxTtl = shrinks && Math.abs(askedAt + ttlMs - this.#expiresAt) <= deadlineMs;
     this.#isExhausted ||= shrinks || !renewable;
     this.#grantedMs = ttlMs;
     this.#trouble = undefined;
     this.#renewAt = askedAt + ttlMs / 2;
     this.#validUntil(askedAt + ttlMs);
-    metrics.tokenLifetime.set(ttlSeconds);
+    // The alert compares the TTL with this lifetime. If both shrank, a token that nothing replaces would expire unannounced.
+    if (!isAtMaxTtl || source.kind !== 'token') metrics.tokenLifetime.set(ttlSeconds);
     const renewed = `renewed the controller's token for ${formatDuration(ttlMs)}`;
     if (shrinks) logger.warn({ ttlMs }, `${renewed}, less than usual: it is close to its max TTL`);
     else logger.debug({ ttlMs }, renewed);

@@ -1,15 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { about } from '../../../../src/cli/doctor/finding.ts';
 import {
   checkCertificate,
   checkClock,
+  examineNodes,
   httpProbe,
   type SeenCertificate,
   tlsProbe,
 } from '../../../../src/cli/doctor/probe.ts';
+import { chainOf, readCertificates } from '../../../../src/shared/base/certificate-chain.ts';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
+import { createTestCa } from '../../../support/real/test-ca.ts';
 import { answeringServer, json } from '../../../support/servers/answering-server.ts';
 import { silentHandshake } from '../../../support/servers/stalls.ts';
 import { tcpPeer, tlsPeer } from '../../../support/servers/tls-peer.ts';
@@ -34,15 +38,24 @@ for (const [skewMs, says] of CLOCKS) {
 const DAY = 24 * 3_600_000;
 const NOW = Date.parse('2026-06-01T00:00:00Z');
 
-function certificate(change: Partial<SeenCertificate> = {}): SeenCertificate {
-  const [notBefore, notAfter] = [NOW - 30 * DAY, NOW + 60 * DAY];
-  const seen = { notBefore, notAfter, untrusted: undefined, names: 'DNS:vault' };
-  return { ...seen, selfSigned: false, isFor: () => false, ...change };
+const ca = await createTestCa();
+
+type Change = { notBefore?: number; notAfter?: number; untrusted?: string };
+
+async function certificate(change: Change): Promise<SeenCertificate> {
+  const { notBefore = NOW - 30 * DAY, notAfter = NOW + 60 * DAY, untrusted } = change;
+  const validity = { now: NOW, fromMs: notBefore - NOW, untilMs: notAfter - NOW };
+  const chain = chainOf(readCertificates((await ca.issue('vault', ['vault'], validity)).certPem));
+  return { chain, untrusted, names: 'DNS:vault', selfSigned: false, isFor: () => false };
 }
 
-const CERTIFICATES: readonly [what: string, Partial<SeenCertificate>, says: RegExp][] = [
+const CERTIFICATES: readonly [what: string, Change, says: RegExp][] = [
   ['one that verifies', {}, /^ok c: it is verified with the file, and is valid until 2026-07-31/],
-  ['one of long ago', { notAfter: NOW - 1 }, /^failed c: it expired on 2026-05-31 → renew it/],
+  [
+    'one of long ago',
+    { notAfter: NOW - 1_000, untrusted: 'CERT_HAS_EXPIRED' },
+    /^failed c: it expired on 2026-05-31 → renew it/,
+  ],
   ['one of tomorrow', { notBefore: NOW + DAY }, /^failed c: it is not valid before 2026-06-02T/],
   ['one that ends in 6 days', { notAfter: NOW + 6 * DAY }, /^warning c: it expires in 144h/],
   ['a short one in the middle of its life', { notBefore: NOW - DAY, notAfter: NOW + DAY }, /^ok c/],
@@ -64,9 +77,9 @@ const CERTIFICATES: readonly [what: string, Partial<SeenCertificate>, says: RegE
 ];
 
 for (const [what, change, says] of CERTIFICATES) {
-  test(`a certificate, ${what}: ${says.source}`, () => {
+  test(`a certificate, ${what}: ${says.source}`, async () => {
     const trust = { by: 'the file', remedy: 'change the file' };
-    assert.match(inShort(checkCertificate('c', certificate(change), trust, NOW)), says);
+    assert.match(inShort(checkCertificate('c', await certificate(change), trust, NOW)), says);
   });
 }
 
@@ -127,4 +140,12 @@ test('no listener, no answer, a reset and another protocol are distinguished', a
   clock.advance(3_000);
   const late = await probing;
   assert.equal('problem' in late && late.problem, 'tls-timeout');
+});
+
+test('a node whose certificate expires is reported, although others are fine', async () => {
+  const it = about('vault.certificate');
+  const nodes = [it.ok('fine'), it.warning('it expires', 'renew it')];
+  const examine = async () => [nodes.shift() ?? it.ok('fine')];
+  const [finding] = await examineNodes(examine, virtualClock(), { searches: true });
+  assert.equal(finding?.result, 'warning');
 });

@@ -27,6 +27,13 @@ const SIDECAR = sidecar('pod');
 const ended = (more = {}) =>
   STARTED.withInitEnded(0, encodeToken({ accessor: 'a', ttlSeconds: 3_600, ...more })).running();
 
+const CA_EXPIRES = {
+  reason: 'ca-expires',
+  names: ['tls.crt'],
+  time: Date.parse(ENDED) + 31 * 86_400_000,
+} as const;
+const WITH_OLD_CA = ended({ use: 'none', problems: [CA_EXPIRES] });
+
 function found(builder: PodBuilder, now: number, change: Partial<Rules> = {}) {
   const rules = { ...RULES, ...change };
   const pod = decodeWatchedPod(builder.build(), rules)?.running;
@@ -58,6 +65,8 @@ for (const [what, pod, minutes, expected] of [
     0,
     'variable-empty',
   ],
+  ['a CA with over 30 days left', WITH_OLD_CA, 0, undefined],
+  ['a CA with under 30 days left', WITH_OLD_CA, 48 * 60, 'ca-expires'],
   ['a secret in its last third', ended({ secretTtlSeconds: 900 }), 11, 'secret-not-renewed'],
   ['a secret long after its end', ended({ secretTtlSeconds: 900 }), 999, 'secret-not-renewed'],
   ['a sidecar', SIDECAR, 0, 'ask 10.0.0.1'],
@@ -203,4 +212,11 @@ test('a lease that ends with an unconfirmed token gets advice about that token',
   const tokens = { outlook: () => ({ risk: 'unconfirmed' as const }) };
   const problems = problemsWithoutSidecar(pod, tokens, Date.parse(ENDED) + 140_000);
   assert.match(JSON.stringify(problems), /secret-not-renewed.*tokens\.keepAlive/);
+});
+
+test("a CA's expiry doesn't hide an overdue renewal", () => {
+  const pod = decodeWatchedPod(SIDECAR.build(), RULES)?.running;
+  assert.ok(typeof pod === 'object' && pod.kind === 'sidecar');
+  const problems = problemsWithSidecar(pod, { problems: [CA_EXPIRES], tokenMs: 1, at: 0 });
+  assert.equal(problems.filter((one) => !one.skipsEventsAndMetrics).length, 2);
 });

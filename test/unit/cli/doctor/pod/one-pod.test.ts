@@ -63,7 +63,7 @@ test('a failure that the pod has recovered from is no warning', async () => {
 });
 
 function shown(change: Partial<SeenCertificate>): TlsProbe {
-  const certificate = { untrusted: 'x', notBefore: 0, notAfter: 1, names: 'DNS:mesh' };
+  const certificate = { untrusted: 'x', chain: [], names: 'DNS:mesh' };
   return {
     kind: 'connected',
     certificate: { ...certificate, selfSigned: true, isFor: () => true, ...change },

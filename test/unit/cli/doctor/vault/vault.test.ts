@@ -9,7 +9,7 @@ import { parseRoleName } from '../../../../../src/shared/wire/role-name.ts';
 import { inVault } from '../../../../support/config/config-text.ts';
 import { settingsOf } from '../../../../support/config/load.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
-import { createTestCa } from '../../../../support/real/test-ca.ts';
+import { createTestCa, days } from '../../../../support/real/test-ca.ts';
 import {
   answeringServer,
   json,
@@ -20,6 +20,15 @@ import { OWN, TOKEN_ROLE } from '../../../../support/vault/vault-answers.ts';
 
 const ca = await createTestCa();
 const https = await ca.issue('vault', ['*.vault']);
+const old = await ca.reissued(days(-365, 1));
+const overdue = await ca.issue('controller', ['controller'], days(-9, 0.5));
+const FILES = {
+  'ca.pem': ca.caPem,
+  'old.pem': old.caPem,
+  'both.pem': `${old.caPem}\n${(await ca.reissued(days(-1, 365))).caPem}`,
+  'client.crt': overdue.certPem,
+  'client.key': overdue.keyPem,
+};
 const SHA256 = new X509Certificate(ca.caPem).fingerprint256.replaceAll(':', '').toLowerCase();
 const [WEB, ISSUER, ISSUE] = ['auth/approle/role/web', 'pki/roles/m', 'pki/issue/m'];
 const [MINT, DESTROY] = [`${WEB}/secret-id`, `${WEB}/secret-id-accessor/destroy`];
@@ -68,7 +77,7 @@ async function found(
   await using proxy = await webProxyTo(server.origin, refusal);
   await using atEnd = new AsyncDisposableStack();
   const config = inVault(`tls: {${tls}}`).replace(/https:.*/, addr) + METRICS;
-  const settings = settingsOf(config, undefined, { 'ca.pem': ca.caPem });
+  const settings = settingsOf(config, undefined, FILES);
   const variables = { HTTPS_PROXY: proxy.host };
   const { findings, client } = await examineVault({
     settings,
@@ -155,3 +164,16 @@ for (const [tls, says] of [
     assert.match(await found({}, tls, undefined, 'https://balancer.example'), says);
   });
 }
+
+test("Vault's CA gets a warning before it expires, until the bundle has its successor", async () => {
+  assert.match(
+    await found({}, 'caCert: old.pem'),
+    /warning vault.certificate: its CA "test CA" expires in .*new-ca.md/,
+  );
+  assert.doesNotMatch(await found({}, 'caCert: both.pem'), /warning|failed/);
+});
+
+test('the client certificate gets a warning before it expires', async () => {
+  const tls = 'caCert: ca.pem, clientCert: client.crt, clientKey: client.key';
+  assert.match(await found({}, tls), /warning vault.client-certificate: it expires in/);
+});
