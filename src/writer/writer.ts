@@ -96,6 +96,7 @@ export class Writer implements PodSecrets {
     const { clock, settings } = this.#deps;
     const { serviceAccountLogin } = settings;
     const reader = new SecretReader(this.#deps, { ...access, serviceAccountLogin });
+    reader.onAccepted = () => token.onAccepted();
     const reading = { reader, seen: new Map() };
     const pauseUntilRequest = this.#requests.pauseFor(signal);
     for (;;) {

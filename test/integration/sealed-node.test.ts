@@ -1,6 +1,8 @@
 /** One address leads to a Vault that works and to one that is sealed. e2e/long/network/sealed-node.test.ts has a real cluster of three. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { createVaultClient } from '../../src/shared/vault/client/vault-client.ts';
+import { isHealthy } from '../../src/shared/vault/health.ts';
 import { assertFinds, type Diagnosis, examined } from '../support/installation/doctor.ts';
 import { initProcess } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
@@ -9,6 +11,7 @@ import { startOpenBao } from '../support/real/openbao.ts';
 import { balancer } from '../support/servers/balancer.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
 import { tokenIssuer } from '../support/vault/service-accounts.ts';
+import { virtualClock } from '../support/virtual-clock.ts';
 
 const [home, sealed] = await Promise.all([sharedInstallation(), shared(startOpenBao())]);
 await sealed.seal();
@@ -53,6 +56,12 @@ test('S15 pods are served although the first connection of every program meets a
 test('S15 pods are served although every third request meets a sealed node', async () => {
   using _ = balanceEachRequest();
   await servesPods(vaultProxy.url, () => {});
+});
+
+test("a sealed node fails the controllers' health check", async (t) => {
+  const client = createVaultClient({ address: sealed.addr }, virtualClock());
+  t.after(() => client.close());
+  assert.equal(await isHealthy(client), false);
 });
 
 for (const first of [0, 1]) {

@@ -7,6 +7,7 @@ import { vaultAccessors } from '../../src/controller/tokens/accessors.ts';
 import { systemClock as clock } from '../../src/shared/base/clock.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { createVaultClient, type VaultClient } from '../../src/shared/vault/client/vault-client.ts';
+import { isHealthy } from '../../src/shared/vault/health.ts';
 import { upToDateClient } from '../../src/shared/vault/up-to-date.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { leaseListPath } from '../../src/shared/wire/versions.ts';
@@ -60,6 +61,10 @@ test('the stalled standby passes its health check, and lacks the new tokens and 
 }, async () => {
   await stalled.request('GET', 'sys/health?standbyok=true');
   assert.deepEqual(await seenBy(clientOf(stalled)), { ...TRUTH, newer: false, leases: [1, 0, 0] });
+});
+
+test("the controllers' health check accepts the active node and a standby", async () => {
+  for (const node of [active, healthy]) assert.equal(await isHealthy(clientOf(node)), true);
 });
 
 test('the stalled standby confirms nothing', { skip }, async () => {

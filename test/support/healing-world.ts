@@ -96,7 +96,7 @@ export class HealingWorld {
       policy: new PolicyProbe({ client: kube, clock, variables: {}, settings }),
       logger: SILENT,
       write: (notice) => this.notices.push(notice),
-      hasVault: () => this.hasVault,
+      hasVault: async () => this.hasVault,
       deadlines: () => new Map(),
       corrections: () => new Map(),
       checkNamedVersions: async () => 'readable',

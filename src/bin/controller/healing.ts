@@ -19,7 +19,7 @@ export function startHealing(
     ...context,
     policy,
     write,
-    hasVault: () => contact.isUsable(),
+    hasVault: () => contact.confirmUsable(),
     deadlines: () => rollouts?.deadlines() ?? new Map(),
     corrections: () => rollouts?.corrections() ?? new Map(),
     checkNamedVersions: async (uid, signal) =>

@@ -28,6 +28,7 @@ import { type AgentOptions, routesOf, vaultAgents } from '../../shared/vault/cli
 import {
   createVaultClient,
   type VaultClient,
+  type VaultClientOptions,
   type VaultRequest,
 } from '../../shared/vault/client/vault-client.ts';
 import {
@@ -36,6 +37,7 @@ import {
   RetryableVaultError,
   type VaultError,
 } from '../../shared/vault/client/vault-error.ts';
+import { isHealthy } from '../../shared/vault/health.ts';
 import { TokenKeeper } from '../../shared/vault/own-token/keeper.ts';
 import type { ControllerContext } from './context.ts';
 
@@ -69,8 +71,8 @@ const BAD_NODE_WARNING_SECONDS = 600;
 export function openVault(context: ControllerContext): ControllerVault {
   const { settings, variables, clock, logger, metrics } = context;
   const open = new DisposableStack();
-  const { address, namespace, ownToken, skipTokenRoleNameValidation } = settings.vault;
-  const { trust, clientChain, newAgents } = prepareConnections(context, open);
+  const { address, ownToken, skipTokenRoleNameValidation } = settings.vault;
+  const { trust, clientChain, newAgents, connect } = prepareConnections(context, open);
   const served = open.use(followServedChain({ address, clock, trust, newAgents }));
 
   const reportIfUntrusted = untrustedCertificateHandler(trust, clock, logger);
@@ -79,26 +81,23 @@ export function openVault(context: ControllerContext): ControllerVault {
     lastError = error;
     reportIfUntrusted(error);
     measureVaultUp(metrics, error);
-    contact.requestEnded(error);
+    if (error === undefined && request.token === undefined) keeper.accepted();
     if (isDenied(error, request)) keeper.denied();
   };
   const token = () => keeper.token();
-  const onFailover = badNodeWarning(context);
-  const newClient = () => {
-    const agents = newAgents();
-    return createVaultClient({ address, agents, namespace, token, onEnd, onFailover }, clock);
-  };
   const throttle = new Throttle(context);
   metrics.onScrape(() => metrics.credentials.vaultRateLimited.set(Number(throttle.isLimiting)));
-  const direct = newClient();
+  const [forWork, forContact] = [connect({ token, onEnd }), connect({ token, onEnd })];
+  const contact = new VaultContact({
+    clock,
+    client: throttle.observed(forContact.client),
+    healthClient: forContact.healthClient,
+    token: () => keeper.status(),
+  });
+  const direct = contact.observed(forWork.client);
   // Everything else depends on the controller's own credentials, so their requests never wait.
   const client = throttle.observed(direct);
   const paced = throttle.paced(direct);
-  const contact = new VaultContact({
-    clock,
-    client: throttle.observed(newClient()),
-    token: () => keeper.status(),
-  });
 
   const keeper: TokenKeeper = new TokenKeeper({
     ...context,
@@ -117,8 +116,7 @@ export function openVault(context: ControllerContext): ControllerVault {
   });
   // A rejection reaches those who await `ready`. It must not count as unhandled.
   ready.catch(() => {});
-  // This keeps a connection to Vault open, so that a standby can take over without a new handshake.
-  open.use(every(clock, KEEP_CONNECTED_MS, () => keeper.recheck()));
+  open.use(every(clock, KEEP_CONNECTED_MS, () => void keepConnected(forWork.healthClient, keeper)));
   const sendOrExplain: VaultClient['send'] = async (request, options) => {
     if (keeper.token() !== undefined) return await paced.send(request, options);
     const isOutage = lastError instanceof RetryableVaultError;
@@ -140,10 +138,15 @@ export function openVault(context: ControllerContext): ControllerVault {
   };
 }
 
+/** Keeps a connection to Vault open, so that a standby can take over without a new handshake. */
+async function keepConnected(healthClient: VaultClient, keeper: TokenKeeper): Promise<void> {
+  if (keeper.status().kind === 'valid' && !(await isHealthy(healthClient))) keeper.recheck();
+}
+
 /** The routes and certificates for connections to Vault. `open` ends them. */
 function prepareConnections(context: ControllerContext, open: DisposableStack) {
-  const { settings, variables, logger } = context;
-  const { url, serverName } = settings.vault;
+  const { settings, variables, clock, logger } = context;
+  const { address, namespace, url, serverName } = settings.vault;
   const routes = routesOf(variables);
   const notice = routes(url)?.notice;
   if (notice !== undefined) logger.info({}, notice);
@@ -153,7 +156,17 @@ function prepareConnections(context: ControllerContext, open: DisposableStack) {
   const tls = () => ({ ca: trust.pem(), clientCertificate: certificate() });
   const newAgents = (options?: AgentOptions) =>
     open.adopt(vaultAgents({ ...options, routes, serverName }, tls), (agents) => agents.destroy());
-  return { trust, clientChain, newAgents };
+  const onFailover = badNodeWarning(context);
+  /** Returns two clients that share a new pool of connections. */
+  const connect = (options: Pick<VaultClientOptions, 'token' | 'onEnd'>) => {
+    const agents = newAgents();
+    return {
+      client: createVaultClient({ address, agents, onFailover, namespace, ...options }, clock),
+      // This client has no `onEnd`, so that a passing health check never hides the failure of another request.
+      healthClient: createVaultClient({ address, agents, onFailover }, clock),
+    };
+  };
+  return { trust, clientChain, newAgents, connect };
 }
 
 /** The error for a request that cannot be sent, because the controller has never had a token. */
@@ -203,11 +216,9 @@ function isDenied(error: unknown, { token, path }: VaultRequest): boolean {
   return error instanceof FinalVaultError && error.kind === 'denied' && ownToken && !isOptional;
 }
 
-/** Each probe also starts a new check of the token, for the next probe. */
 function readiness(trust: VaultTrust, keeper: TokenKeeper): CheckState {
   const missing = missingCas(trust);
   if (missing !== undefined) return { reason: missing };
-  keeper.recheck();
   const { kind, reason } = keeper.status();
   return kind === 'valid' ? 'ok' : { reason };
 }

@@ -33,7 +33,7 @@ export interface HealingDeps extends EventReporterDeps {
   /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
   readonly spentBudgets: RecentMap<true>;
   readonly clock: Clock;
-  readonly hasVault: () => boolean;
+  readonly hasVault: () => Promise<boolean>;
   readonly checkNamedVersions: (
     uid: string,
     signal: AbortSignal,
@@ -264,7 +264,7 @@ export class Healing {
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
     const { kube, policy, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
-      hasVault: async () => hasVault(),
+      hasVault,
       namedVersions: () => checkNamedVersions(pod.uid, signal),
       lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
       isNodeTainted: () => isNodeTainted(kube, pod),

@@ -10,7 +10,7 @@ import { GLOBAL, type LoggedRequest, prefixesOf, RequestLog, WINDOW_MS } from '.
 /** A 429 doesn't name its quota. If this path is refused too, the quota is taken to be global. */
 const PROBE_PATH = 'auth/token/lookup-self';
 const PROBE_GAP_MS = 250;
-/** Refusals that are further apart are not one series. Even an idle controller asks Vault more often. */
+/** Refusals that are further apart are not one series. After a refusal, even an idle controller asks more often. */
 const SERIES_GAP_MS = 20_000;
 /** The log gets one warning in this time, and `isLimiting` looks back as far. */
 const REPORT_MS = 60_000;

@@ -108,6 +108,8 @@ export interface SecretsSummary {
 export interface TokenState {
   /** The time on the monotonic clock at which the token expires. */
   readonly endsAt: number;
+  /** Call this when Vault has served a request that requires a valid token. It saves a lookup of the token. */
+  onAccepted(): void;
   /**
    * Call this when Vault has denied access to a secret, so that the sidecar can try to get a better token. It resolves
    * once the sidecar has decided to keep the current token.

@@ -53,6 +53,8 @@ export class Renewal {
   readonly #deps: RenewalDeps;
   readonly #invalidated = Promise.withResolvers<void>();
   #renewedAt: number;
+  /** When a request other than a revocation check last showed that the token is valid. */
+  #acceptedAt = -Infinity;
   /** When the current renewal began, or undefined if none is in progress. */
   #renewingSince: number | undefined;
   /** Since when Vault has not answered the revocation checks, or undefined if it answers. */
@@ -88,6 +90,12 @@ export class Renewal {
     ];
   }
 
+  /** Records that Vault has served a request that requires a valid token, which postpones the next revocation check. */
+  accepted(): void {
+    this.#acceptedAt = this.#deps.clock.now();
+    this.#unansweredSince = undefined;
+  }
+
   /** Checks whether the token is revoked, after Vault has denied a request. Concurrent calls share one check. */
   recheck(): Promise<void> {
     this.#pendingRecheck ??= this.#checkValidity()
@@ -116,6 +124,7 @@ export class Renewal {
         break;
       }
       const { ttlSeconds, renewable } = renewed;
+      this.accepted();
       this.#renewedAt = clock.now();
       this.endsAt = this.#renewedAt + ttlSeconds * 1_000;
       isNearMaxTtl = ttlSeconds === 0 || ttlSeconds < previousTtlSeconds * FULL_TTL_RATIO;
@@ -136,7 +145,7 @@ export class Renewal {
    * and tokens with a limited number of uses because each check would consume a use.
    */
   async #watchForRevocation(): Promise<void> {
-    const { vault, token, clock, log, signal } = this.#deps;
+    const { vault, token, settings, clock, log, signal } = this.#deps;
     if (tokenRestriction(token) !== undefined) return;
     const check = (options: CallOptions) => errorIfTokenInvalid(vault, token.token, options);
     if (token.lacksDefaultPolicy && (await this.#retry(check))) {
@@ -147,16 +156,17 @@ export class Renewal {
       );
     }
     let checkedAt = clock.now();
+    let wasAccepted = false;
     for (;;) {
+      // Secrets are read again within the full interval, so after a read, the next read comes before this check.
       const waitMs = Math.min(
-        refreshDelayMs(this.#deps),
+        wasAccepted ? settings.refreshMs : refreshDelayMs(this.#deps),
         this.#unansweredSince === undefined ? Infinity : RECHECK_MS,
       );
       await pause(clock, checkedAt + waitMs - clock.now(), signal);
-      // A successful renewal has already shown that the token is valid.
-      const wasRenewed = this.#renewedAt > checkedAt;
-      checkedAt = wasRenewed ? this.#renewedAt : clock.now();
-      if (wasRenewed) continue;
+      wasAccepted = this.#acceptedAt > checkedAt;
+      checkedAt = wasAccepted ? this.#acceptedAt : clock.now();
+      if (wasAccepted) continue;
       const error = await check({ signal }).catch(vaultFailure);
       if (error instanceof FinalVaultError) return this.#markInvalid(error);
       this.#unansweredSince =

@@ -63,6 +63,10 @@ export class DenialHandler implements TokenState {
     return this.#deps.renewal.endsAt;
   }
 
+  onAccepted(): void {
+    this.#deps.renewal.accepted();
+  }
+
   async onDenial(hasLostEngine: () => Promise<boolean>): Promise<void> {
     const { clock, signal } = this.#deps;
     this.#attempt ??= this.#tryNewToken(hasLostEngine);

@@ -93,6 +93,13 @@ test('the controller works in a Vault namespace, and tells the pods', async () =
   await using _leader = await localLeader(home, { vault: { token, namespace: 'team' } });
   assert.equal((await pushedPod()).push.vaultNamespace, 'team');
   assert.equal(vaultProxy.callsTo(/\/secret-id$/).at(-1)?.headers['x-vault-namespace'], 'team');
+  await advanceSeconds(7);
+  const { headers, answer } = vaultProxy.callsTo(/^sys\/health/).at(-1) ?? assert.fail();
+  assert.deepEqual(
+    [headers['x-vault-namespace'], headers['x-vault-token']],
+    [undefined, undefined],
+  );
+  assert.match(answer, /"sealed":false/);
 });
 
 // Proves: vault.tls.caCert vault.tls.clientCert vault.tls.clientKey
@@ -167,6 +174,39 @@ test('the metrics are served only at their address, and show the state of Vault'
   vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } });
   await advanceUntil('Vault is down', async () => (await leader.metric('vault_up')) === 0);
   assert.ok(Number(await leader.metric('vault_token_ttl_seconds')) < ttl);
+});
+
+test('an idle controller looks up its token once a minute, however often it is probed', async () => {
+  await using _leader = await localLeader(home);
+  const before = vaultProxy.calls.length;
+  for (let probes = 0; probes < 13; probes += 1) {
+    await scrape(`${home.endpoints.health}/readyz`);
+    await advanceSeconds(5);
+  }
+  const urls = vaultProxy.calls.slice(before).map(({ url }) => url);
+  const audited = urls.filter((url) => !url.startsWith('/v1/sys/health'));
+  assert.deepEqual(audited, ['/v1/auth/token/lookup-self']);
+});
+
+test('a delivery makes the next lookup of the token unnecessary', async () => {
+  await using _leader = await localLeader(home);
+  const lookups = () => vaultProxy.callsTo('auth/token/lookup-self').length;
+  const before = lookups();
+  await advanceSeconds(30);
+  await pushedPod();
+  await advanceSeconds(35);
+  assert.equal(lookups(), before);
+});
+
+test('Vault counts as down while only its health check passes, as with a full audit disk', async () => {
+  await using leader = await localLeader(home);
+  vaultProxy.faults.order({ url: /auth/, fault: { kind: 'answer', status: 500 } });
+  await advanceSeconds(60);
+  for (let second = 0; second < 16; second += 1) {
+    assert.equal(await leader.metric('vault_up'), 0);
+    await advanceSeconds(1);
+  }
+  assert.equal((await leader.status()).controllers[0]?.unfit?.reason, 'vault');
 });
 
 test('a rate limit shows in the metrics, until a minute after its end', async () => {

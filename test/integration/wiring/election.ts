@@ -111,12 +111,12 @@ test('a leader without Vault steps aside, and says so', async () => {
 test('a controller that does not campaign keeps its connections to Vault and the API server in use', async () => {
   kubeProxy.faults.order({ url: /pods/, fault: { kind: 'answer', status: 503 } });
   await using _controller = await localController(home);
-  const lookups = () => vaultProxy.callsTo('auth/token/lookup-self').length;
+  const checks = () => vaultProxy.callsTo(/^sys\/health/).length;
   const reads = () => kubeProxy.callsTo(/leases\/kubernetes-vault/).length;
   await advanceSeconds(14);
-  const expected = [lookups() + 1, reads() + 1];
+  const expected = [checks() + 1, reads() + 1];
   await advanceSeconds(2);
-  assert.deepEqual([lookups(), reads()], expected);
+  assert.deepEqual([checks(), reads()], expected);
 });
 
 test('a standby notices through the peer port that the leader is gone, before the Lease expires', async () => {

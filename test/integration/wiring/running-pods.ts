@@ -78,11 +78,8 @@ function reporting(report: Partial<VersionReport>, ttlSeconds = 60): PodBuilder 
 // Proves: startHealing PolicyProbe healing.enabled
 test('a missed pod is replaced, but only while Vault works', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
-  const repair = vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } });
-  await advanceUntil(
-    'it has lost Vault',
-    async () => (await leader.status()).controllers[0]?.unfit,
-  );
+  // The health check still passes, so the idle leader doesn't know of this failure.
+  const repair = vaultProxy.faults.order({ url: /auth/, fault: { kind: 'answer', status: 500 } });
   await deploy(MISSED);
   await untilEvent('web-1', 'VaultSecretFailed', /once they can use Vault/);
   const isDeleted = async () => 'deletionTimestamp' in (await list('/api/v1/pods'))[0].metadata;

@@ -163,7 +163,7 @@ export class RolloutWorld {
       this.#healer = new Healer({
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
         policy,
-        hasVault: () => !kv.isDown,
+        hasVault: async () => !kv.isDown,
         checkNamedVersions: (uid, signal) =>
           (this.#rollouts ?? assert.fail()).checkNamedVersions(uid, signal),
         onOutdated: (workload) => this.#rollouts?.refetch(workload),

@@ -122,6 +122,8 @@ export class ModelVault {
         status: 504,
       });
     if (path === 'auth/kubernetes/login') return this.#answerLogin(name, body);
+    // Vault ignores the token on this path.
+    if (path === 'pki/cert/ca') return { data: { certificate: 'public' } };
     const token = this.tokens.get(sent instanceof Secret ? sent.reveal() : '');
     const lacks = (at: string) =>
       token && this.#lacks.get(token)?.some((one) => at.startsWith(one));
@@ -161,6 +163,8 @@ export class ModelVault {
     if (path.startsWith('sys/leases/')) return this.#answerForLease(name, path, body);
     if (path.startsWith('sys/internal/ui/mounts/database/'))
       return { data: { type: 'database', path: 'database/' } };
+    if (path === 'sys/internal/ui/mounts/pki/cert/ca')
+      return { data: { type: 'pki', path: 'pki/' } };
     if (path.startsWith('sys/internal/ui/mounts/')) {
       return { data: { type: 'kv', path: 'secret/', options: { version: '2' } } };
     }

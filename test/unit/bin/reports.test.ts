@@ -65,7 +65,7 @@ test('S30 the log follows a token from its first check to its expiry', async () 
   await rig.advanceMs(1_801_000);
   granting(180)(rig.vault);
   await rig.advanceMs(1_800_000);
-  answering(/renew-self$/, 503, { errors: [] }, 100)(rig.vault);
+  answering(/-self$/, 503, { errors: [] }, 100)(rig.vault);
   await rig.advanceMs(180_000);
   const failure = `renew the token: HTTP 503 ${ANSWERED}`;
   assert.deepEqual(rig.lines.slice(0, 5), [

@@ -32,3 +32,13 @@ test('a flood gets three refreshes and then one in 30 s, also with a new list', 
   }
   assert.equal(world.vault.requests.filter((path) => path === 'secret/data/db').length, 3 + 9);
 });
+
+test('a writer that reads a KV secret does not look up its token', async () => {
+  using world = new WriterWorld();
+  world.vault.kv.set('app', { a: '1' });
+  await world.start({ app: { from: ['secret/data/app'] } });
+  await world.advanceSeconds(60);
+  world.vault.requests.length = 0;
+  await world.advanceSeconds(600);
+  assert.deepEqual([...new Set(world.vault.requests)], ['secret/data/app']);
+});

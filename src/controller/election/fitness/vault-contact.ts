@@ -1,6 +1,11 @@
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
+import { isHealthy } from '../../../shared/vault/health.ts';
 import type { TokenStatus } from '../../../shared/vault/own-token/held-token.ts';
 import { lookupSelf } from '../../../shared/vault/token.ts';
 import type { Unfitness } from '../election.ts';
@@ -9,18 +14,28 @@ interface VaultContactDeps {
   readonly clock: Clock;
   /** Has connections of its own, so that a lookup does not wait behind the requests for pods. */
   readonly client: VaultClient;
+  /** Shares the connections of `client`, but has no Vault namespace. */
+  readonly healthClient: VaultClient;
   readonly token: () => Pick<TokenStatus, 'kind' | 'reason'>;
 }
 
-/** Longer than the readiness probe's period, because each probe causes a request anyway. */
+/** Together, these are the time that a controller takes to notice that Vault is unreachable. */
 const QUIET_MS = 6_000;
-const LOOKUP_DEADLINE_MS = 3_000;
+const DEADLINE_MS = 3_000;
 
-/** Whether this controller can use Vault. Any answer counts, so a controller that is busy with pods never looks cut off. */
+/**
+ * Whether this controller can use Vault. Any answer counts, so a controller that is busy with pods never looks cut off.
+ * While nothing fails, a quiet controller sends only health checks, which Vault doesn't audit. In any doubt, a lookup of
+ * the token decides.
+ */
 export class VaultContact {
   readonly #deps: VaultContactDeps;
   #answeredAt: number;
-  /** The start of the first lookup since the last answer. */
+  /** The last answer to an observed request, not counting denials. */
+  #servedAt = -Infinity;
+  /** Whether the last observed request is still open, or has to be repeated. No health check changes this. */
+  #isInDoubt = false;
+  /** The start of the first health check or lookup since the last answer. */
   #askedAt: number | undefined;
   #failure: { readonly at: number; readonly detail: string } | undefined;
 
@@ -29,18 +44,27 @@ export class VaultContact {
     this.#answeredAt = deps.clock.now();
   }
 
-  /** One of the controller's requests has ended. There is no error after a success. */
-  requestEnded(error: unknown): void {
-    if (!isAnswer(error)) return;
-    this.#answeredAt = this.#deps.clock.now();
-    this.#askedAt = undefined;
+  /** Returns a client whose requests show whether Vault works. */
+  observed(client: VaultClient): VaultClient {
+    const send: VaultClient['send'] = (...call) => {
+      this.#isInDoubt = true;
+      const sent = client.send(...call);
+      sent.then(
+        () => this.#requestEnded(undefined),
+        (error: unknown) => isVaultError(error) && this.#requestEnded(error),
+      );
+      return sent;
+    };
+    return { ...client, send };
   }
 
-  /** Asks Vault if it has been quiet, or `isUrgent`. Lookups may overlap, so that one that hangs hides no recovery. */
+  /** Asks Vault if it has been quiet, or `isUrgent`. Requests may overlap, so that one that hangs hides no recovery. */
   check(isUrgent: boolean): void {
     const { clock, token } = this.#deps;
     const isDue = isUrgent || clock.now() - this.#answeredAt >= QUIET_MS;
-    if (isDue && token().kind === 'valid') void this.#lookUp();
+    if (!isDue || token().kind !== 'valid') return;
+    const needsLookup = isUrgent || this.#isInDoubt || this.#askedAt !== undefined;
+    void (needsLookup ? this.#lookUp() : this.#checkHealth());
   }
 
   /** Whether a lookup has failed since then (ms, monotonic). */
@@ -48,30 +72,55 @@ export class VaultContact {
     return this.#failure !== undefined && this.#failure.at >= time;
   }
 
-  isUsable(): boolean {
-    return this.unfitness() === undefined;
+  /** Whether Vault would serve a new pod. A health check doesn't show that, so this may look up the token. */
+  async confirmUsable(): Promise<boolean> {
+    const isConfirmed = () => this.#deps.clock.now() - this.#servedAt < QUIET_MS;
+    if (this.unfitness() !== undefined) return false;
+    if (!isConfirmed() && !this.hasFailedSince(this.#answeredAt)) await this.#lookUp();
+    return isConfirmed();
   }
 
   unfitness(): Unfitness | undefined {
     const { kind, reason } = this.#deps.token();
     if (kind !== 'valid') return { reason: 'vault', detail: `it has no valid token (${reason})` };
-    if (this.#deps.clock.now() - (this.#askedAt ?? Infinity) < LOOKUP_DEADLINE_MS) return undefined;
+    if (this.#deps.clock.now() - (this.#askedAt ?? Infinity) < DEADLINE_MS) return undefined;
     const failure = this.hasFailedSince(this.#answeredAt) ? this.#failure : undefined;
     return { reason: 'vault', detail: failure?.detail ?? 'no answer' };
+  }
+
+  async #checkHealth(): Promise<void> {
+    const { clock, healthClient } = this.#deps;
+    const askedAt = clock.now();
+    this.#askedAt = askedAt;
+    const hasPassed = await isHealthy(healthClient, { deadlineMs: DEADLINE_MS });
+    // The result of another request takes precedence.
+    if (this.#askedAt !== askedAt || this.hasFailedSince(askedAt)) return;
+    if (hasPassed) this.#answered();
+    else await this.#lookUp();
   }
 
   async #lookUp(): Promise<void> {
     const { clock, client } = this.#deps;
     this.#askedAt ??= clock.now();
-    const options = { deadlineMs: LOOKUP_DEADLINE_MS };
-    const error = await lookupSelf(client, undefined, options).then(() => undefined, vaultFailure);
-    this.requestEnded(error);
+    const lookup = lookupSelf(this.observed(client), undefined, { deadlineMs: DEADLINE_MS });
+    const error = await lookup.then(() => undefined, vaultFailure);
     if (error && !isAnswer(error)) this.#failure = { at: clock.now(), detail: error.detail };
+  }
+
+  #requestEnded(error: VaultError | undefined): void {
+    this.#isInDoubt = error?.retryable ?? false;
+    if (error && !isAnswer(error)) return;
+    this.#answered();
+    if (error?.kind !== 'denied') this.#servedAt = this.#answeredAt;
+  }
+
+  #answered(): void {
+    this.#answeredAt = this.#deps.clock.now();
+    this.#askedAt = undefined;
   }
 }
 
 /** A refusal is an answer too, and so is a rate limit, which a tenant's pods can make the leader hit. */
-function isAnswer(error: unknown): boolean {
-  if (error === undefined) return true;
-  return isVaultError(error) && (!error.retryable || error.kind === 'throttled');
+function isAnswer({ retryable, kind }: VaultError): boolean {
+  return !retryable || kind === 'throttled';
 }

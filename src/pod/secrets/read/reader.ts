@@ -52,6 +52,8 @@ export class SecretReader {
   readonly mounts: Mounts;
   /** Called when `load` has stored an answer. */
   onLoad: ((answer: SecretAnswer | undefined) => void) | undefined;
+  /** Called when a read has shown that the token is valid. */
+  onAccepted: (() => void) | undefined;
   readonly #deps: RetryDeps;
   readonly #kept: KeptVersions;
   readonly #sender: SecretSender;
@@ -163,7 +165,10 @@ export class SecretReader {
         ? this.#read(requested, previous, timeoutMs)
         : this.#write(request, timeoutMs);
     const result = await attempt.catch(vaultFailure);
-    if (!isVaultError(result)) return this.#markIfRotationPending(result, previous);
+    if (!isVaultError(result)) {
+      if (requiresToken(result)) this.onAccepted?.();
+      return this.#markIfRotationPending(result, previous);
+    }
     const engine = this.mounts.cached(request.path);
     const mismatch = engineMismatch(result);
     const hasSeenEngine = (previous ?? engine) !== undefined;
@@ -272,6 +277,11 @@ export class SecretReader {
       ? { ...next, endsAt: now }
       : next;
   }
+}
+
+/** Some paths, such as `pki/cert/ca`, are served even to a revoked token. KV secrets and static roles never are. */
+function requiresToken({ engine, lifetime }: SecretAnswer): boolean {
+  return engine?.kvVersion !== undefined || lifetime.kind === 'rotated';
 }
 
 function isDeniedOrMissing({ kind }: VaultError): boolean {

@@ -79,16 +79,22 @@ export function isRevocable({ lifetime, json }: SecretAnswer): boolean {
   return lifetime.kind === 'leased' || isObject(json['auth']);
 }
 
+/** What the check of a lease shows about the pod's own token. */
+interface TokenListener {
+  readonly onAccepted?: () => void;
+  /** Called if Vault denies the check, because the token itself may have been revoked. */
+  readonly onDenial?: (() => Promise<void>) | undefined;
+}
+
 /**
  * Whether a lease has been revoked. The result is false if the token is not allowed to find out.
  * Vault API: `sys/leases/lookup`, which the default policy allows.
- * @param onDenial is called in that case, because the token itself may have been revoked
  * @throws RetryableVaultError
  */
 export async function isLeaseRevoked(
   access: VaultAccess,
   answer: SecretAnswer,
-  onDenial?: () => Promise<void>,
+  { onAccepted, onDenial }: TokenListener = {},
 ): Promise<boolean> {
   const { vault, login } = access;
   if (isObject(answer.json['auth'])) return await isTokenRevoked(vault, answer.json['auth']);
@@ -106,7 +112,9 @@ export async function isLeaseRevoked(
   try {
     const lookup = await ask(vault, { name, method: 'POST', path, token: login.token, body });
     // Vault revokes leases in the background, and reports a lease as expired until that is done.
-    return lookup.object('data').number('ttl') <= 0;
+    const isRevoked = lookup.object('data').number('ttl') <= 0;
+    if (!isRevoked) onAccepted?.();
+    return isRevoked;
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
     if (error.kind !== 'denied') return isLeaseGoneError(error);

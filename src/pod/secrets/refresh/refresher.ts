@@ -125,10 +125,9 @@ export class SecretRefresher {
       const time = clock.now();
       if (time >= dueAt) return;
       // The token has regular checks of its own, so only a requested check needs to include it.
-      const checkToken = time < checkAt ? () => tokenState.onDenial(async () => false) : undefined;
-      const isRevoked = await isLeaseRevoked(reader.access, current, checkToken).catch(
-        vaultFailure,
-      );
+      const onDenial = time < checkAt ? () => tokenState.onDenial(async () => false) : undefined;
+      const listener = { onDenial, onAccepted: () => tokenState.onAccepted() };
+      const isRevoked = await isLeaseRevoked(reader.access, current, listener).catch(vaultFailure);
       if (isRevoked === true) return this.#handleMissingLease(current);
       // An outage is reported even before a renewal is due, because the sidecar would not notice a revocation.
       if (isRevoked !== false && isOutage(isRevoked))
@@ -203,6 +202,7 @@ export class SecretRefresher {
       };
     }
     if (result.kind !== 'renewed') return false;
+    this.#deps.tokenState.onAccepted();
     this.#renewalDenied = undefined;
     current.endsAt = clock.now() + result.ttlMs;
     return result.ttlMs >= current.lifetime.ms * FULL_TTL_RATIO;

@@ -93,6 +93,7 @@ export class Rotation implements SecretRotation {
     // After a new login, the sidecar creates a new Rotation. A pending timer would keep this one in memory.
     signal.addEventListener('abort', () => this.#cancelExpiryTimer?.());
     deps.requests.follow(signal);
+    reader.onAccepted = () => deps.tokenState.onAccepted();
     this.#notify(changed ? outputs.map(({ name }) => name) : restored.pendingNotifications);
     this.#recordOutputs(rendered, outputs, { fromSavedState: restored.outputs.length > 0 });
     if (rendered.some(({ error }) => error)) this.#runInBackground(this.#writeUntilDone());

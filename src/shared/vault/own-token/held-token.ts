@@ -41,7 +41,9 @@ export interface CheckedToken {
 
 /** A renewal that gives less than this part of the TTL before means that the max TTL is near. */
 const FULL = 0.9;
-/** Each readiness probe asks for a check, but Vault should get few of them. */
+/** A token that nothing has used for this long is looked up. Each lookup adds to Vault's audit log. */
+const IDLE_CHECK_MS = 60_000;
+/** Each denied request asks for a check, but Vault should get few of them. */
 const CONFIRM_EVERY_MS = 1_000;
 /** After a check that got no answer. */
 const CONFIRM_AGAIN_MS = 5_000;
@@ -62,6 +64,7 @@ export class HeldToken {
   /** When Vault last accepted it. */
   #confirmedAt = 0;
   #confirmAt = Infinity;
+  #idleCheckAt = 0;
   #isDoubted = false;
   /** Why renewals fail. */
   #trouble: { since: number; failures: number; detail: string } | undefined;
@@ -94,6 +97,10 @@ export class HeldToken {
     this.#sleeper.wake();
   }
 
+  postponeCheck(): void {
+    this.#idleCheckAt = this.#deps.clock.now() + IDLE_CHECK_MS;
+  }
+
   stop(): void {
     this.#running[Symbol.dispose]();
     this.#cancelExpiry();
@@ -106,9 +113,10 @@ export class HeldToken {
         this.#confirmAt = this.#confirmedAt + CONFIRM_EVERY_MS;
       }
       this.#isDoubted = false;
+      const checkAt = Math.min(this.#confirmAt, this.#idleCheckAt);
       if (this.#renewAt <= clock.now()) await this.#renew(signal);
-      else if (this.#confirmAt <= clock.now()) await this.#confirm(signal);
-      else await this.#sleeper.until(Math.min(this.#renewAt, this.#confirmAt), signal);
+      else if (checkAt <= clock.now()) await this.#confirm(signal);
+      else await this.#sleeper.until(Math.min(this.#renewAt, checkAt), signal);
     }
   }
 
@@ -171,6 +179,7 @@ export class HeldToken {
     const answer = await lookupSelf(client, this.#token, { signal }).catch(vaultFailure);
     signal.throwIfAborted();
     this.#confirmAt = Infinity;
+    this.postponeCheck();
     if (!isVaultError(answer)) this.#validUntil(askedAt + answer.ttlSeconds * 1_000);
     else if (answer.kind === 'denied') onLost('denied', answer.message);
     else if (answer.retryable) this.#confirmAt = clock.now() + CONFIRM_AGAIN_MS;
@@ -182,6 +191,7 @@ export class HeldToken {
     const expire = () => onLost('expired', this.#trouble?.detail ?? '');
     this.#confirmedAt = clock.now();
     this.#confirmAt = Infinity;
+    this.postponeCheck();
     this.#expiresAt = expiresAt;
     this.#cancelExpiry();
     this.#cancelExpiry = clock.callAt(expiresAt, expire);

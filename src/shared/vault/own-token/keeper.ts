@@ -114,7 +114,12 @@ export class TokenKeeper {
     if (kind !== 'waiting') this.#deps.metrics.tokenTtl.set(leftMs / 1_000);
   }
 
-  /** Has the token checked soon, as when a readiness probe asks. */
+  /** A request with the token has succeeded, which postpones the next routine check. */
+  accepted(): void {
+    this.#held?.postponeCheck();
+  }
+
+  /** Has the token checked soon. */
   recheck(): void {
     this.#file?.look();
     this.#held?.recheck();

@@ -39,14 +39,14 @@ describe("the controller's token", { concurrency: 3 }, () => {
     await one.isReady();
   });
 
-  test('S30 a revoked token is noticed within 5 s, and with another one in its file the controller is ready again', async () => {
+  test('S30 a revoked token is noticed within a minute, and with another one in its file the controller is ready again', async () => {
     const token = await periodicToken(vault, 'in-a-file');
     const file = home.write('token', `${token}\n`);
     await using one = await start({ token: undefined, tokenFile: file }, 'shop');
     await one.isReady();
     await home.servedPod({ namespace: 'shop' });
     await revoke(token);
-    await one.isNotReady(/\[-\]vault-token failed: invalid: .*403/, 5_000);
+    await one.isNotReady(/\[-\]vault-token failed: invalid: .*403/, 70_000);
     const waiting = await home.pod({ namespace: 'shop' });
     replaceFile(file, await periodicToken(vault, 'in-a-file'));
     await one.isReady();
@@ -164,8 +164,7 @@ describe("the controller's token", { concurrency: 3 }, () => {
     await one.isReady();
     await revoke(loggedIn(proxy));
     const logins = () => proxy.callsTo('auth/kubernetes/login').length;
-    const doubted = async () => (await one.readiness()) && logins() > 1;
-    await until('it has logged in again', doubted);
+    await until('it has logged in again', () => logins() > 1, 70_000);
     await one.isReady();
   });
 

@@ -105,7 +105,7 @@ test('S48 a watch is behind only while it stands still before a change that anot
 test('S48 a controller without a valid token is unfit, and sends no lookups', () => {
   const client = { send: () => assert.fail('a lookup'), close() {} };
   const token = () => ({ kind: 'expired', reason: 'expired at noon' }) as const;
-  const contact = new VaultContact({ clock: virtualClock(), client, token });
+  const contact = new VaultContact({ clock: virtualClock(), client, healthClient: client, token });
   contact.check(true);
   const detail = 'it has no valid token (expired at noon)';
   assert.deepEqual(contact.unfitness(), { reason: 'vault', detail });
@@ -121,6 +121,7 @@ test('S48 a standby replaces an unfit leader only after ten seconds without a fa
     throw new RetryableVaultError('unavailable', 'look up the token', 'overloaded');
   };
   const token = () => ({ kind: 'valid', reason: '' }) as const;
+  const client = { send, close() {} };
   const said: Fitness[] = [];
   using monitor = new FitnessMonitor({
     clock,
@@ -130,7 +131,7 @@ test('S48 a standby replaces an unfit leader only after ten seconds without a fa
       setFitness: (fitness) => said.push(fitness),
       check: { state: () => 'ok' } as never,
     },
-    vault: new VaultContact({ clock, client: { send, close() {} }, token }),
+    vault: new VaultContact({ clock, client, healthClient: client, token }),
     watch: new WatchProgress(clock),
     peers,
     report() {},

@@ -74,7 +74,11 @@ async function aRig(
   const login = { token, accessor: 'a', leaseDurationSeconds: 60, renewable: true, uses: 0 };
   const written = await files.write({ vault, login, role: 'shop' }, clock.now() + 300_000);
   let doubts = 0;
-  const renewal = { endsAt: clock.now() + tokenMs, onDenial: async () => void doubts++ };
+  const renewal = {
+    endsAt: clock.now() + tokenMs,
+    onAccepted() {},
+    onDenial: async () => void doubts++,
+  };
   const stop = new AbortController();
   const rotation = written.keepFresh(renewal, stop.signal);
   await clock.advanceAsync(0);

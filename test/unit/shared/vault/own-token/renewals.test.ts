@@ -241,3 +241,15 @@ test('S30 a check corrects the time left, and one that is refused for another re
     assert.equal(rig.keeper.status().leftMs, leftMs);
   }
 });
+
+test('S30 a token is not looked up while requests succeed, and its revocation is noticed a minute after the last one', async () => {
+  const rig = ownTokenRig({ source: 'fixed', seconds: 3_600 });
+  for (let requests = 0; requests < 10; requests += 1) {
+    await rig.advanceMs(59_000);
+    rig.keeper.accepted();
+  }
+  assert.equal(rig.askedAt('look-up').length, 1);
+  rig.revoke();
+  await rig.advanceMs(60_000);
+  assert.equal(statusOf(rig), 'invalid');
+});
