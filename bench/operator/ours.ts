@@ -30,6 +30,15 @@ export interface OurPrograms {
 }
 
 export async function installOurs(stage: Stage): Promise<OurPrograms> {
+  const controllers = await installControllers(stage);
+  const writers: Program[] = [];
+  for (const [index, namespace] of stage.namespaces.entries()) {
+    writers.push(...(await startWriter(stage, namespace, `127.9.1.${index + 1}`)));
+  }
+  return { controllers, writers };
+}
+
+export async function installControllers(stage: Stage): Promise<Program[]> {
   const deployment = await installChart(stage);
   const pods: KubeObject[] = [];
   for (let replica = 1; replica <= deployment.spec.replicas; replica += 1) {
@@ -39,13 +48,7 @@ export async function installOurs(stage: Stage): Promise<OurPrograms> {
   await publish(
     pods.map(({ metadata, status }) => ({ name: metadata.name, address: status.podIP })),
   );
-  const controllers = await Promise.all(pods.map((pod) => startController(stage, pod)));
-
-  const writers: Program[] = [];
-  for (const [index, namespace] of stage.namespaces.entries()) {
-    writers.push(...(await startWriter(stage, namespace, `127.9.1.${index + 1}`)));
-  }
-  return { controllers, writers };
+  return await Promise.all(pods.map((pod) => startController(stage, pod)));
 }
 
 /** Returns the controllers' Deployment. */
@@ -110,6 +113,24 @@ async function startController(stage: Stage, pod: KubeObject): Promise<Program> 
 async function startWriter(stage: Stage, namespace: string, host: string): Promise<Program[]> {
   const port = await freePort(host);
   const deployment = await installWriterChart(stage, namespace, port);
+  const programs = await startPod(stage, deployment, { host, port });
+  await stage.plane.request(
+    'PATCH',
+    `${collectionOf(deployment)}/${deployment.metadata.name}/status`,
+    {
+      status: { replicas: 1, readyReplicas: 1, availableReplicas: 1 },
+    },
+  );
+  return programs;
+}
+
+/** Starts a pod of a Deployment: our sidecar, which listens at that address, and one container whose command is `node`. */
+export async function startPod(
+  stage: Stage,
+  deployment: KubeObject,
+  { host, port }: { readonly host: string; readonly port: number },
+): Promise<Program[]> {
+  const { namespace } = deployment.metadata;
   await until('the admission policy is in effect', async () => {
     return (await createPod(stage, deployment, host, '?dryRun=All')).spec.initContainers;
   });
@@ -130,19 +151,12 @@ async function startWriter(stage: Stage, namespace: string, host: string): Promi
     );
   const get = (path: string) => post({ host, port, path, method: 'GET' });
 
-  const writer = start('writer', [...options, builtProgram('kubernetes-vault-init')]);
+  const program = start('sidecar', [...options, builtProgram('kubernetes-vault-init')]);
   await reportPhase(stage, pod, 'Pending');
-  await ready(writer, get);
+  await ready(program, get);
   await reportPhase(stage, pod, 'Running');
-  await stage.plane.request(
-    'PATCH',
-    `${collectionOf(deployment)}/${deployment.metadata.name}/status`,
-    {
-      status: { replicas: 1, readyReplicas: 1, availableReplicas: 1 },
-    },
-  );
   for (const container of [sidecar, idle]) keepProbing(stage, container, get);
-  return [writer, start('idle', idle.command.slice(1))];
+  return [program, start('idle', idle.command.slice(1))];
 }
 
 /** Returns the writer's Deployment. */
