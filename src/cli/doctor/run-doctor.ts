@@ -143,7 +143,10 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
     ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
     ...raftDir,
     ...vault.findings,
-    ...(await examineNamespaceRoles(vault.client, client, settings)),
+    ...(await examineNamespaceRoles(vault.client, client, settings, {
+      clock,
+      inUse: pods.namespaceRoles,
+    })),
     ...(await examineLeaseMounts(vault.client, settings.rollouts)),
     ...(await Promise.all(roles)),
     ...(settings.tokens.keepAlive

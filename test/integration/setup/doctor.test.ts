@@ -36,17 +36,18 @@ test('the doctor accepts a role to which an administrator has given other polici
   assert.deepEqual(await complaints(), []);
 });
 
-test('the doctor names ten roles, says when it has run out of time, and can look at one role alone', async () => {
+test('the doctor names ten roles, starts with those in use, says when it has run out of time, and can look at one role alone', async () => {
   await using roles = new AsyncDisposableStack();
   roles.use(await created('a', {}));
   for (let n = 10; n < 22; n += 1) roles.use(await created(`b${n}`, { secret_id_ttl: 0 }));
   assertFinds(await complaints(), /b19 \(its secret_ids never expire\), and 2 more →/);
-  const advancing = (step: number) => {
+  const advancing = (step: number, ...inUse: string[]) => {
     let now = 0;
-    return { which: { clock: { ...clock, now: () => (now += step) } } };
+    return { which: { clock: { ...clock, now: () => (now += step) }, inUse: new Set(inUse) } };
   };
   assertFinds(await complaints(advancing(15_000)), /^skipped .* time for only 1 of 13 roles/);
   assertFinds(await complaints(advancing(8_000)), /^warning .*: b10 .* others: .* only 2 of 13/);
+  assertFinds(await complaints(advancing(15_000, 'b21')), /^warning .*: b21 .* only 1 of 13/);
   const only = (role: string) => complaints({ which: { clock, only: parseRoleName(role) } });
   assertFinds(await only('b21'), /never create: b21 \(its secret_ids never expire\) →/);
   assert.deepEqual([await only('a'), await only('not-yet-created')], [[], []]);

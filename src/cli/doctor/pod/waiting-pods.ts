@@ -35,6 +35,8 @@ export interface ExaminedPods {
   readonly findings: Finding[];
   /** The named AppRoles of the pods without a credential. */
   readonly roles?: RoleName[];
+  /** The namespace roles of all pods, whether or not they have a credential. */
+  readonly namespaceRoles?: ReadonlySet<string>;
   /** The watched namespaces that have pods. */
   readonly namespaces?: string[];
 }
@@ -55,7 +57,12 @@ export async function examinePods(
   const roles = rolesOfWaiting(facts, deps.eligibility);
   const images = [...facts.podByImage].map(([image, pod]) => imageWarning(image, pod));
   const findings = [...(await checkPods(facts, deps)), ...images.slice(0, MAX_REPORTED)];
-  return { findings, roles, namespaces: facts.namespaces };
+  const namespaceRoles = new Set(
+    facts.pods
+      .filter((pod) => pod.usesNamespaceRole)
+      .flatMap(({ approle = '' }) => parseRoleName(approle) ?? []),
+  );
+  return { findings, roles, namespaceRoles, namespaces: facts.namespaces };
 }
 
 interface GatheredPods extends PodsFacts {

@@ -20,6 +20,8 @@ export interface RolesToExamine {
   readonly clock: Clock;
   /** Without it, all roles of the mount. */
   readonly only?: RoleName | undefined;
+  /** The roles that pods use. They are checked first, because the time may not suffice for all. */
+  readonly inUse?: ReadonlySet<string> | undefined;
 }
 
 /** Someone with the controllers' token can create any number of roles, and each one takes four requests. */
@@ -37,7 +39,7 @@ export interface ExaminedRoles {
 export async function examineRoleShapes(
   vault: VaultClient,
   settings: NamespaceRoleSettings,
-  { clock, only }: RolesToExamine,
+  { clock, only, inUse = new Set() }: RolesToExamine,
 ): Promise<ExaminedRoles> {
   const { mount } = settings;
   const policiesByRole = new Map<string, readonly string[]>();
@@ -46,9 +48,10 @@ export async function examineRoleShapes(
   let whyIncomplete: Remedy | undefined;
   try {
     const roles = only === undefined ? await listRoles(vault, mount) : [only];
+    roles.sort((a, b) => Number(inUse.has(b)) - Number(inUse.has(a)));
     for (const [checked, role] of roles.entries()) {
       if (clock.now() >= end) {
-        whyIncomplete = `there was time for only ${checked} of ${roles.length} roles. To check all: ${GUIDE}`;
+        whyIncomplete = `there was time for only ${checked} of ${roles.length} roles, starting with those in use. To remove those of deleted namespaces, run kubernetes-vault cleanup. To check all: ${GUIDE}`;
         break;
       }
       const policies = await readRoleSetting(vault, mount, role, 'token_policies');

@@ -242,3 +242,12 @@ test('an init image without a version is reported once, with one of its pods', a
   assert.equal(found.length, 1);
   assert.match(found[0] ?? '', /^warning pods.image: .* default\/web-\d .* init:latest /);
 });
+
+test('the namespace roles in use include those of pods that have their credential', async () => {
+  const { pods, putPod } = inMemoryKube();
+  putPod(aPodObject({ name: 'served' }).annotated('').withNamespaceRole().withInitEnded(0));
+  putPod(aPodObject({ name: 'ledger' }).annotated('').withNamespaceRole('default.ledger'));
+  putPod(aPodObject({ name: 'named' }).annotated('web'));
+  const { namespaceRoles } = await examinePods(pods, depsAt(STARTED));
+  assert.deepEqual(namespaceRoles, new Set(['default', 'default.ledger']));
+});
