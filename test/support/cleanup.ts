@@ -9,7 +9,8 @@ import type { Administrator } from './setup.ts';
 import { NAMESPACE_ROLE } from './vault/service-accounts.ts';
 
 /** Gives an administrator the built program, and the kubeconfig of an API server with the UID that `planFor` uses. */
-export async function clusterFor({ folder, environment }: Administrator, name = 'prod') {
+export async function clusterFor({ folder, environment }: Administrator) {
+  const name = 'prod';
   const state = {
     uid: `uid-of-${name}`,
     namespaces: ['kube-system'],
