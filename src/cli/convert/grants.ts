@@ -1,6 +1,8 @@
 /** Finds what the access file lacks for the converted entries. */
+
+import { prefixCovers } from '../../shared/wire/grant.ts';
 import type { SetupOptions } from '../setup/options/options.ts';
-import { ownFolderPaths, prefixCovers, splitKvPath } from '../setup/policies.ts';
+import { ownFolderPaths, splitKvPath } from '../setup/policies.ts';
 import type { Converted, Read } from './entry.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';
 

@@ -1,6 +1,7 @@
 import { namespaceRoleParameters } from '../../controller/delivery/namespace-roles.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../../shared/vault/policy-templates.ts';
 import { ROLE_SETTING_PATHS } from '../../shared/vault/role-settings.ts';
+import { prefixCovers } from '../../shared/wire/grant.ts';
 import {
   hasPlaceholder,
   NAMESPACE_PLACEHOLDER,
@@ -81,11 +82,6 @@ export function grantedPaths(grants: readonly Grant[], namespace: string) {
     const isWritable = writable.some((one) => prefixCovers(one, path));
     return { path, capabilities: isWritable ? ['read', 'update'] : ['read'] };
   });
-}
-
-/** Whether a granted path or a listed namespace stands for this one. Only a final `*` is a wildcard. */
-export function prefixCovers(pattern: string, name: string): boolean {
-  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name;
 }
 
 function rule(path: string, ...capabilities: string[]): string {

@@ -20,6 +20,24 @@ export function isGrantable(path: string): boolean {
   return isPlain && !/^(?:sys|auth|identity)\//.test(path) && sanitize(path) === path;
 }
 
+/** Whether a granted path or a listed namespace stands for this one. Only a final `*` is a wildcard. */
+export function prefixCovers(pattern: string, name: string): boolean {
+  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name;
+}
+
+export type ConfiguredGrant = Readonly<Record<'namespaces' | 'read' | 'write', readonly string[]>>;
+
+/** Whether the access file already has everything that the pod was denied. */
+export function isConfigured(missing: MissingGrant, grants: readonly ConfiguredGrant[]): boolean {
+  const own = grants.filter(({ namespaces }) => namespaces.includes(missing.namespace));
+  const has = (access: 'read' | 'write', path: string) =>
+    own.some((grant) => grant[access].some((pattern) => prefixCovers(pattern, path)));
+  return (
+    missing.read.every((path) => has('read', path) || has('write', path)) &&
+    missing.write.every((path) => has('write', path))
+  );
+}
+
 /** Returns the grant as an item of the list `grants`, such as `- {namespaces: [shop], read: [secret/shared/mail]}`. */
 export function formatGrant({
   namespace,

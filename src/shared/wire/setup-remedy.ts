@@ -1,11 +1,12 @@
 /** The remedy for anything that `setup` makes in Vault, as Events, logs and the doctor give it. */
 
 import { type Advice, advise, runnable } from '../base/advice.ts';
+import type { ConfiguredGrant } from './grant.ts';
 
 /** What is known about how an installation was set up. The configuration's `namespaceRoles` fits this. */
 export interface KnownSetup {
   readonly managedBy?: 'script' | 'terraform';
-  readonly grants?: readonly unknown[];
+  readonly grants?: readonly ConfiguredGrant[];
   /** The command that Vault remembers. Only the doctor reads it. */
   readonly command?: string | undefined;
 }

@@ -1,8 +1,9 @@
 /** The rules that concern several options at once. Each value but the registry is already valid by itself. */
 import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import { type ConfigPath, type Flaw, safeToQuote } from '../../../shared/config/problem.ts';
+import { prefixCovers } from '../../../shared/wire/grant.ts';
 import { hasPlaceholder, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { prefixCovers, splitKvPath } from '../policies.ts';
+import { splitKvPath } from '../policies.ts';
 import { FORMS, isVaultsOwn } from './names.ts';
 import type { SetupOptions } from './options.ts';
 import type { Grant } from './types.ts';

@@ -19,7 +19,7 @@ import {
   saysThrottled,
 } from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, fitText } from '../../../shared/wire/diagnosis.ts';
-import { formatGrant } from '../../../shared/wire/grant.ts';
+import { formatGrant, isConfigured } from '../../../shared/wire/grant.ts';
 import { describeMistakes } from '../../../shared/wire/mistakes.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
 import { contactIn } from '../../../shared/wire/released-sentences.ts';
@@ -162,6 +162,8 @@ function grantRemedy(
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace)
     return undefined;
   const engines = grant.mayNeedEngine ? 'list any further KV engine under engines, ' : '';
+  if (isConfigured(grant, setup?.grants ?? []))
+    return forVaultAdmin`the grant is in access.yaml, but not in effect in Vault: ${engines && `${engines}and `}have a Vault administrator ${setUpAgain(setup)}`;
   return forVaultAdmin`correct the path, or add "${formatGrant(grant)}" under grants in access.yaml, ${engines}and then have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
 }
 

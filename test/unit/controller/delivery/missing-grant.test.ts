@@ -69,6 +69,20 @@ test("the Event repeats no grant for another namespace, a folder, or Vault's own
   }
 });
 
+test('the Event advises setup, and no new grant, if the access file has the grant', () => {
+  const grants = [{ namespaces: ['shop'], read: ['secret/shared/*'], write: ['pki/issue/shop'] }];
+  const eventFor = (namespace: string, read: string[], write: string[] = []) =>
+    eventOf(namespace, withGrant('denied', { namespace, read, write, mayNeedEngine: false }), {
+      grants,
+    });
+  const event = eventFor('shop', ['secret/shared/mail', 'pki/issue/shop'], ['pki/issue/shop']);
+  assert.match(event, /not in effect.* setup -f access\.yaml/);
+  assert.equal(grantIn(event), null);
+  assert.ok(grantIn(eventFor('bank', ['secret/shared/mail'])));
+  assert.ok(grantIn(eventFor('shop', ['secret/shared/mail', 'secret/other'])));
+  assert.ok(grantIn(eventFor('shop', [], ['secret/shared/mail'])));
+});
+
 test('only a denial gets advice about grants and policies', () => {
   const remedyFor = (detail: string) =>
     explainDelay(
