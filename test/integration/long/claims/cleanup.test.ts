@@ -42,7 +42,7 @@ type Cluster = Awaited<ReturnType<typeof clusterFor>>;
 /** Returns both outputs, and then the exit code. */
 async function cleanup(
   args: string,
-  { input = '', arrange = (_: Cluster): unknown => undefined } = {},
+  { input = '', arrange = (_cluster: Cluster): unknown => undefined } = {},
 ): Promise<string> {
   const login = { VAULT_ADDR: proxy.url, VAULT_TOKEN: auth.client_token };
   const administrator = new Administrator(vault, 'vault', login);

@@ -23,7 +23,7 @@ async function fill(
     for (const namespace of names) {
       const jwt = issuer.token({ namespace });
       await vault.request('POST', 'auth/prod-accounts/login', { role: 'role-id', jwt });
-      // Under this load, Vault 2.0.1 has rejected a new secret_id. A pod would try again too.
+      // Under this load, Vault 2.0.1 rejects a new secret_id about once a minute. A pod would try again too.
       const token = await logIn(vault, namespace).catch(() => logIn(vault, namespace));
       if (!keepsTokens) await vault.request('POST', 'auth/token/revoke', { token });
     }
