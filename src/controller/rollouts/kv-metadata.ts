@@ -33,6 +33,8 @@ export interface KvMetadata extends KvVersion {
 
 /** A tenant can raise `max_versions`, which is 10 by default. */
 const MAX_READABLE = 100;
+/** Most secrets share this empty list. */
+const NONE: readonly never[] = [];
 const NO_SECRET = {
   ...NO_VERSION,
   isDeleted: true,
@@ -121,9 +123,9 @@ export async function readMetadata(
     canUndelete: !isReadable(latest) && latest['destroyed'] !== true,
     readable: compact(readable.flatMap(({ created_time }) => time(created_time) ?? [])),
     hasExpiringVersions: readable.some(({ deletion_time }) => time(deletion_time) !== undefined),
-    nearDeletions: compact(nearDeletions.slice(-MAX_READABLE)),
+    nearDeletions: compact(nearDeletions.slice(-MAX_READABLE), NONE),
     oldest: numbers[0] ?? version,
-    deleted: compact(numbers.filter((one) => !isReadable(entryOf(one))).slice(-MAX_READABLE)),
+    deleted: compact(numbers.filter((one) => !isReadable(entryOf(one))).slice(-MAX_READABLE), NONE),
     asOf: vaultTime,
   };
 }

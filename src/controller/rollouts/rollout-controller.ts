@@ -97,12 +97,14 @@ export class RolloutController extends PodKeeper<RolloutPod, Reconciler> {
     // The init container's report lists the secret versions that the pod has. After a restart of the pod's node, the
     // init container runs again and writes a new report.
     const isSameReport = previous !== undefined && previous.held?.deliveredAt === held?.deliveredAt;
+    const namedVersions = held?.report && grantedNamedVersions(settings, namespace, held.report);
     // Healing keeps the same object, so a copy would double the memory.
     const stored = Object.assign(pod, {
       grantedVersions: held?.report ? grantedVersions(settings, namespace, held.report) : [],
-      namedVersions: held?.report && grantedNamedVersions(settings, namespace, held.report),
       grantedLeases: held ? grantedLeases(settings, namespace, held) : [],
       reportSeenAt: isSameReport ? previous.reportSeenAt : clock.now(),
+      // Few pods have these, and even an undefined field would cost memory in all the others.
+      ...(namedVersions && { namedVersions }),
     });
     const key = interned(ownerKey(pod.owner));
     compact(stored, this.#latest.get(key) ?? previous);
