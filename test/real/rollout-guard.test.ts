@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
+import { summarizePods } from '../../src/cli/doctor/pod/pod-summary.ts';
 import { namespaceOf, RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
 import {
   isRecordGuarded,
@@ -144,7 +145,13 @@ function settingsFor(watchNamespace: string, enabled = true) {
 async function doctorSays(enabled = true, check = 'rollouts.guard'): Promise<string> {
   const command = { pod: undefined, pre: false, roles: [], as: undefined, output: 'json' } as const;
   const deps = { settings: settingsFor('default', enabled), command, inPod: true };
-  const findings = await examineRollouts(controller, deps);
+  const eligibility = { authorization: [], allowLoopback: false };
+  const pods = await summarizePods(controller, deps.settings.kubernetes, {
+    eligibility,
+    clock: systemClock,
+  });
+  const workloads = pods instanceof Error ? [] : [...pods.workloadByKind.values()];
+  const findings = await examineRollouts(controller, deps, workloads);
   return findings
     .filter((one) => one.check === check)
     .map(inShort)

@@ -9,9 +9,8 @@ import {
   usesServiceAccount,
 } from '../../shared/kube/api/credentials.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { isKubeError, type KubeError } from '../../shared/kube/api/kube-error.ts';
 import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
-import { createPodsApi, podScope } from '../../shared/kube/follow-pods.ts';
-import { decodePod } from '../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { examineKubelets } from './cluster/api-server.ts';
@@ -32,10 +31,10 @@ import {
   withChoiceInAdvice,
 } from './finding.ts';
 import { examinePod } from './pod/one-pod.ts';
+import { examinePods, type PodSummary, summarizePods } from './pod/pod-summary.ts';
 import { examineTokens } from './pod/tokens.ts';
 import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
 import { examineRefusedPods } from './pod/variables.ts';
-import { type ExaminedPods, examinePods } from './pod/waiting-pods.ts';
 import { examineLeaseMounts } from './vault/metadata-rights.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
 import { examineVault } from './vault/vault.ts';
@@ -129,15 +128,18 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
   const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
   const { election } = settings;
   const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
-  const pods = command.pre ? { findings: [] } : await examineAllPods(client, deps);
+  const listed =
+    client && !command.pre ? await summarizePods(client, settings.kubernetes, deps) : undefined;
+  const pods = isKubeError(listed) ? undefined : listed;
+  const podFindings = command.pre ? [] : await examineAllPods(client, listed, deps);
   const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
-  const roles = [...new Set([...named, ...(pods.roles ?? [])])].map((role) =>
+  const roles = [...new Set([...named, ...(pods?.waiting.roles() ?? [])])].map((role) =>
     examineAppRole(vault.client, settings.vault.appRoleMount, role),
   );
   return [
     ...kubernetes.findings,
     ...(await examineKubelets(kubernetes.clients?.own)),
-    ...(await examineRollouts(client, deps)),
+    ...(await examineRollouts(client, deps, [...(pods?.workloadByKind.values() ?? [])])),
     ...(await examineHealing(client, deps)),
     ...leader,
     ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
@@ -145,7 +147,7 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
     ...vault.findings,
     ...(await examineNamespaceRoles(vault.client, client, settings, {
       clock,
-      inUse: pods.namespaceRoles,
+      inUse: pods?.namespaceRoles,
     })),
     ...(await examineLeaseMounts(vault.client, settings.rollouts)),
     ...(await Promise.all(roles)),
@@ -153,25 +155,27 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
       ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]
       : []),
     ...(await examinePki(vault.client, settings.prometheus)),
-    ...pods.findings,
-    ...(await examineTokens(deps, client, vault.client)),
+    ...podFindings,
+    ...(await examineTokens(deps, listed, vault.client)),
   ];
 }
 
 /** The admission policy, and the pods that have no credential. */
 async function examineAllPods(
   client: KubeClient | undefined,
+  pods: PodSummary | KubeError | undefined,
   deps: DoctorDeps,
-): Promise<ExaminedPods> {
-  if (client === undefined) {
-    return { findings: [about('pods').skipped('cannot query the API server')] };
+): Promise<Finding[]> {
+  if (client === undefined || pods === undefined) {
+    return [about('pods').skipped('cannot query the API server')];
   }
   const { kubernetes } = deps.settings;
   const policy = new PolicyProbe({ ...deps, client });
-  const api = createPodsApi(client, podScope(kubernetes.watch), kubernetes.podSelector, decodePod);
-  const pods = await examinePods(api, { ...deps, policy });
-  const injection = await examineInjection(policy, kubernetes.watch, pods.namespaces ?? []);
-  const unwatched = await examineUnwatchedPods(client, kubernetes);
-  const refused = await examineRefusedPods(client, kubernetes.watch);
-  return { ...pods, findings: [...injection, ...pods.findings, ...unwatched, ...refused] };
+  const namespaces = isKubeError(pods) ? [] : [...pods.namespaces];
+  return [
+    ...(await examineInjection(policy, kubernetes.watch, namespaces)),
+    ...(await examinePods(pods, policy)),
+    ...(await examineUnwatchedPods(client, kubernetes)),
+    ...(await examineRefusedPods(client, kubernetes.watch)),
+  ];
 }

@@ -9,11 +9,9 @@ import {
 } from '../../../controller/rollouts/workloads-api.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { listAll } from '../../../shared/kube/collections.ts';
-import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
+import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { type Owner, ownerOf } from '../../../shared/kube/owner.ts';
-import { decodePod } from '../../../shared/kube/pod-facts.ts';
+import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { asksForRollouts } from '../../../shared/kube/workloads/blocking-setting.ts';
 import { canRollOut, kindOf, rbacRuleFor } from '../../../shared/kube/workloads/kinds.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
@@ -24,7 +22,7 @@ import { examineLeftoverRecordRight, examineRecord } from './revision-record.ts'
 
 type RolloutDeps = Pick<DoctorDeps, 'settings' | 'command' | 'inPod'>;
 
-interface Sample {
+export interface Sample {
   readonly owner: Owner;
   readonly asks: boolean;
 }
@@ -35,6 +33,7 @@ const it = about('rollouts.guard');
 export async function examineRollouts(
   client: KubeClient | undefined,
   deps: RolloutDeps,
+  workloads: readonly Sample[],
 ): Promise<Finding[]> {
   const { settings, command, inPod } = deps;
   const isController = inPod || command.as !== undefined;
@@ -42,7 +41,7 @@ export async function examineRollouts(
   if (!settings.rollouts.enabled) {
     if (client === undefined || !isController) return [];
     return [
-      ...(await examineLeftoverRight(client, deps)),
+      ...(await examineLeftoverRight(client, deps, workloads)),
       ...(await examineLeftoverRecordRight(client, settings.kubernetes)),
     ];
   }
@@ -52,7 +51,7 @@ export async function examineRollouts(
       it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
     ];
   }
-  const { builtIn, custom } = await samplesOf(client, deps);
+  const { builtIn, custom } = chooseSamples(workloads, deps);
   const findings = await examineGuard(client, builtIn);
   for (const sample of custom)
     if (sample.asks) findings.push(...(await examineGuard(client, sample)));
@@ -86,14 +85,18 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
 }
 
 /** With rollouts off, the only finding is a right to patch that has no guard. */
-async function examineLeftoverRight(client: KubeClient, deps: RolloutDeps): Promise<Finding[]> {
+async function examineLeftoverRight(
+  client: KubeClient,
+  deps: RolloutDeps,
+  workloads: readonly Sample[],
+): Promise<Finding[]> {
   const { watch } = deps.settings.kubernetes;
   const namespace = watch.kind === 'one' ? watch.name : undefined;
   const mayPatch = async (group: string, resource: string) =>
     (await examineRight(client, { verb: 'patch', group, resource, namespace })).result === 'ok';
   if (!(await mayPatch('apps', 'deployments')) && !(await mayPatch('argoproj.io', 'rollouts')))
     return [];
-  const { builtIn, custom } = await samplesOf(client, deps);
+  const { builtIn, custom } = chooseSamples(workloads, deps);
   const findings: Finding[] = [];
   for (const { owner } of [builtIn ?? [], custom].flat()) {
     if ((await isGuarded(client, owner).catch(asKubeError)) !== false) continue;
@@ -109,25 +112,22 @@ function nameOf({ kind, namespace, name }: Owner): string {
   return sanitize(`${kind} ${namespace}/${name}`);
 }
 
+/** The pod's workload, if the guard can be tried on it. */
+export function sampleOf(pod: PodFacts, { metadata }: Pod): Sample | undefined {
+  if (pod.deleting) return undefined;
+  const owner = ownerOf(pod, metadata);
+  return canRollOut(owner) ? { owner, asks: asksForRollouts(metadata) } : undefined;
+}
+
 /**
  * A workload that asks for rollouts, or else any other that the controllers have the right to patch. Each custom resource has
  * a right and a guard of its own, so it gets a sample of its own.
  */
-async function samplesOf(
-  client: KubeClient,
+function chooseSamples(
+  samples: readonly Sample[],
   { settings }: RolloutDeps,
-): Promise<{ builtIn: Sample | undefined; custom: Sample[] }> {
-  const { watch, podSelector, serviceNamespace, service } = settings.kubernetes;
-  const decode = (json: Pod) => {
-    const pod = decodePod(json);
-    if (pod === undefined || pod.deleting) return undefined;
-    const owner = ownerOf(pod, json.metadata);
-    return canRollOut(owner) ? { owner, asks: asksForRollouts(json.metadata) } : undefined;
-  };
-  const pods = createPodsApi(client, podScope(watch), podSelector, decode);
-  const listed = await listAll(pods).catch(asKubeError);
-  // Another check reports that.
-  const samples = isKubeError(listed) ? [] : listed;
+): { builtIn: Sample | undefined; custom: Sample[] } {
+  const { watch, serviceNamespace, service } = settings.kubernetes;
   const own = { namespace: serviceNamespace, kind: 'Deployment', name: service };
   const last = watch.kind === 'one' ? undefined : { owner: own, asks: false };
   const best = (some: Sample[] = []) => some.find(({ asks }) => asks) ?? some[0];

@@ -2,28 +2,25 @@
 
 import { type Accessors, RISKS, vaultAccessors } from '../../../controller/tokens/accessors.ts';
 import {
-  decodePodWithTokenClaim,
   isWorthChecking,
   type PodWithTokenClaim,
   type TokenClaim,
 } from '../../../controller/tokens/claim.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
-import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { listAll } from '../../../shared/kube/collections.ts';
-import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
+import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
-import type { Pod } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { examineVault } from '../vault/vault.ts';
 import { examineKeepAlive } from '../vault/vault-policy.ts';
 import { examinePodLeases } from './leases.ts';
 import type { FoundPod } from './pod-steps.ts';
+
+export type KeptToken = TokenClaim & { readonly accessor: string };
 
 /** Enough to notice a restore of Vault. The leader checks all tokens. */
 const MAX_LOOKUPS = 50;
@@ -33,18 +30,16 @@ const SECOND_LOOK_MS = 1_000;
 /** Checks that Vault still knows the tokens that the controllers keep alive, or an even sample of them. */
 export async function examineTokens(
   deps: DoctorDeps,
-  kube: KubeClient | undefined,
+  pods: { readonly tokens: readonly KeptToken[] } | KubeError | undefined,
   client: VaultClient | undefined,
 ): Promise<Finding[]> {
   const { settings, command, clock } = deps;
   if (!settings.tokens.keepAlive || command.pre) return [];
   const it = about('pods.tokens');
-  if (kube === undefined) return [it.skipped('cannot query the API server')];
+  if (pods === undefined) return [it.skipped('cannot query the API server')];
   if (client === undefined) return [it.skipped('cannot query Vault')];
-  const { watch, podSelector } = settings.kubernetes;
-  const pods = createPodsApi(kube, podScope(watch), podSelector, claimToCheck);
-  const claims = await listAll(pods).catch(asKubeError);
-  if (isKubeError(claims)) return [it.skipped(`the pods cannot be listed: ${claims.message}`)];
+  if (isKubeError(pods)) return [it.skipped(`the pods cannot be listed: ${pods.message}`)];
+  const claims = pods.tokens;
   if (claims.length === 0)
     return [it.ok('no running pod depends on the controllers for its token')];
 
@@ -63,9 +58,8 @@ export async function examineTokens(
   ];
 }
 
-function claimToCheck(json: Pod): (TokenClaim & { accessor: string }) | undefined {
-  const pod = decodePodWithTokenClaim(json);
-  if (pod === undefined || pod.deleting || hasEnded(pod)) return undefined;
+export function claimToCheck(pod: PodWithTokenClaim): KeptToken | undefined {
+  if (pod.deleting || hasEnded(pod)) return undefined;
   return typeof pod.claim === 'object' && isWorthChecking(pod.claim) ? pod.claim : undefined;
 }
 

@@ -1,6 +1,5 @@
 import {
   checkEligibility,
-  type EligibilityOptions,
   type EligiblePod,
   type Ineligible,
   isNormalAtStart,
@@ -9,117 +8,91 @@ import { explainIneligible } from '../../../controller/delivery/explain/ineligib
 import { type PolicyStates, withCause } from '../../../controller/delivery/missing-container.ts';
 import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
-import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { listAll } from '../../../shared/kube/collections.ts';
-import type { Collection } from '../../../shared/kube/list-watch.ts';
-import { NOT_ENDED, type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
-import type { Pod } from '../../../shared/wire/kubernetes.ts';
+import { type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
 import { parseRoleName, type RoleName } from '../../../shared/wire/role-name.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
-import { imageWarning, imageWithoutVersion } from './init-image.ts';
-
-/** The running and pending pods in the watched namespaces. */
-interface PodsFacts {
-  readonly pods: readonly PodFacts[];
-  readonly total: number;
-}
+import { imageWarning } from './init-image.ts';
 
 /** Further pods mostly have the same problem. */
 export const MAX_REPORTED = 50;
 /** Deliveries normally take much less. */
 const LATE_MS = 30_000;
 
-export interface ExaminedPods {
-  readonly findings: Finding[];
-  /** The named AppRoles of the pods without a credential. */
-  readonly roles?: RoleName[];
-  /** The namespace roles of all pods, whether or not they have a credential. */
-  readonly namespaceRoles?: ReadonlySet<string>;
-  /** The watched namespaces that have pods. */
-  readonly namespaces?: string[];
-}
+type PodDeps = Pick<DoctorDeps, 'eligibility' | 'clock'>;
 
-interface PodDeps extends Pick<DoctorDeps, 'eligibility' | 'clock'> {
-  readonly policy: PolicyStates;
-}
+/** Completes a pod's finding. That can take a request, so it is done only for the pods in the report. */
+type Explain = (policy: PolicyStates) => Promise<Finding>;
 
-export async function examinePods(
-  api: Collection<PodFacts, Pod>,
-  deps: PodDeps,
-): Promise<ExaminedPods> {
-  const facts = await gatherPods(api).catch(asKubeError);
-  if (isKubeError(facts)) {
-    const remedy = 'check the findings about the API server and permissions';
-    return { findings: [about('pods').failed(`they cannot be listed: ${facts.message}`, remedy)] };
+/** Finds out why pods have no credential, by the controller's own rules. It counts all pods, and keeps only those to report. */
+export class WaitingPods {
+  readonly #deps: PodDeps;
+  readonly #counts = { total: 0, asking: 0, withoutCredential: 0, unserved: 0 };
+  readonly #failures: Explain[] = [];
+  readonly #warnings: Explain[] = [];
+  readonly #roles = new Set<RoleName>();
+  /** The pods are written as NAMESPACE/NAME. */
+  readonly #podByImage = new Map<string, string>();
+
+  constructor(deps: PodDeps) {
+    this.#deps = deps;
   }
-  const roles = rolesOfWaiting(facts, deps.eligibility);
-  const images = [...facts.podByImage].map(([image, pod]) => imageWarning(image, pod));
-  const findings = [...(await checkPods(facts, deps)), ...images.slice(0, MAX_REPORTED)];
-  const namespaceRoles = new Set(
-    facts.pods
-      .filter((pod) => pod.usesNamespaceRole)
-      .flatMap(({ approle = '' }) => parseRoleName(approle) ?? []),
-  );
-  return { findings, roles, namespaceRoles, namespaces: facts.namespaces };
-}
 
-interface GatheredPods extends PodsFacts {
-  readonly namespaces: string[];
-  /** One pod, as NAMESPACE/NAME, for each init image whose version the admission policy could not tell. */
-  readonly podByImage: ReadonlyMap<string, string>;
-}
+  /** @param image the pod's init image, if the admission policy could not tell its version */
+  add(pod: PodFacts, image?: string): void {
+    const { eligibility, clock } = this.#deps;
+    this.#counts.total += 1;
+    if (image !== undefined) this.#podByImage.set(image, `${pod.namespace}/${pod.name}`);
+    if ((roleOf(pod) ?? pod.initContainer ?? pod.unserved) === undefined) return;
+    this.#counts.asking += 1;
+    if (pod.unserved && !pod.deleting) this.#counts.unserved += 1;
 
-/** Lists the pods page by page, and keeps those that request a credential. */
-async function gatherPods(api: Collection<PodFacts, Pod>): Promise<GatheredPods> {
-  let total = 0;
-  const podByImage = new Map<string, string>();
-  const namespaces = new Set<string>();
-  const decode = (object: Pod) => {
-    const pod = api.decode(object);
-    if (pod === undefined) return undefined;
-    total += 1;
-    namespaces.add(pod.namespace);
-    const image = imageWithoutVersion(object);
-    if (image !== undefined) podByImage.set(image, `${pod.namespace}/${pod.name}`);
-    return (roleOf(pod) ?? pod.initContainer ?? pod.unserved) === undefined ? undefined : pod;
-  };
-  const pods = await listAll({ ...api, decode }, { fieldSelector: NOT_ENDED });
-  return { pods, total, namespaces: [...namespaces], podByImage };
-}
+    const result = checkEligibility(pod, eligibility);
+    if (result.kind === 'not-needed') return;
+    this.#counts.withoutCredential += 1;
+    const role = pod.usesNamespaceRole ? undefined : parseRoleName(pod.approle ?? '');
+    if (role !== undefined) this.#roles.add(role);
 
-export function rolesOfWaiting(facts: PodsFacts, options: EligibilityOptions): RoleName[] {
-  const waiting = facts.pods.filter((pod) => checkEligibility(pod, options).kind !== 'not-needed');
-  const named = waiting.filter(({ usesNamespaceRole }) => !usesNamespaceRole);
-  const roles = named.map(({ approle }) => parseRoleName(approle ?? ''));
-  return [...new Set(roles)].filter((role) => role !== undefined).toSorted();
-}
+    if (result.kind === 'eligible') {
+      const finding = checkWait(pod, result.pod, clock.wallClock());
+      this.#keep(finding, async () => finding);
+    } else {
+      const check = (why: Ineligible) => checkIneligible(pod, why, eligibility.setup);
+      this.#keep(check(result), (policy) => withCause(result, pod, policy).then(check));
+    }
+  }
 
-/** Reports why each pod has no credential, by the controller's own rules. Failures come first. */
-export async function checkPods({ total, pods }: PodsFacts, deps: PodDeps): Promise<Finding[]> {
-  const it = about('pods');
-  const checked = await Promise.all(pods.map((pod) => checkPod(pod, deps)));
-  const { failed = [], warning = [] } = Object.groupBy(checked.flat(), ({ result }) => result);
-  const all = [...failed, ...warning];
-  const unserved = pods.filter((pod) => pod.unserved && !pod.deleting).length;
-  const summary = [
-    `${total} in the watched namespaces, ${pods.length} asking for credentials`,
-    `${all.length - unserved || 'none'} waiting`,
-    ...(unserved === 0 ? [] : [`${unserved} without our init container`]),
-  ];
-  const more = all.length - MAX_REPORTED;
-  const rest = more > 0 ? [it.skipped(`${more} more pods have no credential`)] : [];
-  return [it.ok(summary.join('; ')), ...all.slice(0, MAX_REPORTED), ...rest];
-}
+  /** The named AppRoles of the pods without a credential. */
+  roles(): RoleName[] {
+    return [...this.#roles].toSorted();
+  }
 
-/** No finding if the pod needs nothing. */
-async function checkPod(pod: PodFacts, deps: PodDeps): Promise<Finding[]> {
-  const result = checkEligibility(pod, deps.eligibility);
-  if (result.kind === 'not-needed') return [];
-  if (result.kind === 'eligible') return [checkWait(pod, result.pod, deps.clock.wallClock())];
-  const ineligible = await withCause(result, pod, deps.policy);
-  return [checkIneligible(pod, ineligible, deps.eligibility.setup)];
+  /** Failures come first. */
+  async findings(policy: PolicyStates): Promise<Finding[]> {
+    const it = about('pods');
+    const { total, asking, withoutCredential, unserved } = this.#counts;
+    const summary = [
+      `${total} in the watched namespaces, ${asking} asking for credentials`,
+      `${withoutCredential - unserved || 'none'} waiting`,
+      ...(unserved === 0 ? [] : [`${unserved} without our init container`]),
+    ];
+    const reported = [...this.#failures, ...this.#warnings].slice(0, MAX_REPORTED);
+    const more = withoutCredential - reported.length;
+    return [
+      it.ok(summary.join('; ')),
+      ...(await Promise.all(reported.map((explain) => explain(policy)))),
+      ...(more > 0 ? [it.skipped(`${more} more pods have no credential`)] : []),
+      ...[...this.#podByImage]
+        .slice(0, MAX_REPORTED)
+        .map(([image, pod]) => imageWarning(image, pod)),
+    ];
+  }
+
+  #keep({ result }: Finding, explain: Explain): void {
+    const kept = result === 'failed' ? this.#failures : this.#warnings;
+    if (kept.length < MAX_REPORTED) kept.push(explain);
+  }
 }
 
 function checkIneligible(

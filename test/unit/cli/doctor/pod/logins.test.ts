@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkSteps } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
-import { checkPods, rolesOfWaiting } from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
+import { WaitingPods } from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
 import { systemClock as clock } from '../../../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
@@ -66,14 +66,17 @@ for (const [managedBy, remedy] of [
     );
     assert.match(steps.map(inShort).join('\n'), remedy);
     const policy = { stateFor: async () => 'serves' as const };
-    const all = await checkPods({ pods: [pod], total: 1 }, { eligibility, clock, policy });
+    const waiting = new WaitingPods({ eligibility, clock });
+    waiting.add(pod);
+    const all = await waiting.findings(policy);
     assert.match(all.map(inShort).join('\n'), remedy);
   });
 }
 
 test('a namespace role is not looked for among the named AppRoles', () => {
-  const pods = [POD, POD.withNamespaceRole()].map(factsOf);
-  assert.deepEqual(rolesOfWaiting({ pods, total: 2 }, OPTIONS), ['web']);
+  const waiting = new WaitingPods({ eligibility: OPTIONS, clock });
+  for (const pod of [POD, POD.withNamespaceRole()]) waiting.add(factsOf(pod));
+  assert.deepEqual(waiting.roles(), ['web']);
 });
 
 test('a pod with vault-role needs neither a rule nor a controller that watches it', () => {

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkSteps, type FoundPod } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
-import {
-  checkPods,
-  examinePods,
-  rolesOfWaiting,
-} from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
+import { examinePods, summarizePods } from '../../../../../src/cli/doctor/pod/pod-summary.ts';
+import { WaitingPods } from '../../../../../src/cli/doctor/pod/waiting-pods.ts';
 import { systemClock } from '../../../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../../../src/shared/base/pattern.ts';
+import type { KubeClient } from '../../../../../src/shared/kube/api/kube-client.ts';
 import { FinalKubeError } from '../../../../../src/shared/kube/api/kube-error.ts';
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
+import type { PodFacts } from '../../../../../src/shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
 import { KINDS } from '../../../../embedded/api-server/kinds.ts';
 import { aPod, type PodBuilder } from '../../../../support/delivery/pods.ts';
@@ -17,19 +16,21 @@ import { inShort } from '../../../../support/doctor/findings.ts';
 import { inMemoryKube } from '../../../../support/kube/in-memory-kube.ts';
 import { asPod } from '../../../../support/kube/pod-json.ts';
 import { aPod as aPodObject } from '../../../../support/kube/pods.ts';
+import { bytesHeldBy } from '../../../../support/live-bytes.ts';
 import { messageFor } from '../../../../support/messages.ts';
 
 const RULES = [
   { approles: [compileGlob('web')], namespaces: [compileGlob('shop')], hostNetwork: false },
 ];
 const OPTIONS = { authorization: RULES, allowLoopback: false };
+const POLICY = { stateFor: async () => 'serves' as const };
 const POD = aPod();
 const STARTED = Date.parse('2026-01-01T00:01:00Z');
 const SCOPE = podScope({ kind: 'one', name: 'shop' });
 
 function depsAt(now: number) {
   const clock = { ...systemClock, wallClock: () => now };
-  return { eligibility: OPTIONS, clock, policy: { stateFor: async () => 'serves' as const } };
+  return { eligibility: OPTIONS, clock };
 }
 
 function found(pod: PodBuilder, more: Partial<FoundPod> = {}): FoundPod {
@@ -138,9 +139,19 @@ test('S9 missing rules cause a warning', () => {
   assert.match(inShort(all.at(-1) ?? assert.fail()), /^warning .* every pod can get every role/);
 });
 
-function listed(...pods: PodBuilder[]) {
-  const facts = pods.map((pod) => pod.facts());
-  return { pods: facts, total: pods.length + 7 } as const;
+function waitingAmong(pods: readonly PodFacts[], now = STARTED): WaitingPods {
+  const waiting = new WaitingPods(depsAt(now));
+  for (const pod of pods) waiting.add(pod);
+  return waiting;
+}
+
+function summaryOf(client: Pick<KubeClient, 'stream'>) {
+  const scope = { watch: { kind: 'one', name: 'default' }, podSelector: undefined } as const;
+  return summarizePods(client, scope, depsAt(STARTED));
+}
+
+async function examineListed(client: Pick<KubeClient, 'stream'>) {
+  return await examinePods(await summaryOf(client), POLICY);
 }
 
 for (const [pod, afterMs, says] of [
@@ -164,21 +175,22 @@ for (const [pod, afterMs, says] of [
   [POD.asking('a b'), 0, messageFor('VaultSecretFailed', 'bad-role-name', /^failed /)],
 ] as const) {
   test(`S5 S9 a waiting pod is listed with its reason: ${says.source}`, async () => {
-    const [summary, found] = (await checkPods(listed(pod), depsAt(STARTED + afterMs))).map(inShort);
+    const [summary, found] = (
+      await waitingAmong([pod.facts()], STARTED + afterMs).findings(POLICY)
+    ).map(inShort);
     assert.equal(
       summary,
-      'ok pods: 8 in the watched namespaces, 1 asking for credentials; 1 waiting',
+      'ok pods: 1 in the watched namespaces, 1 asking for credentials; 1 waiting',
     );
     assert.match(found ?? '', says);
   });
 }
 
 test('pods that do not wait are counted, but not listed', async () => {
-  const found = (await checkPods(listed(POD.ended(0), POD.deleting()), depsAt(STARTED))).map(
-    inShort,
-  );
+  const waiting = waitingAmong([POD.ended(0).facts(), POD.deleting().facts()]);
+  const found = (await waiting.findings(POLICY)).map(inShort);
   assert.deepEqual(found, [
-    'ok pods: 9 in the watched namespaces, 2 asking for credentials; none waiting',
+    'ok pods: 2 in the watched namespaces, 2 asking for credentials; none waiting',
   ]);
 });
 
@@ -189,8 +201,8 @@ test('of very many pods without a credential, only some are listed, and a failur
     ...POD.naming(undefined).withoutContainer().inPhase('Running').facts(),
     unserved,
   };
-  const facts = { pods: [...pods.map((pod) => pod.facts()), missed], total: 80 };
-  const found = (await checkPods(facts, depsAt(STARTED))).map(inShort);
+  const waiting = waitingAmong([...pods.map((pod) => pod.facts()), missed]);
+  const found = (await waiting.findings(POLICY)).map(inShort);
   assert.equal(found.length, 52);
   assert.match(
     found[0] ?? '',
@@ -200,27 +212,31 @@ test('of very many pods without a credential, only some are listed, and a failur
   assert.equal(found.at(-1), 'skipped pods: 30 more pods have no credential');
 });
 
+test('the memory for waiting pods does not grow with their number', async () => {
+  const bytes = await bytesHeldBy(async () =>
+    waitingAmong(Array.from({ length: 5_000 }, () => POD.facts())),
+  );
+  assert.ok(bytes < 500_000, `${bytes} bytes`);
+});
+
 test('a failed list of pods is a failure', async () => {
   const error = new FinalKubeError('forbidden', 'list pods', '403 no');
-  const { pods } = inMemoryKube();
-  const api = { ...pods, client: { stream: () => assert.fail(error) } };
-  const { findings, roles } = await examinePods(api, depsAt(STARTED));
+  const findings = await examineListed({ stream: () => assert.fail(error) });
   const [found] = findings.map(inShort);
   assert.match(found ?? '', /^failed pods: they cannot be listed: list pods: 403 no/);
-  assert.equal(roles, undefined);
 });
 
 test('each role of waiting pods is checked once, in Vault’s spelling', () => {
   const pods = ['web', 'WEB', 'office', 'a b'].map(POD.asking);
   pods.push(POD.asking('done').ended(0));
-  assert.deepEqual(rolesOfWaiting(listed(...pods), OPTIONS), ['office', 'web']);
+  assert.deepEqual(waitingAmong(pods.map((pod) => pod.facts())).roles(), ['office', 'web']);
 });
 
-test('S3 pods are listed in pages, and those that need no credential are not stored', async () => {
+test('S3 pods are listed in pages, and those that need no credential are only counted', async () => {
   const { pods, putPod, requests } = inMemoryKube();
   for (let pod = 0; pod < 1_000; pod += 1) putPod(aPodObject({ name: `plain-${pod}` }));
   putPod(aPodObject({ name: 'web' }).annotated('web'));
-  const { findings } = await examinePods(pods, depsAt(STARTED));
+  const findings = await examineListed(pods.client);
   assert.match(findings[0]?.reason ?? '', /^1001 in the watched namespaces, 1 asking/);
   assert.equal(requests.length, 3);
 });
@@ -228,7 +244,7 @@ test('S3 pods are listed in pages, and those that need no credential are not sto
 test('a pod whose init container keeps failing is listed with its words', async () => {
   const failure = { containerId: 'a', reason: 'bad-settings', message: 'add a role_id' } as const;
   const pods = [{ ...POD.waiting().facts(), failure }];
-  const [, finding] = await checkPods({ pods, total: 1 }, depsAt(STARTED));
+  const [, finding] = await waitingAmong(pods).findings(POLICY);
   assert.equal(finding?.reason, 'its init container has failed: add a role_id');
 });
 
@@ -238,7 +254,7 @@ test('an init image without a version is reported once, with one of its pods', a
   for (const name of ['web-1', 'web-2']) {
     server.put(KINDS.pods, { ...aPodObject({ name }).build(), spec: { initContainers } });
   }
-  const [, ...found] = (await examinePods(pods, depsAt(STARTED))).findings.map(inShort);
+  const [, ...found] = (await examineListed(pods.client)).map(inShort);
   assert.equal(found.length, 1);
   assert.match(found[0] ?? '', /^warning pods.image: .* default\/web-\d .* init:latest /);
 });
@@ -248,6 +264,8 @@ test('the namespace roles in use include those of pods that have their credentia
   putPod(aPodObject({ name: 'served' }).annotated('').withNamespaceRole().withInitEnded(0));
   putPod(aPodObject({ name: 'ledger' }).annotated('').withNamespaceRole('default.ledger'));
   putPod(aPodObject({ name: 'named' }).annotated('web'));
-  const { namespaceRoles } = await examinePods(pods, depsAt(STARTED));
+  const summary = await summaryOf(pods.client);
+  assert.ok('namespaceRoles' in summary);
+  const { namespaceRoles } = summary;
   assert.deepEqual(namespaceRoles, new Set(['default', 'default.ledger']));
 });

@@ -1,0 +1,77 @@
+import type { PolicyStates } from '../../../controller/delivery/missing-container.ts';
+import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
+import type { ControllerSettings } from '../../../shared/config/settings.ts';
+import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import { listEach } from '../../../shared/kube/collections.ts';
+import { createPodsApi, podScope } from '../../../shared/kube/follow-pods.ts';
+import { NOT_ENDED } from '../../../shared/kube/pod-facts.ts';
+import type { Pod } from '../../../shared/wire/kubernetes.ts';
+import { parseRoleName } from '../../../shared/wire/role-name.ts';
+import { type Sample, sampleOf } from '../cluster/rollouts.ts';
+import type { DoctorDeps } from '../deps.ts';
+import { about, type Finding } from '../finding.ts';
+import { imageWithoutVersion } from './init-image.ts';
+import { claimToCheck, type KeptToken } from './tokens.ts';
+import { WaitingPods } from './waiting-pods.ts';
+
+/** What the checks need to know about the running and pending pods in the watched namespaces. */
+export interface PodSummary {
+  readonly waiting: WaitingPods;
+  readonly namespaces: Set<string>;
+  /** The namespace roles of all pods, whether or not they have a credential. */
+  readonly namespaceRoles: Set<string>;
+  /** One workload of each kind, and one that asks for rollouts if there is any. */
+  readonly workloadByKind: Map<string, Sample>;
+  readonly tokens: KeptToken[];
+}
+
+/**
+ * Lists the pods once for all checks. The doctor usually shares a controller's memory limit, and is most needed when
+ * many pods wait, so it must not keep them all.
+ */
+export async function summarizePods(
+  client: Pick<KubeClient, 'stream'>,
+  { watch, podSelector }: Pick<ControllerSettings['kubernetes'], 'watch' | 'podSelector'>,
+  deps: Pick<DoctorDeps, 'eligibility' | 'clock'>,
+): Promise<PodSummary | KubeError> {
+  const summary: PodSummary = {
+    waiting: new WaitingPods(deps),
+    namespaces: new Set(),
+    namespaceRoles: new Set(),
+    workloadByKind: new Map(),
+    tokens: [],
+  };
+  const add = ({ pod, image, workload }: NonNullable<ReturnType<typeof decode>>) => {
+    summary.waiting.add(pod, image);
+    summary.namespaces.add(pod.namespace);
+    const role = pod.usesNamespaceRole ? parseRoleName(pod.approle ?? '') : undefined;
+    if (role !== undefined) summary.namespaceRoles.add(role);
+    const token = claimToCheck(pod);
+    if (token !== undefined) summary.tokens.push(token);
+    if (workload === undefined) return;
+    const known = summary.workloadByKind.get(workload.owner.kind);
+    if (known === undefined || (workload.asks && !known.asks))
+      summary.workloadByKind.set(workload.owner.kind, workload);
+  };
+  const pods = createPodsApi(client, podScope(watch), podSelector, decode);
+  const { signal } = new AbortController();
+  return await listEach(pods, { fieldSelector: NOT_ENDED }, add, signal).then(
+    () => summary,
+    asKubeError,
+  );
+}
+
+export async function examinePods(
+  pods: PodSummary | KubeError,
+  policy: PolicyStates,
+): Promise<Finding[]> {
+  if (!isKubeError(pods)) return await pods.waiting.findings(policy);
+  const remedy = 'check the findings about the API server and permissions';
+  return [about('pods').failed(`they cannot be listed: ${pods.message}`, remedy)];
+}
+
+function decode(json: Pod) {
+  const pod = decodePodWithTokenClaim(json);
+  return pod && { pod, image: imageWithoutVersion(json), workload: sampleOf(pod, json) };
+}
