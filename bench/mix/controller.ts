@@ -48,6 +48,10 @@ export class MeasuredController implements AsyncDisposable {
     return this.#logged(/^.*"end":"(lapsed|taken)".*/gm);
   }
 
+  hasWarnedOfMemory(): boolean {
+    return this.#logged(/"level":"warn".*"limitBytes"/g).length > 0;
+  }
+
   hasRunOutOfHeap(): boolean {
     return this.#logged(/heap out of memory/g).length > 0;
   }

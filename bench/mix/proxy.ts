@@ -1,4 +1,4 @@
-import type { Handler, Responder } from '../../test/embedded/exchange.ts';
+import { type Handler, type Responder, sendJson } from '../../test/embedded/exchange.ts';
 import { until } from '../../test/support/until.ts';
 import { monotonicMs } from '../rig/monotonic.ts';
 import { type Workload, workloadIn } from './objects.ts';
@@ -14,6 +14,8 @@ const EXPIRED = { type: 'ERROR', object: { kind: 'Status', code: 410, reason: 'E
 export class ObservingProxy {
   /** How long each check waits before Vault gets it. */
   checkDelayMs = 0;
+  /** Requests to either server whose URL matches get status 503. */
+  unavailable: RegExp | undefined;
   readonly #servers: Servers;
   readonly #vaultRequests: { readonly url: string; readonly at: number }[] = [];
   /** When each workload's first rollout was started, by its name. */
@@ -28,6 +30,7 @@ export class ObservingProxy {
 
   readonly kube: Handler = (request, responder) => {
     const { method, url } = request;
+    if (this.unavailable?.test(url)) return sendJson(responder, 503, {});
     if (method === 'PATCH' && url.includes('/deployments/') && !url.includes('dryRun')) {
       const { name } = workloadIn(url);
       if (!this.#patchedAt.has(name)) this.#patchedAt.set(name, monotonicMs());
@@ -38,6 +41,7 @@ export class ObservingProxy {
 
   readonly vault: Handler = (request, responder) => {
     const { url } = request;
+    if (this.unavailable?.test(url)) return sendJson(responder, 503, {});
     this.#vaultRequests.push({ url, at: monotonicMs() });
     const forward = () => this.#servers.vault(request, responder);
     for (const [check, change] of this.#beforeCheck) {

@@ -1,6 +1,7 @@
 /** One run of the usual mix: a term, a change of leader, a relist, and all pods waiting. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { inBackground } from '../../src/shared/base/background.ts';
 import { pause, systemClock } from '../../src/shared/base/clock.ts';
 import { serveHttp } from '../../test/embedded/http-server.ts';
@@ -40,7 +41,7 @@ const CHECK_DELAY_MS = 250;
 const RELIST_WITHIN_SECONDS = 600;
 const REPORTS_AT_ONCE = 16;
 
-interface Stage {
+export interface Stage {
   readonly size: MixSize;
   readonly lab: Lab;
   readonly servers: Servers;
@@ -141,8 +142,25 @@ async function firstRound({ proxy, paths }: Stage, leader: MeasuredController): 
   return isDone() ? (monotonicMs() - since) / 1_000 : Number.NaN;
 }
 
-/** Starts a controller while all pods wait for a push, as after a power cut. */
-async function serveAll({ size, lab, servers, start }: Stage): Promise<Values> {
+/** Starts a controller while all pods wait for a push. */
+async function serveAll(stage: Stage): Promise<Values> {
+  const { size, start } = stage;
+  await using pods = await restartAllPods(stage);
+  // With a larger heap, the figure shows by how much the limit is exceeded.
+  await using leader = await start({ limitMib: 2 * size.limitMib });
+  await leader.listed(1);
+  const [since, before] = [monotonicMs(), pods.served()];
+  await leader.wait(SERVING_SECONDS, () => pods.served() === size.pods);
+  const served = (pods.served() - before) / ((monotonicMs() - since) / 1_000);
+  return { served, waitingMemory: leader.takePeakMib() };
+}
+
+/** Makes all pods wait, as after a power cut. Each one runs again once it has got a push. */
+export async function restartAllPods({
+  size,
+  lab,
+  servers,
+}: Stage): Promise<AsyncDisposable & { served(): number }> {
   const pods = Array.from({ length: size.pods }, (_, pod) => pod);
   const waiting = new Map(pods.map((pod) => [podAddress(pod), pod]));
   const kubelet = createBackground(REPORTS_AT_ONCE, (pod: number) =>
@@ -155,19 +173,18 @@ async function serveAll({ size, lab, servers, start }: Stage): Promise<Values> {
     waiting.delete(ip);
     kubelet.add(pod);
   });
-  try {
-    await forEachAtOnce(pods, REPORTS_AT_ONCE, (pod) => servers.report(pod, 'waiting'));
-    // With a larger heap, the figure shows by how much the limit is exceeded.
-    await using leader = await start({ limitMib: 2 * size.limitMib });
-    await leader.listed(1);
-    const [since, before] = [monotonicMs(), waiting.size];
-    await leader.wait(SERVING_SECONDS, () => waiting.size === 0);
-    const served = (before - waiting.size) / ((monotonicMs() - since) / 1_000);
-    return { served, waitingMemory: leader.takePeakMib() };
-  } finally {
-    receiver.listen(() => {});
-    await kubelet.drained();
-  }
+  await forEachAtOnce(pods, REPORTS_AT_ONCE, async (pod) => {
+    await servers.report(pod, 'waiting');
+    // The stand-ins run in this process, and must keep answering.
+    await setImmediate();
+  });
+  return {
+    served: () => size.pods - waiting.size,
+    async [Symbol.asyncDispose]() {
+      receiver.listen(() => {});
+      await kubelet.drained();
+    },
+  };
 }
 
 /** A large cluster is never quiet, and each change of a pod makes work for the leader. */
@@ -180,10 +197,10 @@ function keepChangingPods({ servers, size }: Stage): Disposable {
   });
 }
 
-async function setStage(
+export async function setStage(
   size: MixSize,
   lab: Lab,
-  subject: Subject,
+  subject: Pick<Subject, 'startController'>,
   undo: AsyncDisposableStack,
 ): Promise<Stage> {
   const makePod = await podMaker(lab.initPort);

@@ -71,12 +71,14 @@ class Pods {
   }
 
   list(query: URLSearchParams): object {
-    const wantsWaiting = query.get('fieldSelector') === 'status.phase=Pending';
+    const selector = query.get('fieldSelector') ?? '';
+    const isSelected = (state: PodState | undefined) =>
+      !selector.includes(state === 'waiting' ? 'phase!=Pending' : 'phase=Pending');
     const limit = Number(query.get('limit'));
     const items: KubeObject[] = [];
     let next = Number(query.get('continue'));
     for (; next < this.#states.length && items.length < limit; next += 1) {
-      if ((this.#states[next] === 'waiting') === wantsWaiting) items.push(this.#pod(next));
+      if (isSelected(this.#states[next])) items.push(this.#pod(next));
     }
     const rest = next < this.#states.length && { continue: String(next) };
     return { metadata: { resourceVersion: String(this.#version), ...rest }, items };

@@ -6,7 +6,7 @@ import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { CHART, helmSucceeds } from '../../test/support/chart/helm.ts';
 import { type KubeObject, theOnly } from '../../test/support/chart/rendered-chart.ts';
 import { WRITER_CHART } from '../../test/support/chart/writer-chart.ts';
-import { initImage } from '../../test/support/init/init-image.ts';
+import { entryPointOf } from '../../test/support/images/entry-point.ts';
 import { post } from '../../test/support/init/post.ts';
 import { freePorts } from '../../test/support/installation/config.ts';
 import { builtProgram } from '../../test/support/installation/programs.ts';
@@ -137,7 +137,7 @@ export async function startPod(
   const pod = await createPod(stage, deployment, host);
   const [sidecar, idle] = [...pod.spec.initContainers, ...pod.spec.containers];
   const { folder, env, localized } = await sandboxOf(stage, pod, sidecar);
-  const { options, variables } = initImage();
+  const { options, variables } = entryPointOf('init');
   const CREDENTIALS_PATH = localized('/var/run/secrets/boostport.com');
   const start = (name: string, args: readonly string[]) =>
     stage.undo.use(

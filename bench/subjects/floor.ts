@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
-import { initImage } from '../../test/support/init/init-image.ts';
+import { entryPointOf } from '../../test/support/images/entry-point.ts';
 import { startProgram } from '../rig/program.ts';
 import type { Subject } from './subject.ts';
 
@@ -12,7 +12,7 @@ import type { Subject } from './subject.ts';
  */
 export function floorSubject(folder: string): Subject {
   const [controller, init] = [plain('floor', folder), plain('floor-init', folder)];
-  const { options, variables } = initImage();
+  const { options, variables } = entryPointOf('init');
   return {
     name: 'floor',
     role: 'floor',

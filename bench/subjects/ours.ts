@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { stringify } from 'yaml';
-import { initImage } from '../../test/support/init/init-image.ts';
+import { entryPointOf } from '../../test/support/images/entry-point.ts';
 import { POD_NAMESPACE, POD_ROLE } from '../rig/names.ts';
-import { type Program, startProgram } from '../rig/program.ts';
+import { type Launch, type Program, startProgram } from '../rig/program.ts';
 import type { ControllerEnvironment, InitEnvironment, Subject } from './subject.ts';
 
 /** The controller is executed, not given to a Node: its first line has the options of its image. */
@@ -46,16 +46,20 @@ async function startController(
   environment: ControllerEnvironment,
   variables: Record<string, string>,
 ): Promise<Program> {
+  const launch = prepareController(environment);
+  const env = { ...PINNED_NODE, ...variables, ...launch.env };
+  return startProgram({ ...launch, command: file, env });
+}
+
+/** Writes a controller's configuration, and returns what it is started with. */
+export function prepareController(environment: ControllerEnvironment): Omit<Launch, 'command'> {
   const { folder, kube, serviceAccountFolder, podName } = environment;
   const config = join(folder, 'kubernetes-vault.yml');
   writeFileSync(config, stringify(configuration(environment)), { mode: 0o600 });
-  return startProgram({
+  return {
     name: 'the controller',
-    command: file,
     args: ['--config', config, '--log-level', 'info'],
     env: {
-      ...PINNED_NODE,
-      ...variables,
       KUBERNETES_SERVICE_HOST: kube.host,
       KUBERNETES_SERVICE_PORT: String(kube.port),
       KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: serviceAccountFolder,
@@ -63,7 +67,7 @@ async function startController(
       ...(podName && { HOSTNAME: podName, POD_IP: '127.0.0.1' }),
     },
     log: join(folder, 'controller.log'),
-  });
+  };
 }
 
 /**
@@ -96,7 +100,7 @@ const ONLY_LISTENING = {
 };
 
 function startInit(file: string, { address, port, folder, settings }: InitEnvironment): Program {
-  const { options, variables } = initImage();
+  const { options, variables } = entryPointOf('init');
   return startProgram({
     name: 'the init container',
     command: process.execPath,

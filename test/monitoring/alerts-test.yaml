@@ -613,13 +613,13 @@ tests:
             exp_annotations:
               summary: a uses 85% of its container's memory limit
               description: >-
-                The controller will crash at the limit, and the next leader needs as much.
+                The controller stalls or crashes near the limit, and the next leader needs as much.
                 Raise resources.limits.memory.
                 `kubernetes-vault status` and the controller's log suggest values.
           - exp_labels: { severity: warning, instance: b, kind: heap }
             exp_annotations:
               summary: b uses 90% of its heap's memory limit
               description: >-
-                The controller will crash at the limit, and the next leader needs as much.
+                The controller stalls or crashes near the limit, and the next leader needs as much.
                 Raise resources.limits.memory, and --max-old-space-size in NODE_OPTIONS.
                 `kubernetes-vault status` and the controller's log suggest values.

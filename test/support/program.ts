@@ -24,6 +24,8 @@ export interface Launch {
   readonly cwd?: string;
   /** Arguments before the command, such as those that enter a machine of a network. */
   readonly enter?: readonly string[];
+  /** The command for another Node. */
+  readonly node?: readonly string[] | undefined;
 }
 
 /** One of our programs in its own process, which ends with the process that started it. */
@@ -35,8 +37,16 @@ export class Program {
   #printed = '';
   #errors = '';
 
-  constructor({ name, file, args = [], environment, cwd, enter = [] }: Launch) {
-    const [command, ...rest] = [...dyingWithUs(), ...enter, process.execPath, file, ...args];
+  constructor({
+    name,
+    file,
+    args = [],
+    environment,
+    cwd,
+    enter = [],
+    node = [process.execPath],
+  }: Launch) {
+    const [command, ...rest] = [...dyingWithUs(), ...enter, ...node, file, ...args];
     const options = { env: { ...environment }, ...(cwd === undefined ? {} : { cwd }) };
     this.name = name;
     this.#child = spawn(command ?? '', rest, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });

@@ -479,8 +479,8 @@ resources:
     memory: 128Mi
   # Upper limits.
   limits:
-    # Maximum memory.
-    memory: 256Mi
+    # Maximum memory. The default is enough for 20,000 pods: see docs/reference/sizing.md.
+    memory: 512Mi
 # Startup probe at /healthz. You can add other keys of a probe, and null removes it.
 startupProbe:
   # Seconds between two probes.

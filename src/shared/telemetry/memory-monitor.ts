@@ -67,7 +67,7 @@ export class MemoryMonitor implements Disposable {
 function warningOf({ kind, usedBytes, limitBytes }: MemoryUse): MemoryState['warning'] {
   const [used, limit] = [mebibytes(usedBytes), mebibytes(limitBytes)];
   return {
-    message: `the controller uses ${used} of its ${kind}'s ${limit} MiB, and may crash near that limit`,
+    message: `the controller uses ${used} of its ${kind}'s ${limit} MiB, and may stall or crash near that limit`,
     remedy:
       kind === 'container'
         ? `raise resources.limits.memory to ${2 * limit}Mi`

@@ -5,7 +5,7 @@ import { parseReply, type Reply } from '../../../src/shared/wire/push-answer.ts'
 import { podAddresses } from '../installation/addresses.ts';
 import { type LogLine, linesOf } from '../installation/controller.ts';
 import { builtProgram } from '../installation/programs.ts';
-import { Program } from '../program.ts';
+import { type Launch, Program } from '../program.ts';
 import { ScratchFolder } from '../real/scratch-folder.ts';
 import { until, within } from '../until.ts';
 import { post } from './post.ts';
@@ -13,7 +13,7 @@ import { post } from './post.ts';
 const nextAddress = podAddresses();
 const PORT = 50_000;
 
-export interface InitOptions {
+export interface InitOptions extends Pick<Launch, 'node'> {
   /** Variables besides VAULT_ROLE_ID, CREDENTIALS_PATH and LISTEN_ADDRESS. Undefined omits one of these. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly args?: readonly string[];
@@ -30,7 +30,7 @@ export class InitContainer implements AsyncDisposable {
   readonly #folder = new ScratchFolder('init');
   readonly #program: Program;
 
-  constructor({ environment = {}, args = [], dist }: InitOptions = {}) {
+  constructor({ environment = {}, args = [], dist, node }: InitOptions = {}) {
     this.credentials = this.#folder.file('credentials');
     mkdirSync(this.credentials);
     const wanted: Record<string, string | undefined> = {
@@ -45,6 +45,7 @@ export class InitContainer implements AsyncDisposable {
       name: 'kubernetes-vault-init',
       file: builtProgram('kubernetes-vault-init', dist),
       args,
+      node,
       environment: wanted,
     });
   }

@@ -28,9 +28,11 @@ export async function typicalVault() {
 export async function typicalSidecar(
   { vault, approle }: TypicalVault,
   variables: Readonly<Record<string, string>>,
+  node?: readonly string[],
 ): Promise<InitContainer> {
   const lines = Object.entries(TYPICAL_TEMPLATES).map(([file, source]) => `${file} = ${source}`);
   const sidecar = await InitContainer.listening({
+    node,
     environment: {
       VAULT_ROLE_ID: approle.roleId('shop'),
       VAULT_ADDR: vault.addr,

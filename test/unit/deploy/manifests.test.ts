@@ -5,6 +5,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { describedValues } from '../../../tools/chart/values-file.ts';
 import { valuesSchema } from '../../../tools/chart/values-schema.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import { publishedSizes } from '../../support/docs/sizes.ts';
 
 const ROOT = new URL('../../../', import.meta.url);
 
@@ -19,6 +20,10 @@ test('the chart has the version of the program, and installs that version', () =
   const { version } = JSON.parse(read('package.json'));
   const chart = parse(read(`${CHART}/Chart.yaml`));
   assert.deepEqual([chart.version, chart.appVersion], [version, version]);
+});
+
+test("the chart's memory limit is the smallest size in the manual, which the long tests run", () => {
+  assert.equal(parse(values).resources.limits.memory, `${publishedSizes()[0]?.limitMib}Mi`);
 });
 
 test('the schema of the values is up to date (else run make generate)', () => {

@@ -446,7 +446,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.kind }}'s memory limit"
           description: >-
-            The controller will crash at the limit, and the next leader needs as much. Raise
+            The controller stalls or crashes near the limit, and the next leader needs as much. Raise
             resources.limits.memory{{ if eq $labels.kind "heap" }}, and --max-old-space-size in NODE_OPTIONS{{ end }}.
             `kubernetes-vault status` and the controller's log suggest values.
 

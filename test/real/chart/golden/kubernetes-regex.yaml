@@ -479,7 +479,7 @@ spec:
             readOnlyRootFilesystem: true
           resources:
             limits:
-              memory: 256Mi
+              memory: 512Mi
             requests:
               cpu: 50m
               memory: 128Mi
@@ -574,7 +574,7 @@ spec:
         readOnlyRootFilesystem: true
       resources:
         limits:
-          memory: 256Mi
+          memory: 512Mi
         requests:
           cpu: 50m
           memory: 128Mi

@@ -396,7 +396,7 @@ spec:
             readOnlyRootFilesystem: true
           resources:
             limits:
-              memory: 256Mi
+              memory: 512Mi
             requests:
               cpu: 50m
               memory: 128Mi
@@ -547,7 +547,7 @@ spec:
         readOnlyRootFilesystem: true
       resources:
         limits:
-          memory: 256Mi
+          memory: 512Mi
         requests:
           cpu: 50m
           memory: 128Mi

@@ -238,7 +238,7 @@ objects:
           readOnlyRootFilesystem: true
         resources:
           limits:
-            memory: 256Mi
+            memory: 512Mi
           requests:
             cpu: 50m
             memory: 128Mi
@@ -394,7 +394,7 @@ objects:
           readOnlyRootFilesystem: true
         resources:
           limits:
-            memory: 256Mi
+            memory: 512Mi
           requests:
             cpu: 50m
             memory: 128Mi

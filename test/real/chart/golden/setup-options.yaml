@@ -293,7 +293,7 @@ objects:
           readOnlyRootFilesystem: true
         resources:
           limits:
-            memory: 256Mi
+            memory: 512Mi
           requests:
             cpu: 50m
             memory: 128Mi
@@ -449,7 +449,7 @@ objects:
           readOnlyRootFilesystem: true
         resources:
           limits:
-            memory: 256Mi
+            memory: 512Mi
           requests:
             cpu: 50m
             memory: 128Mi
