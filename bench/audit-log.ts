@@ -21,7 +21,7 @@ import { createLab } from './rig/lab.ts';
 import { type Program, startProgram } from './rig/program.ts';
 
 const COUNTED_SECONDS = 600;
-/** The shortest interval that `vault-refresh` allows. The counts of the sidecar and the agent are scaled to their default. */
+/** The shortest `vault-refresh` that the chart allows by default. The counts are scaled to the default interval. */
 const INTERVAL_SECONDS = 30;
 const DEFAULT_INTERVAL_SECONDS = 300;
 const NAMESPACE = 'shop';

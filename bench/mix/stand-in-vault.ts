@@ -45,7 +45,8 @@ export function standInVault(): Pick<Servers, 'vault' | 'revokeLease' | 'changeS
     if (path.startsWith('auth/token/renew-'))
       return { auth: { lease_duration: TOKEN_SECONDS, renewable: true } };
     if (path.endsWith('/secret-id') || path === 'sys/internal/ui/mounts') return wrapped();
-    return /^sys\/(wrapping\/lookup|health)|\/destroy$/.test(path) ? { data: {} } : undefined;
+    if (path.startsWith('sys/health')) return { sealed: false };
+    return /^sys\/wrapping\/lookup|\/destroy$/.test(path) ? { data: {} } : undefined;
   };
   const vault: Handler = ({ url, body }, responder) => {
     const found = answer(url.slice('/v1/'.length), body);
