@@ -26,9 +26,22 @@ apply() {
     delete) vault delete "$2" ;;
     delete-entities) vault write "$2" - ;;
     delete-policy) vault policy delete "$2" ;;
-    disable) vault auth disable "$2" ;;
+    disable) disable_mount "$2" ;;
   esac
 }
+
+# Vault deletes the roles one by one, and thousands can take minutes. If the server's own time limit ends the request,
+# the next attempt continues with the rest.
+disable_mount() (
+  export VAULT_CLIENT_TIMEOUT=3600 BAO_CLIENT_TIMEOUT=3600
+  for _ in 1 2 3 4 5 6 7 8 9 10; do
+    vault auth disable "$1" 2>"$WORK/error" && return
+    grep -Eq 'context (deadline exceeded|canceled)' "$WORK/error" || break
+    lines "Vault has not finished deleting auth/$1 yet." >&2
+  done
+  cat "$WORK/error" >&2
+  return 1
+)
 
 read_arguments() {
   DRY_RUN=false

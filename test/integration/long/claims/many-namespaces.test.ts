@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterFor, contentsOf, logIn } from '../../../support/cleanup.ts';
 import { type OpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
+import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
@@ -32,12 +33,13 @@ async function fill(
   return administrator;
 }
 
-async function assertHasOnlyRootToken(vault: OpenBao): Promise<void> {
+/** The test server has two root tokens. */
+async function assertHasOnlyRootTokens(vault: OpenBao): Promise<void> {
   const counts = Object.entries(await contentsOf(vault)).map(([kind, { length }]) => [
     kind,
     length,
   ]);
-  assert.deepEqual(Object.fromEntries(counts), { roles: 0, tokens: 1, entities: 0, aliases: 0 });
+  assert.deepEqual(Object.fromEntries(counts), { roles: 0, tokens: 2, entities: 0, aliases: 0 });
 }
 
 test(`cleanup removes ${COUNT} namespaces`, LONG, async (t) => {
@@ -49,7 +51,7 @@ test(`cleanup removes ${COUNT} namespaces`, LONG, async (t) => {
   t.diagnostic(
     `${output.replace(/^preview-.*\n/gm, '')}${Math.round(performance.now() - start)} ms`,
   );
-  await assertHasOnlyRootToken(vault);
+  await assertHasOnlyRootTokens(vault);
 });
 
 test(`the uninstall removes the leftovers of ${COUNT} namespaces`, LONG, async (t) => {
@@ -58,5 +60,18 @@ test(`the uninstall removes the leftovers of ${COUNT} namespaces`, LONG, async (
   const start = performance.now();
   assert.match(await administrator.removes(planFor(vault, issuer)), /Vault has nothing left/);
   t.diagnostic(`${Math.round(performance.now() - start)} ms`);
-  await assertHasOnlyRootToken(vault);
+  await assertHasOnlyRootTokens(vault);
+});
+
+test('the uninstall goes on after a timeout while Vault deletes the roles', async () => {
+  await using vault = await startOpenBaoPersistent();
+  await using proxy = await faultyProxy(vault.addr);
+  const administrator = new Administrator(vault);
+  const plan = planFor(vault, issuer);
+  await kvOn(vault);
+  await administrator.setsUp(plan);
+  const timeouts = [{ status: 400, body: '{"errors": ["context deadline exceeded"]}' }];
+  proxy.insteadOf(({ url }) => (url === '/v1/sys/auth/prod-pods' ? timeouts.pop() : undefined));
+  const throughProxy = { ...plan, vault: { ...plan.vault, address: proxy.url } };
+  assert.match(await administrator.removes(throughProxy, '2>&1'), /not finished.*nothing left/s);
 });
