@@ -89,3 +89,16 @@ test('a root that is reissued with its key, and imported beside the old one, end
   await post('pki/issuers/import/cert', { pem_bundle: lasting.certificate });
   assert.equal((await reportOf('')).problems, undefined);
 });
+
+test('a CA that has expired and still issues certificates is named as the cause', async () => {
+  const last = { common_name: 'last', issuer_name: 'last', not_before_duration: '1h', ttl: '2s' };
+  const { certificate } = (await post('pki/root/generate/internal', { ...EC, ...last })).data;
+  await post('pki/issuer/last', { issuer_name: 'last', leaf_not_after_behavior: 'truncate' });
+  await post('pki/roles/web', { ...EC, allow_any_name: true, issuer_ref: 'last' });
+  const time = new X509Certificate(certificate).validToDate.getTime();
+  await until('the CA has expired', () => Date.now() > time + 1_000);
+  assert.deepEqual((await reportOf('')).problems, [{ ...WARNING, time }]);
+  using pod = await podWith('', { KEEP_RENEWING: 'true' });
+  const warning = () => pod.saidAt('warn').find((line) => line.includes('when it arrived'));
+  assert.match(await until('it warns', warning), /its CA has expired/);
+});

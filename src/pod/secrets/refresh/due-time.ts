@@ -3,6 +3,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isEngineError, RetryableVaultError } from '../../../shared/vault/client/vault-error.ts';
 import type { RetryDeps } from '../../base/retry.ts';
 import { hasRotationSchedule, type SecretAnswer } from '../read/answer.ts';
+import { caExpiryOf } from '../read/ca-expiry.ts';
 import { isGenerated } from '../read/lifetime.ts';
 import type { SecretRequest } from '../read/request.ts';
 
@@ -86,7 +87,11 @@ export function dueInMs(
   if (current.lifetime.ms > 0 && (creates || remainingMs > 0)) {
     return Math.min(refreshMs, Math.max(1_000, remainingMs / 2));
   }
-  const advice = 'check the clocks of this node and of Vault';
+  // With leaf_not_after_behavior=truncate, a CA that has expired still issues certificates, which end when it did.
+  const hasExpiredCa = (caExpiryOf([current]) ?? Infinity) <= clock.wallClock();
+  const advice = hasExpiredCa
+    ? "its CA has expired, so renew that CA in Vault's PKI engine"
+    : 'check the clocks of this node and of Vault';
   log.warn({ path: sanitize(request.path) }, `a secret had expired when it arrived: ${advice}`);
   return EXPIRED_RETRY_MS;
 }
