@@ -58,6 +58,10 @@ export async function requirePermissions(
     'auth/token/lookup-accessor': ['update'],
     'identity/entity-alias/id/': ['list'],
     'identity/entity-alias/id/+': onEach,
+    'identity/entity/id/+': ['read'],
+    'sys/mounts': isDryRun ? [] : ['read'],
+    'sys/leases/lookup': isDryRun ? [] : ['update'],
+    'sys/leases/lookup/*': isDryRun ? [] : ['list', 'sudo'],
     'auth/token/revoke-accessor': isDryRun ? [] : ['update'],
     'identity/entity/batch-delete': isDryRun ? [] : ['update'],
   };

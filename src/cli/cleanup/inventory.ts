@@ -96,6 +96,19 @@ export class Inventory {
     );
   }
 
+  /** A role is also custom if a person has changed one of its entities, because the next login would create a blank one. */
+  async customRoles(roles: readonly Role[], aliases: readonly Alias[]): Promise<Role[]> {
+    const custom = new Map(roles.filter((one) => one.whyCustom).map((one) => [one.role, one]));
+    await this.#vault.forEach('checking entities', aliases, async ({ role, entity }) => {
+      const settings = await this.#vault.read(`identity/entity/id/${entity}`);
+      const changes = Object.entries(ENTITY_CHANGES).filter(([name]) => !isEmpty(settings?.[name]));
+      if (changes.length === 0) return;
+      const reasons = [custom.get(role)?.whyCustom ?? [], changes.map(([, reason]) => reason)];
+      custom.set(role, { role, whyCustom: reasons.flat().join(', ') });
+    });
+    return [...custom.values()];
+  }
+
   async #roleOfAlias(id: string, info: Fields): Promise<string | undefined> {
     const { accountsAccessor, podsAccessor } = this.#installation;
     const mount = info['mount_accessor'];
@@ -114,6 +127,17 @@ function keysOf({ keys }: Fields): string[] {
   return elements(keys).map(String);
 }
 
+function isEmpty(value: unknown): boolean {
+  return !value || (typeof value === 'object' && Object.keys(value).length === 0);
+}
+
+const ENTITY_CHANGES = {
+  disabled: 'a disabled entity blocks its logins',
+  policies: 'its entity has policies',
+  direct_group_ids: 'its entity is in a group',
+  metadata: 'its entity has metadata',
+};
+
 /** Every other setting of a role that the controllers have created is empty, false or zero. */
 const USUAL_SETTINGS: Fields = {
   ...NAMESPACE_ROLE_LIMITS,
@@ -130,8 +154,6 @@ function whyCustom(
   if (role.includes('.')) return 'a role for one app';
   if (elements(policies).includes(grantsPrefix + role)) return 'set up for a grant';
   if (String(policies) !== ownFolder) return 'has its own token_policies';
-  const isEmpty = (value: unknown) =>
-    !value || (typeof value === 'object' && Object.keys(value).length === 0);
   const changed = Object.entries(settings).find(([name, value]) =>
     name in USUAL_SETTINGS ? value !== USUAL_SETTINGS[name] : !isEmpty(value),
   );

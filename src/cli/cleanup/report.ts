@@ -2,6 +2,7 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
 import type { Owned, Role } from './inventory.ts';
+import type { ExpiredLease } from './leases.ts';
 
 export type Leftovers = Readonly<Record<'roles' | 'tokens' | 'aliases', readonly Owned[]>>;
 
@@ -29,6 +30,19 @@ export function table(leftovers: Leftovers): string {
   return [
     row('NAMESPACE', ['ROLES', 'TOKENS', 'ENTITIES']),
     ...names.map((name) => row(name, countsOf(name))),
+  ].join('\n');
+}
+
+const MAX_LEASES_SHOWN = 20;
+
+/** The latest come first, because a run's own leases are among them. */
+export function leaseWarning(leases: readonly ExpiredLease[]): string {
+  const shown = leases.toSorted((a, b) => b.expiredBy - a.expiredBy).slice(0, MAX_LEASES_SHOWN);
+  return [
+    "Vault has not revoked these expired leases, so their database users or other credentials may still work. They can also be another client's:",
+    ...shown.map(({ id }) => `  ${sanitize(id)}`),
+    ...(leases.length > shown.length ? [`  and ${leases.length - shown.length} more`] : []),
+    'To revoke one, or to see why that fails, run: vault lease revoke -sync LEASE',
   ].join('\n');
 }
 

@@ -9,9 +9,17 @@ import { readClusterId } from '../setup/run-setup.ts';
 import { AdminSession } from './admin-session.ts';
 import { existingNamespaces, namespacesWithPods } from './cluster.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
-import { Inventory, type Owned, type Role } from './inventory.ts';
+import { type Alias, Inventory, type Owned, type Role } from './inventory.ts';
+import { unrevokedLeases } from './leases.ts';
 import { type Cleanup, remove } from './removal.ts';
-import { customRoleList, type Leftovers, namespacesOf, summary, table } from './report.ts';
+import {
+  customRoleList,
+  type Leftovers,
+  leaseWarning,
+  namespacesOf,
+  summary,
+  table,
+} from './report.ts';
 
 export interface CleanupCommand {
   /** Empty for all namespaces that no longer exist. */
@@ -41,12 +49,21 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     using caller = await logInAsCaller(deps);
     const cleanup = await prepare(command, new AdminSession(caller, say), deps.connect());
     const found = await findLeftovers(command, cleanup);
+    const checkLeases = async () => {
+      afterFailure =
+        'The leases were not checked. Correct the cause, and run the same command again.';
+      const leases = await unrevokedLeases(cleanup.vault, caller.clock);
+      if (leases.length > 0) say(leaseWarning(leases));
+      return leases;
+    };
     const scope = `${command.namespaces.length > 0 ? 'the specified' : 'deleted'} namespaces of the cluster ${cleanup.installation.name}`;
     if (namespacesOf(found).length === 0) {
       print(`Vault has no roles, tokens or entities for ${scope}.\n`);
+      // An earlier run may have left some.
+      if (!command.dryRun) await checkLeases();
       return 0;
     }
-    const custom = found.roles.filter(({ whyCustom }) => whyCustom !== undefined);
+    const custom = await cleanup.inventory.customRoles(found.roles, found.aliases);
     print(`Vault has the following for ${scope}:\n\n${table(found)}\n\n`);
     if (custom.length > 0) print(`${customRoleList(custom)}\n\n`);
     print(`Found ${summary(found)}.\n${WARNING}\n`);
@@ -54,9 +71,12 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
 
     const confirmed = await confirm(command, found, custom, deps);
     afterFailure = 'The removal is incomplete. Correct the cause, and run the same command again.';
+    const startedAt = caller.clock.now();
     const { removed, skipped } = await remove(cleanup, confirmed);
     print(`Removed ${summary(removed)}.\n`);
-    const keepsRoles = confirmed.roles.length < found.roles.length;
+    const keepsRoles =
+      confirmed.roles.length < found.roles.length ||
+      confirmed.aliases.length < found.aliases.length;
     if (keepsRoles)
       say(
         'the custom roles remain, with their tokens and entities. To remove them, add --include-custom-roles',
@@ -65,7 +85,9 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
       say(
         `these namespaces came into use during the run, so their old tokens remain valid: ${skipped.join(', ')}. To remove them, stop their pods, and pass their names to this command`,
       );
-    return keepsRoles || skipped.length > 0 ? 1 : 0;
+    // Older leases cause only a warning, or another team's broken database would fail every run.
+    const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
+    return keepsRoles || leavesLeases || skipped.length > 0 ? 1 : 0;
   } catch (error) {
     say(`${messageOf(error)}\n${afterFailure}`);
     return 1;
@@ -89,7 +111,7 @@ async function prepare(
 async function findLeftovers(
   { namespaces }: CleanupCommand,
   { inventory, findInUse }: Cleanup,
-): Promise<Omit<Leftovers, 'roles'> & { readonly roles: readonly Role[] }> {
+): Promise<{ roles: Role[]; tokens: Owned[]; aliases: Alias[] }> {
   const named = new Set(namespaces);
   const inUse = await findInUse();
   const rejected = [...named.intersection(inUse)];

@@ -6,6 +6,7 @@ import { type Answer, clusterFor, contentsOf, logIn } from '../../../support/cle
 import { blocksIn } from '../../../support/docs/markdown.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
+import { startPostgres } from '../../../support/real/postgres.ts';
 import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -141,6 +142,59 @@ test('roles that a person has created or changed need their own confirmation', a
     assert.deepEqual(await contentsOf(vault), before);
   }
   assert.match(await cleanup('', { input: 'y\ny\n' }), /Removed 5 roles.*\nexit 0$/);
+});
+
+test('entities that a person has changed need that confirmation too, even without a role', async () => {
+  const entityOf = async (namespace: string) => {
+    const login = { role: 'role-id', jwt: issuer.token({ namespace }) };
+    return (await write('auth/prod-accounts/login', login)).auth.entity_id;
+  };
+  for (const [name, value] of Object.entries({ disabled: true, policies: 'a', metadata: 'a=b' }))
+    await write(`identity/entity/id/${await entityOf(name)}`, { [name]: value });
+  await write('identity/group', { member_entity_ids: [await entityOf('member')] });
+  assert.match(await changesNothing('--yes'), /blocks its logins.*custom roles remain.*exit 1$/s);
+  await assert.rejects(entityOf('disabled'), { status: 403 });
+});
+
+test("a database user that Vault can't drop is reported until it is gone", async () => {
+  await using postgres = await startPostgres();
+  await write('sys/mounts/eu/database', { type: 'database' });
+  await write('eu/database/config/shop', {
+    plugin_name: 'postgresql-database-plugin',
+    connection_url: `postgresql://{{username}}:{{password}}@127.0.0.1:${postgres.port}/postgres`,
+    allowed_roles: 'web',
+    ...postgres.admin,
+  });
+  await write('eu/database/roles/web', {
+    db_name: 'shop',
+    creation_statements: 'CREATE USER "{{name}}"',
+    revocation_statements: 'DROP USER IF EXISTS "{{name}}"',
+  });
+  const path = 'eu/database/creds/web';
+  const policy = `path "${path}" { capabilities = ["read"] }`;
+  await write('sys/policies/acl/prod-own-folder', { policy });
+  const leaseOf = async (token: string) =>
+    (await vault.requestAs<{ lease_id: string }>(token, 'GET', path)).lease_id;
+  await leaseOf(vault.rootToken);
+  await leaseOf(await startPod('blog'));
+  assert.match(await cleanup('--yes'), /Removed .*\nexit 0$/);
+
+  const lease = await leaseOf(await startPod('shop'));
+  const listed = (code: number) => new RegExp(`:\n  ${lease}\nTo revoke.*\nexit ${code}$`);
+  await postgres.run(`ALTER USER admin NOLOGIN;
+    SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'admin';`);
+  assert.match(await cleanup('--yes'), listed(1));
+  assert.match(await cleanup('--yes'), listed(0));
+  await startPod('blog');
+  assert.match(await cleanup('--yes'), listed(0));
+
+  await postgres.run('ALTER USER admin LOGIN;');
+  const revoke = 'path "sys/leases/revoke/*" { capabilities = ["update"] }';
+  await write('sys/policies/acl/cleanup', { policy: POLICY + revoke });
+  const administrator = new Administrator(vault, 'vault', { VAULT_TOKEN: auth.client_token });
+  await administrator.types(`vault lease revoke -sync ${lease}`);
+  await write('sys/policies/acl/cleanup', { policy: POLICY });
+  assert.match(await cleanup('--yes'), /^Vault has no .*\nexit 0$/);
 });
 
 test('nothing is removed for a namespace with pods, a pattern, or the wrong cluster', async () => {
