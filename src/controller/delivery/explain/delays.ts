@@ -113,6 +113,11 @@ function explainVault({ problem, detail, timeout }: VaultProblem): AssignedExpla
       message,
       remedy: asking('platform', timeoutRemedy(timeout, 'the controller', 'Vault')),
     };
+  if (/HTTP 500.*internal error/.test(detail))
+    return {
+      message,
+      remedy: forPlatform`look for the cause in Vault's server log, such as a full audit disk (docs/how-to/vault-outage.md)`,
+    };
   return {
     message,
     remedy:

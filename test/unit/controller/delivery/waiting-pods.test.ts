@@ -116,6 +116,16 @@ test("neither the container's timeout nor the kubelet's SIGTERM hides that Vault
   assert.equal(rig.reports('init-failed').length, 1);
 });
 
+test("Vault's internal error points to its own log, because it is running and reachable", async () => {
+  const detail = 'HTTP 500 from https://vault:8200: internal error';
+  const rig = await leading([WEB]);
+  await rig.mintFails(WEB, 'unreachable');
+  await rig.until('mint');
+  await rig.ends('mint', new RetryableVaultError('unavailable', 'a mint', detail));
+  const { groups } = groupPods(listWaiting(rig.controller.waitingPods(), rig.clock));
+  assert.match(JSON.stringify(groups), /full audit disk/);
+});
+
 test("the warning changes from an outage to the controller's token and back, once each time", async () => {
   const rig = await leading([WEB]);
   const causes = ['unreachable', 'token-invalid', 'unreachable'] as const;
