@@ -76,6 +76,7 @@ check_tokens() {
   tokens=$(list_names "sys/leases/lookup/auth/$PODS/login")
   [ -z "$tokens" ] || refuse "Some pods still have tokens of auth/$PODS: $(lines "$tokens" | grep -c .)." \
     'Removing the mount would end them, together with their database users and other leases. Stop those pods first.' \
+    'Vault revokes a token even if it fails to drop its users (docs/reference/revocation.md#if-a-revocation-fails).' \
     'The token of a pod that is gone expires within a day. To end all of them now:' \
     "  $YOUR_VAULT lease revoke -prefix -sync auth/$PODS/login"
 }
