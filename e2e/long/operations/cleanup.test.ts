@@ -176,7 +176,7 @@ async function everythingIn(vault: OpenBao) {
 }
 
 async function leasesIn(vault: OpenBao, prefix = ''): Promise<string[]> {
-  const keys = await vault
+  const keys: string[] = await vault
     .request<{ data: { keys?: string[] } }>('LIST', `sys/leases/lookup/${prefix}`)
     .then(
       ({ data }) => data.keys ?? [],
