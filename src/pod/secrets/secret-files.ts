@@ -15,7 +15,6 @@ import { awaitOutputs, readOutputs, STALE_AFTER_MS } from './first-outputs.ts';
 import { KUBELET_ENV_FILE } from './plan/annotations.ts';
 import { planSecrets, type SecretPlan } from './plan/plan.ts';
 import type { SecretAnswer } from './read/answer.ts';
-import { caExpiryOf, caProblems } from './read/ca-expiry.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
@@ -29,6 +28,7 @@ import { replaceDeadSecrets } from './restored-outputs.ts';
 import { discardFiles } from './write/discard-files.ts';
 import {
   answersIn,
+  caProblemsIn,
   filesOf,
   findOutput,
   hasSameContent,
@@ -169,9 +169,7 @@ function summarize(
     reason: 'variable-empty' as const,
     name,
   }));
-  const ofCas = outputs.flatMap((output) =>
-    caProblems(output.name, caExpiryOf(answersIn([output])), clock),
-  );
+  const ofCas = caProblemsIn(outputs, clock);
   return {
     shortestTtlMs: Math.min(...answers.map(ttlOf)),
     expiring: outputs.filter(hasExpiringSecret).map(({ name }) => name),

@@ -12,11 +12,11 @@ import type {
 } from '../../context/pod-secrets.ts';
 import type { SecretPlan } from '../plan/plan.ts';
 import type { SecretAnswer } from '../read/answer.ts';
-import { caExpiryOf, caProblems } from '../read/ca-expiry.ts';
 import { pathsToRead } from '../read/engine.ts';
 import { mergeRequested, type RequestedSecret, requestKey } from '../read/request.ts';
 import {
   answersIn,
+  caProblemsIn,
   filesOf,
   findOutput,
   hasSameContent,
@@ -272,9 +272,7 @@ export class Rotation implements SecretRotation {
     const variables = this.#valuesReplacedBy(outputs).filter(({ isVariable }) => isVariable);
     if (plan.restartableContainers.length === 0) this.#variables.recordReplaced(variables);
     this.#outputs = outputs;
-    this.#caProblems = outputs.flatMap((output) =>
-      caProblems(output.name, caExpiryOf(answersIn([output])), clock),
-    );
+    this.#caProblems = caProblemsIn(outputs, clock);
     this.#recordOutputProblems(rendered);
     this.#syncRefreshers(
       [...rendered, ...outputs].flatMap(({ sources }) => sources),

@@ -3,15 +3,18 @@
  * that fails. A pod asks for each with a template, or with a line of its settings such as `NAME = PATH#FIELD`.
  */
 
+import type { Clock } from '../../../shared/base/clock.ts';
 import { nearestName } from '../../../shared/base/nearest-name.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { diagnose } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
+import type { LocalProblem } from '../../base/problems.ts';
 import type { IssuingVault } from '../../credential/credential-files.ts';
 import { type SecretPlan, secretsRequestedBy } from '../plan/plan.ts';
 import type { PlannedFile } from '../plan/planned-file.ts';
 import { fieldsOf, kvVersionOf, type SecretAnswer } from '../read/answer.ts';
+import { caExpiryOf, caProblems } from '../read/ca-expiry.ts';
 import { suggestPath } from '../read/engine.ts';
 import type { SecretReader } from '../read/reader.ts';
 import {
@@ -257,6 +260,13 @@ export function keepLastValues(rendered: readonly Output[], last: readonly Outpu
 
 export function answersIn(outputs: readonly Output[]): SecretAnswer[] {
   return outputs.flatMap(({ sources }) => sources.flatMap(({ answer }) => answer ?? []));
+}
+
+/** Returns a warning for each output with a certificate whose CA is going to expire. */
+export function caProblemsIn(outputs: readonly Output[], clock: Clock): LocalProblem[] {
+  return outputs.flatMap((output) =>
+    caProblems(output.name, caExpiryOf(answersIn([output])), clock),
+  );
 }
 
 /** Returns the files to write. The variables are combined into the files from which the kubelet reads them. */
