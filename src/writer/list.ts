@@ -17,7 +17,10 @@ export type Texts = Readonly<Record<string, string>>;
 
 /** One entry of the chart's value `secrets`. The chart has checked its shape, and filled in the defaults. */
 export interface Entry {
+  /** The name of its Secrets. Entries for different namespaces can have the same one. */
   readonly name: string;
+  /** Its key in `secrets`, if that differs from `name`. */
+  readonly key?: string;
   readonly namespaces: readonly string[];
   readonly type: string;
   readonly labels: Texts;

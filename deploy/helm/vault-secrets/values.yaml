@@ -1,4 +1,4 @@
-# The Secrets to keep, by name: docs/reference/real-secrets.md.
+# The Secrets to keep. Each is named after its entry's key, unless the entry has a name: docs/reference/real-secrets.md.
 #   secrets:
 #     settings:
 #       from: secret/apps/shop/settings
@@ -6,7 +6,13 @@
 #       type: kubernetes.io/dockerconfigjson
 #       keys: { .dockerconfigjson: 'secret/apps/shop/registry#config' }
 #       namespaces: [shop, shop-jobs]
+#     billing.settings:
+#       name: settings
+#       namespaces: [billing]
+#       from: secret/apps/billing/settings
 secrets: {}
+# Set this if the writer serves many teams. Its pod then becomes ready even if some entries fail, and gets more memory.
+shared: false
 # How often each Secret is compared with Vault. The installation's injection.minRefresh is the lower limit.
 refresh: 1m
 # If a Secret goes to another namespace, install an admission policy that keeps the writer from creating a service account's

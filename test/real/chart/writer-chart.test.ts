@@ -126,6 +126,28 @@ test('if-equal gives an older image no permission to take a Secret over', async 
   await assert.rejects(entryWith('false'), /takeOver/);
 });
 
+test('entries can have the same name, but not in the same namespace', async () => {
+  const secrets = { db: DB, 'web.db': { ...DB, name: 'db', namespaces: ['web'] } };
+  const objects = await rendered(WRITER_CHART, { secrets });
+  assert.deepEqual(
+    entriesIn(theOnly('ConfigMap', objects)).map(({ key, name }) => `${key} ${name}`),
+    ['undefined db', 'web.db db'],
+  );
+  assert.deepEqual(
+    objects.filter(({ kind }) => kind === 'Role').map(({ rules }) => rules[0].resourceNames),
+    [['db'], ['db']],
+  );
+  for (const [name, message] of [
+    ['db', /secrets.other: the entry db already writes the Secret shop\/db/],
+    ['from-vault.db', /secrets.other: pods ignore/],
+    ['a'.repeat(254), /secrets.other: .* 253 characters/],
+    ['a/b', /other.name/],
+  ] as const) {
+    const other = { ...DB, name };
+    await assert.rejects(rendered(WRITER_CHART, { secrets: { ...secrets, other } }), message);
+  }
+});
+
 test('valuesLike reaches the writer', async () => {
   const like = { valuesLike: 'vault-secrets-operator' };
   const objects = await rendered(WRITER_CHART, { secrets: { db: { ...DB, ...like } } });

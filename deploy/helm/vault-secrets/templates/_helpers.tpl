@@ -26,14 +26,21 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
 {{- if eq .Release.Namespace "kube-system" -}}
 {{- fail "pods in kube-system get nothing from Vault: install this release in another namespace, and give its entries namespaces: [kube-system]" -}}
 {{- end -}}
-{{- $entries := list -}}
-{{- range $name, $entry := .Values.secrets -}}
+{{- /* Each entry is printed at once, because `append` would copy the whole list every time. */ -}}
+{{- $separator := "" -}}
+{{- $list := printf "%s/%s" .Release.Namespace (include "vault-secrets.name" .) -}}
+[
+{{- range $key, $entry := .Values.secrets -}}
 {{- with $entry -}}
+{{- $name := default $key .name -}}
+{{- if gt (len $name) 253 -}}
+{{- fail (printf "secrets.%s: a Secret's name can have 253 characters; set a shorter name" $key) -}}
+{{- end -}}
 {{- if hasPrefix "from-vault." $name -}}
-{{- fail (printf "secrets.%s: pods ignore a real Secret with such a name; leave out from-vault." $name) -}}
+{{- fail (printf "secrets.%s: pods ignore a real Secret with such a name; leave out from-vault." $key) -}}
 {{- end -}}
 {{- if eq (toString .type) "kubernetes.io/service-account-token" -}}
-{{- fail (printf "secrets.%s.type: Kubernetes fills such a Secret itself; remove the type" $name) -}}
+{{- fail (printf "secrets.%s.type: Kubernetes fills such a Secret itself; remove the type" $key) -}}
 {{- end -}}
 {{- $annotations := dict "secret.boostport.com/written-by" (printf "%s/%s" $.Release.Namespace $.Release.Name) -}}
 {{- /* A tool that once made the Secret still counts it as its own after takeOver is removed, and would delete it. */ -}}
@@ -44,9 +51,10 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
   "argocd.argoproj.io/compare-options" "IgnoreExtraneous" -}}
 {{- /* The image of 1.0.0-rc.1 reads any text in takeOver as true, so if-equal has a field of its own. */ -}}
 {{- $takeOver := ternary (dict "takeOver" false "takeOverIfEqual" true) (dict "takeOver" (default false .takeOver)) (eq (toString .takeOver) "if-equal") -}}
-{{- $entries = append $entries (merge $takeOver (pick . "valuesLike") (dict
+{{- $separator }}{{ $separator = "," -}}
+{{- toJson (merge $takeOver (ternary (dict) (dict "key" $key) (eq $key $name)) (pick . "valuesLike") (dict
   "name" $name
-  "list" (printf "%s/%s" $.Release.Namespace (include "vault-secrets.name" $))
+  "list" $list
   "namespaces" (default (list $.Release.Namespace) .namespaces)
   "type" (default "Opaque" .type)
   "labels" (merge (deepCopy (default dict .labels)) (dict "secret.boostport.com/release" $.Release.Name))
@@ -57,16 +65,25 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
   "constants" (default dict .constants))) -}}
 {{- end -}}
 {{- end -}}
-{{- toJson $entries -}}
+]
 {{- end -}}
 
-{{- /* The names of the Secrets in each namespace. */ -}}
+{{- /* For each namespace, the names of its Secrets with their entries' keys. */ -}}
 {{- define "vault-secrets.byNamespace" -}}
-{{- $names := dict -}}
-{{- range $entry := include "vault-secrets.entries" . | fromJsonArray -}}
-{{- range .namespaces }}{{ $_ := append (get $names . | default list) $entry.name | set $names . }}{{ end -}}
+{{- $byNamespace := dict -}}
+{{- range $key, $entry := .Values.secrets -}}
+{{- with $entry -}}
+{{- $name := default $key .name -}}
+{{- range default (list $.Release.Namespace) .namespaces -}}
+{{- $keys := get $byNamespace . | default dict -}}
+{{- if hasKey $keys $name -}}
+{{- fail (printf "secrets.%s: the entry %s already writes the Secret %s/%s; remove one of them, or change its name or namespaces" $key (get $keys $name) . $name) -}}
 {{- end -}}
-{{- toJson $names -}}
+{{- $_ := set $keys $name $key | set $byNamespace . -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $byNamespace -}}
 {{- end -}}
 
 {{- /* Removes the nulls that Helm has left in a map. The API server would read a limit of null as 0. */ -}}

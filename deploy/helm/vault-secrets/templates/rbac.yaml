@@ -1,7 +1,7 @@
 {{- $account := include "vault-secrets.name" . -}}
 {{- $name := printf "%s.%s" $account .Release.Namespace -}}
 {{- $byNamespace := include "vault-secrets.byNamespace" . | fromJson -}}
-{{- $_ := get $byNamespace .Release.Namespace | default list | set $byNamespace .Release.Namespace -}}
+{{- $_ := get $byNamespace .Release.Namespace | default dict | set $byNamespace .Release.Namespace -}}
 {{- range $namespace, $secrets := $byNamespace }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -17,7 +17,7 @@ rules:
   # With resourceNames, `create` allows only a server-side apply of these names.
   - apiGroups: ['']
     resources: [secrets]
-    resourceNames: {{ toJson $secrets }}
+    resourceNames: {{ keys $secrets | sortAlpha | toJson }}
     verbs: [get, create, patch]
   {{- end }}
   {{- if eq $namespace $.Release.Namespace }}

@@ -1,5 +1,9 @@
 {{- $name := include "vault-secrets.name" . -}}
 {{- $entries := include "vault-secrets.entries" . -}}
+{{- $maxBytes := 1048576 -}}
+{{- if gt (len $entries) $maxBytes -}}
+{{- fail (printf "secrets: the list of entries takes %d bytes, and a ConfigMap holds only %d; divide the entries among several releases" (len $entries) $maxBytes) -}}
+{{- end -}}
 {{- $registry := (.Values.global).imageRegistry | default (index .Chart.Annotations "imageRegistry") | splitList "://" | last | trimSuffix "/" -}}
 {{- $values := omit .Values "global" "secrets" -}}
 {{- include "vault-secrets.dropNulls" $values -}}
