@@ -19,7 +19,8 @@ import type { TokenRisk } from '../tokens/accessors.ts';
 import { RISKS } from '../tokens/accessors.ts';
 import type { KeepAlive } from '../tokens/keep-alive.ts';
 import { CAUSES, type Impact, type Reason } from './causes.ts';
-import type { PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
+import { entryRemedy } from './entry-remedy.ts';
+import type { PodIdentity, PodWithoutSidecar, PodWithSidecar } from './running-pod.ts';
 
 export interface PodProblem extends Explanation {
   readonly reason: Reason;
@@ -106,7 +107,9 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
   const isFixedByRestart = ({ reason, time }: SecretProblem) =>
     (reason === 'variable-expired' || reason === 'variable-outdated') && pod.appStartedAt >= time;
-  const reported = problems.filter((problem) => !isFixedByRestart(problem)).map(toPodProblem);
+  const reported = problems
+    .filter((problem) => !isFixedByRestart(problem))
+    .map((one) => toPodProblem(one, pod));
 
   // The sidecar reports a remaining lifetime only if a renewal is overdue.
   const remainingMs = Math.min(tokenRemainingMs, secretRemainingMs);
@@ -154,7 +157,7 @@ export function problemsWithoutSidecar(
   const reported = (held.token?.problems ?? []).filter(
     ({ reason, time }) => reason !== 'ca-expires' || time - now <= CA_NOTICE_MS,
   );
-  const problems = [...ofSecrets, ...reported.map(toPodProblem)];
+  const problems = [...ofSecrets, ...reported.map((one) => toPodProblem(one, pod))];
 
   // The token gets a problem of its own only if no secret already reports its end.
   const expiresAt = nearEndOfToken(held, renewal?.endsAt, now);
@@ -198,10 +201,11 @@ function classified(
   return { reason, impact, message, remedy: asking(ask, remedy) };
 }
 
-function toPodProblem(problem: SecretProblem): PodProblem {
+function toPodProblem(problem: SecretProblem, pod: PodIdentity): PodProblem {
   const { reason, time } = problem;
   const names = fitNames(problem.names, MAX_NAMES_BYTES);
-  const explanation = describeProblem({ ...problem, names });
+  const { message, remedy } = describeProblem({ ...problem, names });
+  const explanation = { message, remedy: entryRemedy(problem, remedy, pod) };
   return { ...classified(reason, explanation), names: names.join(', '), time };
 }
 

@@ -3,6 +3,7 @@
  * the kubelet records as a Warning Event on the pod.
  */
 import type { Clock } from '../../shared/base/clock.ts';
+import { commonDetails } from '../../shared/wire/entry-problem.ts';
 import {
   fitProblems,
   PROBLEM_REASONS,
@@ -25,6 +26,7 @@ export interface LocalProblem {
   readonly isFatal?: boolean;
   readonly keys?: SecretProblem['keys'];
   readonly editors?: SecretProblem['editors'];
+  readonly entry?: SecretProblem['entry'];
 }
 
 /**
@@ -68,6 +70,7 @@ export function currentProblems(
       time: Math.round(unixMs / 1_000) * 1_000,
       keys: all(({ keys }) => keys),
       editors: all(({ editors }) => editors),
+      entry: commonDetails(matching.map(({ entry }) => entry)),
     };
   });
   return fitProblems(problems);

@@ -8,6 +8,7 @@ import { formatTime } from '../base/duration.ts';
 import { asHeadline, capitalized, type Explanation, quoted } from '../base/explanation.ts';
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
+import { type EntryDetails, entryWording, parseEntryDetails } from './entry-problem.ts';
 import { A_REAL_SECRET } from './from-vault.ts';
 
 /** Why a secret is not up to date. These are also values of the metric label `reason`. */
@@ -28,6 +29,8 @@ export interface SecretProblem {
   /** For real Secrets: the keys that differ, and the releases or field managers that have changed them. */
   readonly keys?: readonly string[];
   readonly editors?: readonly string[];
+  /** Only a writer sends this, since 1.0.0-rc.6. */
+  readonly entry?: EntryDetails | undefined;
 }
 
 /** A problem's details, as its message shows them. An empty list is an empty text. */
@@ -172,13 +175,18 @@ export const PROBLEM_REASONS = Object.keys(MESSAGES) as readonly ProblemReason[]
 
 /** Returns the text that Events, the status page and `doctor` show for a problem. */
 export function describeProblem(problem: SecretProblem): Explanation {
-  const { reason, names, time, keys = [], editors = [] } = problem;
-  const [what, remedy] = MESSAGES[reason]({
-    time: formatTime(time),
-    keys: keys.length === 0 ? '' : `the key${keys.length > 1 ? 's' : ''} ${listNames(keys)}`,
-    editors: listNames(editors),
-  });
-  return { message: `${listNames(names)}: ${what}`, remedy };
+  const { reason, names, time, keys = [], editors = [], entry } = problem;
+  const [what, remedy] =
+    (entry && entryWording(reason, entry)) ??
+    MESSAGES[reason]({
+      time: formatTime(time),
+      keys: keys.length === 0 ? '' : `the key${keys.length > 1 ? 's' : ''} ${listNames(keys)}`,
+      editors: listNames(editors),
+    });
+  const place = [entry?.key && `entry ${entry.key}`, entry?.dataKey && `key ${entry.dataKey}`]
+    .filter(Boolean)
+    .join(', ');
+  return { message: `${listNames(names)}${place && ` (${place})`}: ${what}`, remedy };
 }
 
 /** The names come from a pod, so any that could read as our own advice is quoted. */
@@ -215,12 +223,24 @@ const MAX_EDITORS_BYTES = 110;
 export function fitProblems(problems: readonly SecretProblem[]): SecretProblem[] {
   const spareBytes = MAX_PROBLEMS_BYTES - problems.length * PROBLEM_BYTES;
   const bytes = Math.min(MAX_NAMES_BYTES, spareBytes) / problems.length;
-  return problems.map(({ reason, names, time, keys = [], editors = [] }) => ({
-    reason,
-    names: fitNames(names, bytes),
-    time,
-    ...fitDetails(keys, editors),
-  }));
+  return problems.map(({ reason, names, time, keys = [], editors = [], entry }) => {
+    const ofEntry = entry && { entry: fitEntry(entry, bytes / 2) };
+    return {
+      reason,
+      names: fitNames(names, bytes - (ofEntry ? jsonBytes(ofEntry) : 0)),
+      time,
+      ...fitDetails(keys, editors),
+      ...ofEntry,
+    };
+  });
+}
+
+function fitEntry(entry: EntryDetails, bytes: number): EntryDetails {
+  return jsonBytes(entry) <= bytes ? entry : { cause: entry.cause, isAbsent: entry.isAbsent };
+}
+
+function jsonBytes(value: object | string): number {
+  return Buffer.byteLength(JSON.stringify(value));
 }
 
 function fitDetails(keys: readonly string[], editors: readonly string[]): Partial<SecretProblem> {
@@ -236,7 +256,7 @@ export function fitNames(names: readonly string[], bytes: number): string[] {
   const shown = names
     .map((name) => sanitize(name.slice(0, MAX_NAME_LENGTH)))
     .filter((name) => {
-      room -= Buffer.byteLength(JSON.stringify(name)) + 1;
+      room -= jsonBytes(name) + 1;
       return room >= 0;
     });
   const more = names.length - shown.length;
@@ -250,12 +270,13 @@ const MAX_TIMESTAMP = 8.64e15;
 export function parseProblems(json: unknown): SecretProblem[] {
   const entries = elements(json).map(fields);
   return PROBLEM_REASONS.flatMap((reason) => {
-    const found = entries.find((entry) => entry['reason'] === reason) ?? {};
+    const found = entries.find((one) => one['reason'] === reason) ?? {};
     const names = parseNames(found['names']);
     const time = count(found['time']);
     const details = fitDetails(parseNames(found['keys']), parseNames(found['editors']));
+    const entry = parseEntryDetails(found['entry']);
     return names.length > 0 && time !== undefined && time <= MAX_TIMESTAMP
-      ? [{ reason, names, time, ...details }]
+      ? [{ reason, names, time, ...details, ...(entry && { entry }) }]
       : [];
   });
 }
