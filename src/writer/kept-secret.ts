@@ -6,6 +6,8 @@ import { type Api, accepted, type Patch } from './api.ts';
 import { digestOf, type Entry } from './list.ts';
 import {
   decodeSecret,
+  differingKeys,
+  isSameData,
   isUnedited,
   type LiveSecret,
   lostKeys,
@@ -16,6 +18,8 @@ import { encodeNote, NOTE, type Note } from './note.ts';
 
 /** Lists the Vault paths of a Secret, for people. */
 const SOURCES = 'secret.boostport.com/sources';
+/** The chart sets this label to the release's name, unless the entry sets it. */
+const RELEASE_LABEL = 'secret.boostport.com/release';
 /**
  * An apply with this version can only create a Secret: the API server ignores the version of a new object, and no
  * Secret is the first object in etcd. A POST would do the same, but RBAC can't limit it by name.
@@ -109,20 +113,21 @@ export class KeptSecret {
     return live;
   }
 
-  /** Returns the Secret's note if this release has made the Secret from the same entry. */
+  /** Returns the Secret's note if this release has made the Secret from the same entry, or agrees with the one that has. */
   noteOf(live: LiveSecret | undefined): Note | undefined {
+    if (live?.note && this.#isAgreed(live)) return { ...live.note, entry: this.#digest };
     return live?.note?.entry === this.#digest && this.#isOurs(live) ? live.note : undefined;
   }
 
   /** Whether the Secret holds these issued keys as a writer has left them. */
   holdsIssued(live: LiveSecret | undefined, { data, note }: Content): boolean {
-    const own = this.noteOf(live);
+    const own = this.noteOf(live) ?? (live && this.#noteOfMovedEntry(live));
     const isKept = (key: string) => live?.uneditedKeys.has(key) && live.data[key] === data[key];
     return own !== undefined && !this.#wentBack(own) && note.issued.every(isKept);
   }
 
   editOf(live: LiveSecret): Edit | undefined {
-    if (this.#remembered === undefined) return undefined;
+    if (this.#remembered === undefined || this.#wasTakenFromUs(live)) return undefined;
     const { data } = this.#remembered;
     const keys = differingKeys(data, live.data);
     // Another writer has made it from its own entry. That can be a second subchart of this release.
@@ -139,7 +144,12 @@ export class KeptSecret {
   async write(live: LiveSecret | undefined, wanted: Content): Promise<LiveSecret> {
     const content = { ...wanted, note: { ...wanted.note, change: this.#changeTo(wanted, live) } };
     if (live !== undefined && this.#isApplied(live, content)) return live;
-    if (live !== undefined && !this.#isOurs(live) && !this.#entry.takeOver)
+    if (live && this.#wasTakenFromUs(live) && isSameData(live.data, wanted.data)) {
+      const note = { ...wanted.note, change: live.note?.change };
+      this.#remembered = { uid: live.uid, data: live.data, note };
+      return live;
+    }
+    if (live && !this.#isOurs(live) && !this.#entry.takeOver && !this.#isAgreed(live))
       this.#requireEqual(live, content);
     const { name, type, labels, annotations } = this.#entry;
     const { data, note } = content;
@@ -167,7 +177,7 @@ export class KeptSecret {
    */
   #changeTo({ data }: Content, live: LiveSecret | undefined): SecretChange | undefined {
     const last = this.#remembered ?? live;
-    if (last && differingKeys(last.data, data).length === 0) return last.note?.change;
+    if (last && isSameData(last.data, data)) return last.note?.change;
     const changedAt = Math.floor(this.#clock.wallClock() + this.#skewMs);
     // The time identifies the change, so it must grow.
     const earliest = (last?.note?.change?.changedAt ?? 0) + 1;
@@ -186,6 +196,34 @@ export class KeptSecret {
     return writtenBy === undefined
       ? uid === this.#remembered?.uid
       : writtenBy === this.#entry.annotations[WRITTEN_BY];
+  }
+
+  /** Whether another release has written the Secret, and this one may take it only if it is equal. */
+  #mayMoveHere(live: LiveSecret): boolean {
+    const isOfRelease = live.writtenBy !== undefined && live.note !== undefined;
+    return this.#entry.takeOverIfEqual === true && isOfRelease && !this.#isOurs(live);
+  }
+
+  /** During a move, both releases can have `if-equal`. If each took an equal Secret back, they would never stop. */
+  #wasTakenFromUs(live: LiveSecret): boolean {
+    return this.#mayMoveHere(live) && live.uid === this.#remembered?.uid;
+  }
+
+  /** The other release may be gone by now, so this one follows Vault as long as the Secret has what it last wanted. */
+  #isAgreed(live: LiveSecret): boolean {
+    return this.#wasTakenFromUs(live) && isSameData(live.data, this.#remembered?.data ?? {});
+  }
+
+  /** Returns the note if another release has made the Secret from an entry that differs only by that release's name. */
+  #noteOfMovedEntry(live: LiveSecret): Note | undefined {
+    if (!this.#mayMoveHere(live)) return undefined;
+    const { writtenBy = '', note } = live;
+    const annotations = { ...this.#entry.annotations, [WRITTEN_BY]: writtenBy };
+    const renamed = { ...this.#entry.labels, [RELEASE_LABEL]: writtenBy.split('/')[1] ?? '' };
+    const isSame = [renamed, this.#entry.labels].some(
+      (labels) => digestOf({ ...this.#entry, labels, annotations }) === note?.entry,
+    );
+    return isSame ? note : undefined;
   }
 
   #isApplied(live: LiveSecret, { data, note }: Content): boolean {
@@ -236,8 +274,4 @@ export class KeptSecret {
     // The admission plugin OwnerReferencesPermissionEnforcement, which OpenShift uses, requires the right to delete.
     return answer.status === 403 ? live : decodeSecret(accepted(answer));
   }
-}
-
-function differingKeys(one: SecretData, other: SecretData): string[] {
-  return [...new Set([...lostKeys(one, other), ...lostKeys(other, one)])];
 }

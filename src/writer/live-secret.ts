@@ -80,3 +80,11 @@ export function isUnedited({ data, note, uneditedKeys }: LiveSecret): boolean {
 export function lostKeys(before: SecretData, after: SecretData): string[] {
   return Object.keys(before).filter((key) => before[key] !== after[key]);
 }
+
+export function differingKeys(one: SecretData, other: SecretData): string[] {
+  return [...new Set([...lostKeys(one, other), ...lostKeys(other, one)])];
+}
+
+export function isSameData(one: SecretData, other: SecretData): boolean {
+  return differingKeys(one, other).length === 0;
+}
