@@ -64,3 +64,19 @@ export async function converted(
   const valuesIn = (name: string): KubeObject => parseManifest(textOf(name), name).objects[0] ?? {};
   return { code, printed, names, outputDir, textOf, valuesIn };
 }
+
+/** An exported ExternalSecret that the operator serves. By default, it reads `secret/teams/NAMESPACE/NAME`. */
+export function served(namespace: string, name: string, spec: object = {}): KubeObject {
+  const dataFrom = [{ extract: { key: `teams/${namespace}/${name}` } }];
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  return exported(externalSecret({ dataFrom, ...spec }, { namespace, name }), status);
+}
+
+/** Five Secrets in each of the namespaces `team-N`, and their store. */
+export function teams(count: number): KubeObject[] {
+  const names = ['api', 'cache', 'db', 'mail', 'queue'];
+  const objects = Array.from({ length: count }, (_, n) =>
+    names.map((name) => served(`team-${n}`, name)),
+  );
+  return [store(), ...objects.flat()];
+}

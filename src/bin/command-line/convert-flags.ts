@@ -25,6 +25,11 @@ export function addConvert(program: Command, choose: (options: ConvertCommand) =
       'your Vault, as URL or URL#NAMESPACE; can be repeated (default: the one that most objects read)',
       collect,
     )
+    .option(
+      '--shared-writer <namespace>',
+      'produce one release in this namespace for all objects (default: one in each namespace)',
+      parseNamespace,
+    )
     .option('--add', 'keep the entries that the output folder has, and add only new ones')
     .addOption(new Option('--force', 'overwrite files in the output folder').conflicts('add'))
     .addHelpText('after', NOTES)
@@ -37,5 +42,6 @@ It reads the objects and stores of External Secrets and of the Vault Secrets Ope
 Examples:
   kubernetes-vault convert -R -f clusters/prod --access-file access.yaml --output-dir secrets
   kubernetes-vault convert -f stores.yaml shop.yaml --namespace shop --output-dir secrets
+  kubernetes-vault convert -f exported.yaml --shared-writer vault-secrets --output-dir secrets
 
 Exit codes: 0 every object is converted; 1 some are skipped; 2 the command line or the input is wrong, or a file exists`;

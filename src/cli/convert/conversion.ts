@@ -7,8 +7,8 @@ import { namespaceFlaw } from '../setup/options/rules.ts';
 import { splitKvPath } from '../setup/policies.ts';
 import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
-import { valuesOf } from './files.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
+import { bytesInList, LIST_START_BYTES, MAX_LIST_BYTES } from './list-size.ts';
 import {
   type InputObject,
   nameOf,
@@ -17,8 +17,9 @@ import {
   requireNoVariable,
   UnconvertibleError,
 } from './objects.ts';
+import { RELEASE, valuesOf } from './release.ts';
 import { type Use, usesOf } from './skipped-uses.ts';
-import { requireNotRefused } from './status.ts';
+import { requireNotRefused, requireServed } from './status.ts';
 import { fromVaultStaticSecret } from './vault-static-secret.ts';
 
 export interface Conversion {
@@ -33,8 +34,6 @@ export interface Conversion {
   readonly kinds: ReadonlySet<string>;
 }
 
-/** The limit of the chart vault-secrets. */
-const MAX_ENTRIES = 200;
 const SECRET_NAME = /^(?!from-vault\.)(?=.{1,253}$)[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 const PUSH = new UnconvertibleError(
   'pushes a Secret into a store',
@@ -63,11 +62,15 @@ const NOT_CONVERTIBLE: ReadonlyMap<string, UnconvertibleError> = new Map(
   }),
 );
 
-/** @param givenVaults the Vaults whose objects to convert; by default the one that most objects read */
+/**
+ * @param givenVaults the Vaults whose objects to convert; by default the one that most objects read
+ * @param isShared whether the entries are for a shared writer
+ */
 export function convertAll(
   objects: Objects,
   layout: SetupOptions,
   givenVaults: readonly string[] | undefined,
+  isShared: boolean,
 ): Conversion {
   const skipped: [string, UnconvertibleError][] = [];
   const leftObjects = new Set<InputObject>();
@@ -86,7 +89,7 @@ export function convertAll(
   const candidates = objects.all
     .filter((object) => !SUPPORTING.test(object.kind) && !isExpanded(object))
     .flatMap((object) =>
-      attempt(object, () => ({ object, entry: convert(object, objects, layout) })),
+      attempt(object, () => ({ object, entry: convert(object, objects, layout, isShared) })),
     );
 
   const vaultsOf = vaultNamer(candidates);
@@ -99,7 +102,7 @@ export function convertAll(
   const stillWritten = new Set(
     objects.all.filter((object) => !convertible.has(object)).flatMap(secretWrittenBy),
   );
-  const entriesByNamespace = new Map<string, Set<string>>();
+  const bytesByNamespace = new Map<string, number>();
   const converted = [...bySecret].flatMap(([secret, rivals]) => {
     const forms = new Set(
       rivals.map((one) => JSON.stringify([valuesOf(one.entry), vaultsOf(one)])),
@@ -120,7 +123,7 @@ export function convertAll(
             'write one entry with the keys of both by hand',
           );
         requireVault(vaultsOf(one), vaults);
-        reserveEntry(one, entriesByNamespace);
+        if (!isShared) reserveEntry(one, bytesByNamespace);
         return one;
       }),
     );
@@ -140,16 +143,17 @@ export function convertAll(
 
 /** @throws UnconvertibleError if the namespace's release is full */
 function reserveEntry(
-  { object, entry }: Converted,
-  entriesByNamespace: Map<string, Set<string>>,
+  { object: { namespace }, entry }: Converted,
+  bytesByNamespace: Map<string, number>,
 ): void {
-  const entries = entriesByNamespace.get(object.namespace) ?? new Set();
-  entriesByNamespace.set(object.namespace, entries.add(entry.name));
-  if (entries.size <= MAX_ENTRIES) return;
-  throw new UnconvertibleError(
-    `is beyond the ${MAX_ENTRIES} entries of a release`,
-    'convert it into another folder, for a second release',
-  );
+  const own = bytesInList(entry.name, valuesOf(entry), { namespace, name: RELEASE });
+  const bytes = (bytesByNamespace.get(namespace) ?? LIST_START_BYTES) + own;
+  if (bytes > MAX_LIST_BYTES)
+    throw new UnconvertibleError(
+      `is beyond the ${MAX_LIST_BYTES} bytes that the entries of a release can take`,
+      'convert it into another folder, for a second release',
+    );
+  bytesByNamespace.set(namespace, bytes);
 }
 
 /** As `NAMESPACE/NAME`. The object may be one that can't be converted, so its spec is not checked. */
@@ -160,7 +164,12 @@ function secretWrittenBy({ kind, namespace, name, json }: InputObject): string[]
   return secret ? [`${namespace}/${secret}`] : [];
 }
 
-function convert(object: InputObject, objects: Objects, layout: SetupOptions): Entry {
+function convert(
+  object: InputObject,
+  objects: Objects,
+  layout: SetupOptions,
+  isShared: boolean,
+): Entry {
   const { kind, namespace } = object;
   if (kind !== 'ExternalSecret' && kind !== 'VaultStaticSecret')
     throw (
@@ -168,7 +177,8 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
       new UnconvertibleError('has no counterpart', 'keep the operator for it')
     );
   requireNoVariable(namespace + object.name);
-  requireWriterIn(namespace, layout);
+  requireValidNamespace(namespace);
+  if (!isShared) requireWriterIn(namespace, layout);
   const entry = (kind === 'ExternalSecret' ? fromExternalSecret : fromVaultStaticSecret)(
     object,
     objects,
@@ -187,16 +197,22 @@ function convert(object: InputObject, objects: Objects, layout: SetupOptions): E
     if (!splitKvPath(layout, secret.path)) requirePlainlyKv(secret);
   // This comes last, because every other reason says more than a status does.
   requireNotRefused(object);
+  // A shared writer's grants don't show which namespace gets a path, so no review of them could replace the status.
+  if (isShared)
+    requireServed(object, "would get the shared writer's access to Vault in place of its own");
   return entry;
 }
 
-function requireWriterIn(namespace: string, layout: SetupOptions): void {
+function requireValidNamespace(namespace: string): void {
   if (!FORMS.label.test(namespace)) {
     throw new UnconvertibleError(
       'has no valid namespace',
       'pass --namespace, or convert the objects as `kubectl get` or `kustomize build` prints them',
     );
   }
+}
+
+function requireWriterIn(namespace: string, layout: SetupOptions): void {
   if (namespace === 'kube-system' || namespace === layout.namespace) {
     throw new UnconvertibleError(
       `is in ${namespace}, which can have no writer`,

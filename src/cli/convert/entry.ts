@@ -11,6 +11,8 @@ export type Difference =
   | 'cluster-object'
   | 'other-entry'
   | 'other-release'
+  | 'shorter-interval'
+  | 'beside-shared-writer'
   | 'whole-secret';
 
 export interface Read {
@@ -28,6 +30,8 @@ export interface Entry {
   readonly from: readonly string[];
   readonly keys: ReadonlyMap<string, KeySource>;
   readonly valuesLike?: 'vault-secrets-operator';
+  /** How often the operator reads Vault, in milliseconds. Undefined if the object doesn't say. */
+  readonly interval: number | undefined;
   readonly reads: readonly Read[];
   readonly differences: readonly Difference[];
 }

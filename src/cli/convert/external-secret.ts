@@ -1,5 +1,6 @@
 /** Makes an entry from an ExternalSecret. */
 import * as z from 'zod/mini';
+import { parseGoDuration } from '../../shared/base/duration.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import type { Difference, Entry } from './entry.ts';
 import { fetchedBy, SOURCES } from './external-sources.ts';
@@ -102,6 +103,7 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
     annotations: metadataOfEso('annotations', object, template),
     from,
     keys,
+    interval: parseGoDuration(text(spec.refreshInterval) ?? '1h'),
     reads,
     differences,
   };

@@ -1,95 +1,56 @@
 /** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
 import { createHash } from 'node:crypto';
-import { elements, type Fields, fields } from '../../shared/base/json.ts';
-import type { Converted, Entry } from './entry.ts';
+import { elements, fields } from '../../shared/base/json.ts';
+import { FORMS } from '../setup/options/names.ts';
 import type { MissingAccess } from './grants.ts';
-import type { KeySource } from './kv-secret.ts';
 import type { InputObject } from './objects.ts';
+import { type Earlier, RELEASE, type Release, withoutEmpty } from './release.ts';
 import { yamlOf } from './yaml-text.ts';
 
 export const GRANTS_FILE = '_grants.yaml';
-/** Not the manual's usual `secrets`, whose entries it would replace. */
-export const RELEASE = 'converted';
 const MAX_LABEL_LENGTH = 63;
-/** The writer sets these, so that no tool prunes its Secret. An entry's own would replace them. */
-const SET_BY_WRITER =
-  /^(?:argocd\.argoproj\.io\/(?:sync|compare)-options|kustomize\.toolkit\.fluxcd\.io\/prune|helm\.sh\/resource-policy)$/;
 
-/** What the output folder has already, as far as it must stay. */
-export interface Earlier {
-  values(namespace: string): Fields;
-  /** Those that have been deleted since. Any other is listed again only if it still converts. */
-  objects(namespace: string): readonly object[];
-  /** The namespaces that have values, and objects in the input. */
-  readonly namespaces: readonly string[];
-  /** By namespace, the releases that don't have the usual name. */
-  readonly releases: ReadonlyMap<string, string>;
-}
-
-/** Returns each file's text by its path. Every namespace has files of its own, so that it can move alone. */
+/** Returns each file's text by its path. Every namespace has lists of its own, so that it can move alone. */
 export function filesOf(
-  converted: readonly Converted[],
+  releases: readonly Release[],
   access: MissingAccess,
-  registry: string | undefined,
   earlier: Earlier,
 ): Map<string, string> {
-  const files = new Map(converted.length > 0 ? [[GRANTS_FILE, grantsFile(access)]] : []);
-  const sorted = converted.toSorted((a, b) => (a.entry.name < b.entry.name ? -1 : 1));
-  const byNamespace = Map.groupBy(sorted, ({ object }) => object.namespace);
-  for (const namespace of new Set([...byNamespace.keys(), ...earlier.namespaces])) {
-    const add = (folder: string, heading: string, content: object) =>
-      files.set(`${folder}${namespace}.yaml`, `# ${heading}\n${yamlOf(content)}`);
-    const [own, kept] = [byNamespace.get(namespace) ?? [], earlier.values(namespace)];
-    const entries = new Map(Object.entries(fields(kept['secrets'])));
-    const added = own.filter(({ entry }) => !entries.has(entry.name));
-    for (const { entry } of added) entries.set(entry.name, valuesOf(entry));
-    const values = {
-      ...(registry && { global: { imageRegistry: registry } }),
-      ...kept,
-      secrets: entries,
-    };
-    const secrets = [...entries.keys()].map((name) => ({
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: { name, namespace },
-    }));
-    const objects = [
-      ...earlier.objects(namespace),
-      ...own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
-    ];
-    if (added.length > 0)
-      add('', `The values of the chart vault-secrets in the namespace ${namespace}.`, values);
-    const release = helmRelease(namespace, earlier.releases.get(namespace) ?? RELEASE, values);
-    add('_flux/', `The writer in the namespace ${namespace}.`, release);
-    add('_secrets/', "The Secrets' names, for kubectl patch and kubectl wait.", listOf(secrets));
-    add('_objects/', 'The objects that were converted.', listOf(objects));
+  const hasConverted = releases.some(({ converted }) => converted.length > 0);
+  const files = new Map(hasConverted ? [[GRANTS_FILE, grantsFile(access)]] : []);
+  const add = (name: string, heading: string, content: object) =>
+    files.set(`${name}.yaml`, `# ${heading}\n${yamlOf(content)}`);
+  for (const release of releases) {
+    const { namespace: home, values, keys, converted, kept } = release;
+    if (converted.length > kept.size)
+      add(home, `The values of the chart vault-secrets in the namespace ${home}.`, values);
+    add(`_flux/${home}`, `The writer in the namespace ${home}.`, helmRelease(release));
+    const byNamespace = Map.groupBy(converted, ({ object }) => object.namespace);
+    // An edited entry can have any text as a namespace, which must not become a file's path.
+    for (const [namespace, names] of [...keys].filter(([one]) => FORMS.label.test(one))) {
+      const secrets = [...names.keys()].map((name) => ({
+        apiVersion: 'v1',
+        kind: 'Secret',
+        metadata: { name, namespace },
+      }));
+      const own = byNamespace.get(namespace) ?? [];
+      const objects = [
+        ...earlier.objects(namespace),
+        ...own.flatMap(({ object }) => (hasOwner(object) ? [] : asDeclared(object))),
+      ];
+      add(
+        `_secrets/${namespace}`,
+        "The Secrets' names, for kubectl patch and kubectl wait.",
+        listOf(secrets),
+      );
+      add(`_objects/${namespace}`, 'The objects that were converted.', listOf(objects));
+    }
   }
   return files;
 }
 
-/** Returns the entry as the chart takes it, without what the chart would assume anyway. */
-export function valuesOf({ type, from, keys, valuesLike, labels, annotations }: Entry): object {
-  const ofKind = (wanted: KeySource['kind']) =>
-    Object.fromEntries(
-      [...keys].flatMap(([key, { kind, text }]) => (kind === wanted ? [[key, text]] : [])),
-    );
-  return withoutEmpty({
-    type: type === 'Opaque' ? undefined : type,
-    from: from.length === 1 ? from[0] : from,
-    keys: ofKind('keys'),
-    binaryKeys: ofKind('binaryKeys'),
-    constants: ofKind('constants'),
-    valuesLike,
-    labels,
-    annotations: Object.fromEntries(
-      Object.entries(annotations).filter(([key]) => !SET_BY_WRITER.test(key)),
-    ),
-    takeOver: 'if-equal',
-  });
-}
-
 /** It is in Flux's own namespace, so that a new cluster can be synced before the writer's namespace exists. */
-function helmRelease(namespace: string, releaseName: string, values: object): object {
+function helmRelease({ namespace, name: releaseName, values, isShared }: Release): object {
   const retries = { strategy: { name: 'RetryOnFailure' } };
   return {
     apiVersion: 'helm.toolkit.fluxcd.io/v2',
@@ -105,7 +66,7 @@ function helmRelease(namespace: string, releaseName: string, values: object): ob
       releaseName,
       targetNamespace: namespace,
       storageNamespace: namespace,
-      install: retries,
+      install: { ...(isShared && { createNamespace: true }), ...retries },
       upgrade: retries,
       driftDetection: { mode: 'enabled' },
       values,
@@ -144,9 +105,4 @@ function grantsFile({ engines, grants }: MissingAccess): string {
   const heading =
     '# Add these to the access file. If it has one of these keys already, add the items to that.\n';
   return heading + yamlOf(withoutEmpty({ engines, grants }));
-}
-
-function withoutEmpty(fields: Readonly<Record<string, string | object | undefined>>): object {
-  const present = Object.entries(fields).filter(([, value]) => Object.keys(value ?? {}).length > 0);
-  return Object.fromEntries(present);
 }

@@ -1,9 +1,12 @@
 /** Finds what the access file lacks for the converted entries. */
 
+import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
 import type { SetupOptions } from '../setup/options/options.ts';
+import type { Grant } from '../setup/options/types.ts';
 import { ownFolderPaths, splitKvPath } from '../setup/policies.ts';
 import type { Converted, Read } from './entry.ts';
+import type { Release } from './release.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';
 
 /** In the access file's format. */
@@ -54,15 +57,19 @@ function wideningCheck(
   };
 }
 
-function uncoveredReads(own: readonly Converted[], rules: readonly string[]): Read[] {
+/** Returns a function that tells whether a path is outside the namespace's own folder and its grants. */
+function gapCheck(
+  namespace: string,
+  grants: readonly Grant[],
+  { kv, folder }: SetupOptions,
+): (path: string) => boolean {
+  const rules = [
+    ...ownFolderPaths(folder, namespace).map((path) => `${kv}/${path}`),
+    ...grants.flatMap(({ read, write }) => [...read, ...write]),
+  ];
   const exact = new Set(rules);
   const folders = rules.filter((rule) => rule.endsWith('*'));
-  return own
-    .flatMap(({ entry }) => entry.reads)
-    .filter(
-      ({ secret: { path } }) =>
-        !exact.has(path) && !folders.some((rule) => prefixCovers(rule, path)),
-    );
+  return (path) => !exact.has(path) && !folders.some((rule) => prefixCovers(rule, path));
 }
 
 export function missingAccess(
@@ -82,10 +89,10 @@ export function missingAccess(
   );
   const byNamespace = Map.groupBy(converted, ({ object }) => object.namespace);
   for (const [namespace, own] of [...byNamespace].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const missing = uncoveredReads(own, [
-      ...ownFolderPaths(layout.folder, namespace).map((path) => `${layout.kv}/${path}`),
-      ...(granted.get(namespace) ?? []).flatMap(({ read, write }) => [...read, ...write]),
-    ]);
+    const isMissing = gapCheck(namespace, granted.get(namespace) ?? [], layout);
+    const missing = own
+      .flatMap(({ entry }) => entry.reads)
+      .filter(({ secret }) => isMissing(secret.path));
     for (const [path, reads] of Map.groupBy(missing, ({ secret }) => secret.grantedPath)) {
       if (!namespacesByPath.get(path)?.push(namespace)) namespacesByPath.set(path, [namespace]);
       if (widens(namespace, reads)) widened.push(`${path} for ${namespace}`);
@@ -100,4 +107,49 @@ export function missingAccess(
     read: paths.map(([path]) => path).sort(),
   }));
   return { engines: Object.fromEntries(engines), grants, widened };
+}
+
+/**
+ * Only the writer's namespace gets a grant, so no team can read more fields than its Secrets have.
+ * @param proposed the grants of an earlier run, which may not be in the access file yet, and whose objects may be gone
+ */
+export function missingSharedAccess(
+  { namespace, converted, values }: Release,
+  proposed: Fields,
+  layout: SetupOptions,
+): MissingAccess {
+  const secrets = converted.flatMap(({ entry }) => entry.reads).map(({ secret }) => secret);
+  const engines = Object.fromEntries([
+    ...Object.entries(fields(proposed['engines'])).map(
+      ([mount, version]) => [mount, version === 1 ? 1 : 2] as const,
+    ),
+    ...secrets.map(({ mount, kvVersion }) => [mount, kvVersion] as const),
+  ]);
+  const candidates = new Set([
+    ...listOf(proposed, 'grants').flatMap(({ read }) => elements(read).map(String)),
+    ...secrets.map(({ grantedPath }) => grantedPath),
+  ]);
+  const granted = (layout.grants ?? []).filter(({ namespaces }) => namespaces.includes(namespace));
+  const isMissing = gapCheck(namespace, granted, layout);
+  const withEngines = { ...layout, engines: { ...engines, ...layout.engines } };
+  // A kept entry can read other paths than its object does now, and a person may have removed an entry.
+  const named = new Set([...values.secrets.values()].map(fields).flatMap(wordsOfSources));
+  const read = [...candidates].sort().filter((path) => {
+    const { mount = '', name = '' } = splitKvPath(withEngines, path) ?? {};
+    if (withEngines.engines[mount] === 1) return named.has(path) && isMissing(path);
+    const isRead = named.has(path) || named.has(`${mount}/data/${name}`);
+    return isRead && isMissing(path.replace(`${mount}/data/`, `${mount}/`));
+  });
+  const unknown = read.filter((path) => !splitKvPath(layout, path));
+  const needed = Object.entries(engines).filter(([mount]) =>
+    unknown.some((path) => path.startsWith(`${mount}/`)),
+  );
+  const grants = read.length === 0 ? [] : [{ namespaces: [namespace], read }];
+  return { engines: Object.fromEntries(needed), grants, widened: [] };
+}
+
+/** Each path that an entry spells out, in a line or a template, is one of these words. */
+function wordsOfSources({ from = [], keys, binaryKeys }: Fields): string[] {
+  const sources = [from, ...Object.values({ ...fields(keys), ...fields(binaryKeys) })].flat();
+  return sources.flatMap((source) => String(source).split(/["`#?\s]/));
 }

@@ -3,17 +3,22 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Node, Parser } from '../../pod/secrets/template/parse.ts';
 import { scan } from '../../pod/secrets/template/scan.ts';
 import { TemplateProblem } from '../../pod/secrets/template/values.ts';
-import { fields, isObject, text } from '../../shared/base/json.ts';
+import { type Fields, fields, isObject, text } from '../../shared/base/json.ts';
 import type { Converted, Entry } from './entry.ts';
-import { type Earlier, valuesOf } from './files.ts';
+import { type Release, valuesOf } from './release.ts';
 
-/** Whether the folder keeps another entry for this object's Secret than the object has become. */
-export function hasOtherEntry({ object, entry }: Converted, earlier: Earlier): boolean {
-  const entries = fields(earlier.values(object.namespace)['secrets']);
-  if (!Object.hasOwn(entries, entry.name)) return false;
-  const [kept, made] = [fields(entries[entry.name]), fields(valuesOf(entry))];
+/** The objects for whose Secret the folder keeps another entry than the object has become. */
+export function withOtherEntry({ kept, isShared }: Release): Converted[] {
+  return [...kept]
+    .filter(([{ entry }, before]) => differs(before, entry, isShared))
+    .map(([one]) => one);
+}
+
+function differs(kept: Fields, entry: Entry, isShared: boolean): boolean {
+  const made = valuesOf(entry);
+  const place = { name: null, ...(isShared && { namespaces: null }) };
   // A person may remove takeOver and valuesLike after the takeover.
-  const masked = { takeOver: null, valuesLike: null, keys: null };
+  const masked = { ...place, takeOver: null, valuesLike: null, keys: null };
   if (!isDeepStrictEqual({ ...kept, ...masked }, { ...made, ...masked })) return true;
   const [keptKeys, madeKeys] = [fields(kept['keys']), fields(made['keys'])];
   return Object.keys({ ...keptKeys, ...madeKeys }).some((key) => {

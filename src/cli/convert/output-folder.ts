@@ -10,14 +10,18 @@ import { InputError } from '../manifests/input-error.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { FORMS } from '../setup/options/names.ts';
-import { type Earlier, RELEASE } from './files.ts';
+import { GRANTS_FILE } from './files.ts';
 import { type InputObject, nameOf } from './objects.ts';
+import { type Earlier, RELEASE } from './release.ts';
+
+const VALUES_FILES = '[a-z0-9]*.yaml';
 
 export const NOTHING_EARLIER: Earlier = {
   namespaces: [],
   releases: new Map(),
   values: () => ({}),
   objects: () => [],
+  grants: () => ({}),
 };
 
 /** @throws InputError */
@@ -25,9 +29,10 @@ export function earlierIn(
   folder: string,
   input: readonly InputObject[],
   readFile: ReadFile,
+  sharedWriter: string | undefined,
 ): Earlier {
   const read = (name: string) => objectsIn(join(folder, `${name}.yaml`), readFile);
-  const namespaces = [...new Set(input.map(({ namespace }) => namespace))];
+  const namespaces = [...new Set(input.map(({ namespace }) => sharedWriter ?? namespace))];
   const values = new Map(
     namespaces
       .filter((namespace) => FORMS.label.test(namespace))
@@ -37,6 +42,7 @@ export function earlierIn(
   return {
     namespaces: [...values.keys()],
     releases: otherReleasesIn(folder),
+    grants: () => fields(objectsIn(join(folder, GRANTS_FILE), readFile)[0]),
     values: (namespace) => fields(values.get(namespace)),
     objects: (namespace) =>
       read(`_objects/${namespace}`).filter(
@@ -48,9 +54,29 @@ export function earlierIn(
   };
 }
 
+/**
+ * A shared writer requires a folder of its own. Otherwise, two releases would list the same Secret, and each run would
+ * replace the other's lists and grants.
+ * @throws InputError
+ */
+export function requireSameWriters(folder: string, sharedWriter: string | undefined): void {
+  for (const file of globSync(VALUES_FILES, { cwd: folder }).sort()) {
+    const values = textIfReadable(join(folder, file)) ?? '';
+    const found = /^shared: +true\b/m.test(values) ? basename(file, '.yaml') : undefined;
+    if (found === sharedWriter || !/^secrets:/m.test(values)) continue;
+    const [kind, remedy] =
+      found === undefined
+        ? ["one namespace's writer", 'Omit --shared-writer']
+        : ['a shared writer', `Pass --shared-writer ${sanitize(found)}`];
+    throw new InputError(
+      `${sanitize(join(folder, file))} has the values of ${kind}, so nothing was written. ${remedy}, or choose another --output-dir`,
+    );
+  }
+}
+
 /** Also covers namespaces that have finished their move, because the guide's loop would give them a second release. */
 function otherReleasesIn(folder: string): Map<string, string> {
-  const releases = globSync('[a-z0-9]*.yaml', { cwd: folder })
+  const releases = globSync(VALUES_FILES, { cwd: folder })
     .sort()
     .map((file) => [basename(file, '.yaml'), releaseOf(folder, file)] as const);
   return new Map(releases.filter(([, release]) => release !== RELEASE));

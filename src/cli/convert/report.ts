@@ -1,10 +1,17 @@
 /** What `convert` prints: what it has written, what will be different, and what is left to do. */
+import { join } from 'node:path';
+import { formatDuration } from '../../shared/base/duration.ts';
+import { fields } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { quoted } from '../../shared/base/shell-quote.ts';
 import type { Conversion } from './conversion.ts';
 import type { Difference } from './entry.ts';
 import { GRANTS_FILE } from './files.ts';
 import type { MissingAccess } from './grants.ts';
+import { MAX_LIST_BYTES } from './list-size.ts';
 import { ESO, EXPORTS, exportOf, VSO } from './objects.ts';
+import type { Release } from './release.ts';
+import { listBytesOf, refreshOf } from './shared-writer.ts';
 import { isServed } from './status.ts';
 
 const GUIDE = 'docs/how-to/from-external-secrets.md';
@@ -26,6 +33,10 @@ const DIFFERENCES: Readonly<Record<Difference, string>> = {
     'The folder already has another entry for these objects, and --add has kept it. If the object has changed since, remove that entry and convert again.',
   'other-release':
     "These releases keep their names, because a second release can't take their Secrets. The guide's commands assume the name converted, so install and check the writers as in docs/reference/convert.md#another-release",
+  'shorter-interval':
+    'These objects have a shorter interval, so their changes will arrive later than they do now. Lower refresh, or give their namespaces writers of their own.',
+  'beside-shared-writer':
+    "These objects are in the shared writer's namespace, so their apps will be able to read every team's secrets. Choose a namespace in which nothing else runs.",
   'cluster-object':
     'Each namespace of a ClusterExternalSecret now has an entry of its own, and a new namespace gets none. It is not listed in _objects: delete it yourself once writers have all of its Secrets.',
 };
@@ -40,12 +51,19 @@ export function report(
   { converted, skipped, differences, vaults, kinds }: Conversion,
   { grants, widened }: MissingAccess,
   folder: string,
+  shared: Release | undefined,
 ): string {
   const namespaces = new Set(converted.map(({ object }) => object.namespace)).size;
   const paths = new Set(grants.flatMap(({ read }) => read)).size;
   const total = count(converted.length + skipped.length, 'object');
+  const writer = shared ? 'a shared writer for ' : '';
   const written = [
-    `Converted ${converted.length} of ${total}, into the values of ${count(namespaces, 'namespace')} in ${folder}.`,
+    `Converted ${converted.length} of ${total}, into the values of ${writer}${count(namespaces, 'namespace')} in ${folder}.`,
+    ...(shared
+      ? [
+          `Its entries take ${listBytesOf(shared)} of the ${MAX_LIST_BYTES} bytes that the chart accepts.`,
+        ]
+      : []),
     ...vaults
       .filter((vault) => vault !== 'default')
       .map((vault) => `They read from the Vault ${vault}.`),
@@ -67,17 +85,42 @@ export function report(
   ]);
   const different = [
     'What will be different',
-    "  Every Secret follows Vault within a minute, whatever the object's own interval was. The chart's value refresh changes that.",
+    `  Every Secret follows Vault within ${shared ? formatDuration(refreshOf(shared)) : 'a minute'}, whatever the object's own interval was. The chart's value refresh changes that.`,
+    ...(shared
+      ? [
+          `  Anyone who can edit these values, or create a pod in ${shared.namespace}, can read every secret that the writer serves. The stores' restrictions don't apply to entries that you add by hand.`,
+        ]
+      : []),
     ...changes,
   ];
   const whatIsSkipped =
     skipped.length === 0 ? [] : ['What is skipped, and still needs the operator', ...leftovers, ''];
   const caution = `Don't delete an object before its Secret is protected, or the Secret goes with it. The next steps are in ${GUIDE}`;
+  const steps = shared ? sharedSteps(shared, folder, paths > 0) : [];
   const lines =
     converted.length === 0
       ? [`Converted none of ${total}, and wrote no entry.`, '', ...whatIsSkipped]
-      : [...written, '', ...different, '', ...whatIsSkipped, caution, ''];
+      : [...written, '', ...different, '', ...whatIsSkipped, caution, ...steps, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
+}
+
+function sharedSteps(
+  { namespace, name, values }: Release,
+  folder: string,
+  needsGrants: boolean,
+): string[] {
+  const path = (file: string) => quoted(join(folder, file));
+  const hasImage = Boolean(values['image'] || fields(values['global'])['imageRegistry']);
+  const registry = hasImage ? '' : ' --set global.imageRegistry=YOUR_REGISTRY';
+  const grant = `Add ${path(GRANTS_FILE)} to the access file, and apply that with setup. Then run`;
+  return [
+    `${needsGrants ? grant : 'Run'} these commands in the checkout, and stop if one fails:`,
+    '  kubectl apply -f deploy/keep-secrets/policy.yaml',
+    `  kubectl patch -f ${path('_secrets')} --type merge --patch-file deploy/keep-secrets/patch.yaml`,
+    `  helm upgrade --install ${name} deploy/helm/vault-secrets -n ${namespace} --create-namespace -f ${path(`${namespace}.yaml`)}${registry}`,
+    `  kubectl wait -f ${path('_secrets')} --for='jsonpath={.metadata.annotations.secret\\.boostport\\.com/written-by}=${namespace}/${name}' --timeout=30m &&`,
+    `    kubectl delete -f ${path('_objects')} --cascade=orphan --ignore-not-found`,
+  ];
 }
 
 /** Vault's policies are not in the input, so only an object's status shows that they allowed its paths. */

@@ -8,14 +8,16 @@ import { InputError, TooLargeError } from '../manifests/input-error.ts';
 import { manifestFiles } from '../manifests/manifest-files.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import { loadOptions } from '../setup/options/load-options.ts';
-import { SetupError } from '../setup/options/options.ts';
-import { convertAll } from './conversion.ts';
+import { SetupError, type SetupOptions } from '../setup/options/options.ts';
+import { type Conversion, convertAll } from './conversion.ts';
 import { filesOf } from './files.ts';
-import { missingAccess } from './grants.ts';
+import { missingAccess, missingSharedAccess } from './grants.ts';
 import { ESO, nameOf, Objects, UnconvertibleError, VSO } from './objects.ts';
-import { hasOtherEntry } from './other-entry.ts';
-import { earlierIn, NOTHING_EARLIER, writeAll } from './output-folder.ts';
+import { withOtherEntry } from './other-entry.ts';
+import { earlierIn, NOTHING_EARLIER, requireSameWriters, writeAll } from './output-folder.ts';
+import { namespaceReleases } from './release.ts';
 import { report } from './report.ts';
+import { requireSharedWriterIn, sharedDifferences, sharedRelease } from './shared-writer.ts';
 
 export interface ConvertCommand {
   readonly filename: readonly string[];
@@ -24,6 +26,8 @@ export interface ConvertCommand {
   readonly accessFile?: string;
   readonly namespace?: string;
   readonly vault?: readonly string[];
+  /** The namespace of the one writer for all objects. */
+  readonly sharedWriter?: string;
   readonly force?: boolean;
   readonly add?: boolean;
 }
@@ -45,33 +49,57 @@ const SLOW_INPUT_LENGTH = 2_000_000;
 export async function runConvert(command: ConvertCommand, deps: ConvertDeps): Promise<number> {
   try {
     const layout = loadOptions({ filename: command.accessFile }, deps.readFile);
+    const { sharedWriter } = command;
+    if (sharedWriter !== undefined) requireSharedWriterIn(sharedWriter, layout);
+    requireSameWriters(command.outputDir, sharedWriter);
     const { objects, unreadable } = findObjects(await readInput(command, deps), command, deps);
-    const conversion = convertAll(objects, layout, command.vault);
+    const conversion = convertAll(objects, layout, command.vault, sharedWriter !== undefined);
     const skipped = [...unreadable, ...conversion.skipped];
     if (conversion.converted.length + skipped.length === 0) {
       const advice = command.recursive ? '' : '. To read subfolders, add -R';
       throw new InputError(`the input has no ExternalSecret and no VaultStaticSecret${advice}`);
     }
 
-    const { converted } = conversion;
-    const { outputDir, add = false, force = false } = command;
-    const access = missingAccess(converted, conversion.skippedUses, layout);
-    const earlier = add ? earlierIn(outputDir, objects.all, deps.readFile) : NOTHING_EARLIER;
-    writeAll(outputDir, filesOf(converted, access, layout.registry, earlier), add || force);
-    const kept = converted
-      .filter((one) => hasOtherEntry(one, earlier))
-      .map(({ object }) => [nameOf(object), 'other-entry'] as const);
-    const releases = [...earlier.releases].map(
-      ([namespace, release]) => [`${release} in ${namespace}`, 'other-release'] as const,
-    );
-    const differences = [...conversion.differences, ...kept, ...releases];
-    deps.print(report({ ...conversion, skipped, differences }, access, outputDir));
+    deps.print(writeOutput({ ...conversion, skipped }, { objects, layout }, command, deps));
     return skipped.length === 0 ? EXIT.converted : EXIT.someSkipped;
   } catch (error) {
     if (!(error instanceof InputError || error instanceof SetupError)) throw error;
     deps.complain(`kubernetes-vault convert: ${error.message}\n`);
     return EXIT.badInput;
   }
+}
+
+/** Writes the files, and returns the report. */
+function writeOutput(
+  conversion: Conversion,
+  { objects, layout }: { readonly objects: Objects; readonly layout: SetupOptions },
+  { outputDir, sharedWriter, add = false, force = false }: ConvertCommand,
+  { readFile }: ConvertDeps,
+): string {
+  const { converted, skippedUses } = conversion;
+  const earlier = add ? earlierIn(outputDir, objects.all, readFile, sharedWriter) : NOTHING_EARLIER;
+  const defaults = layout.registry ? { global: { imageRegistry: layout.registry } } : {};
+  const shared =
+    sharedWriter === undefined
+      ? undefined
+      : sharedRelease(sharedWriter, converted, defaults, earlier);
+  const releases = shared ? [shared] : namespaceReleases(converted, defaults, earlier);
+  const access = shared
+    ? missingSharedAccess(shared, earlier.grants(), layout)
+    : missingAccess(converted, skippedUses, layout);
+  writeAll(outputDir, filesOf(releases, access, earlier), add || force);
+
+  const changed = new Set(releases.flatMap(withOtherEntry));
+  const kept = converted
+    .filter((one) => changed.has(one))
+    .map(({ object }) => [nameOf(object), 'other-entry'] as const);
+  const ofReleases = shared
+    ? sharedDifferences(shared)
+    : [...earlier.releases].map(
+        ([namespace, release]) => [`${release} in ${namespace}`, 'other-release'] as const,
+      );
+  const differences = [...conversion.differences, ...kept, ...ofReleases];
+  return report({ ...conversion, differences }, access, outputDir, shared);
 }
 
 /** Returns each file's text. All are read before any is parsed, so that too much input is refused at once. */

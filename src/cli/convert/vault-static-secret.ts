@@ -1,5 +1,7 @@
 /** Makes an entry from a VaultStaticSecret. */
 import * as z from 'zod/mini';
+import { parseGoDuration } from '../../shared/base/duration.ts';
+import { text as asText, fields } from '../../shared/base/json.ts';
 import type { Difference, Entry } from './entry.ts';
 import { type KeySource, KvSecret, withoutEmptyParts } from './kv-secret.ts';
 import {
@@ -101,7 +103,9 @@ export function fromVaultStaticSecret(object: InputObject, objects: Objects): En
   const isWhole = chosen === undefined || keys.has('_raw');
   const reads = [{ secret, parts: isWhole ? undefined : [...chosen, ...templates.values()] }];
   const valuesLike = 'vault-secrets-operator';
-  return { name, type, labels, annotations, from, keys, valuesLike, reads, differences };
+  const isInstant = fields(spec.syncConfig)['instantUpdates'] === true;
+  const interval = isInstant ? 0 : parseGoDuration(asText(spec.refreshAfter) ?? '') || undefined;
+  return { name, type, labels, annotations, from, keys, valuesLike, interval, reads, differences };
 }
 
 /** Adds the templates and filters of the SecretTransformations to the object's own. */

@@ -122,7 +122,10 @@ test('a ClusterExternalSecret is skipped, unless the input has the objects that 
 });
 
 test('a namespace gets no more entries than the chart takes', async () => {
-  const objects = Array.from({ length: 201 }, (_, n) => externalSecret(DB, { name: `s${n}` }));
+  const annotations = { note: '&'.repeat(750) };
+  const objects = Array.from({ length: 220 }, (_, n) =>
+    externalSecret(DB, { name: `s${n}`, annotations }),
+  );
   const { code, valuesIn } = await converted([store(), ...objects]);
-  assert.deepEqual([code, Object.keys(valuesIn('shop.yaml').secrets).length], [1, 200]);
+  assert.deepEqual([code, Object.keys(valuesIn('shop.yaml').secrets).length], [1, 208]);
 });
