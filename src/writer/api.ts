@@ -13,6 +13,8 @@ import type { Environment, ReadFile } from '../shared/base/user-text.ts';
 
 export const FIELD_MANAGER = 'vault-secrets';
 
+const ONLY_METADATA =
+  'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json';
 const TIMEOUT_MS = 30_000;
 /** The API server's limit for a request, and so more than any Secret. */
 const MAX_ANSWER_BYTES = 3 * 1024 * 1024;
@@ -33,9 +35,10 @@ export interface ApiAnswer {
 /**
  * Gets an object, or patches it.
  * @param path such as `shop/secrets/db`
+ * @param only leaves the rest of the object out of the answer
  * @throws UnavailableError
  */
-export type Api = (path: string, patch?: Patch) => Promise<ApiAnswer>;
+export type Api = (path: string, patch?: Patch, only?: 'metadata') => Promise<ApiAnswer>;
 
 export class UnavailableError extends Error {}
 /** The Secret is no longer as it was when the writer got it. */
@@ -47,8 +50,8 @@ export function connectToApi(environment: Environment, readFile: ReadFile): Api 
     '/var/run/secrets/kubernetes.io/serviceaccount';
   const host = environment['KUBERNETES_SERVICE_HOST'];
   const port = environment['KUBERNETES_SERVICE_PORT'];
-  const agent = new Agent({ keepAlive: true, maxFreeSockets: 2 });
-  const send: Api = async (path, patch) => {
+  const agent = new Agent({ keepAlive: true, maxFreeSockets: 32 });
+  const send: Api = async (path, patch, only) => {
     const force = patch?.type === 'apply-patch+yaml' ? '&force=true' : '';
     // The kubelet replaces the token and the CA while the pod runs.
     const sent = request({
@@ -60,6 +63,7 @@ export function connectToApi(environment: Environment, readFile: ReadFile): Api 
       path: `/api/v1/namespaces/${path}${patch ? `?fieldManager=${FIELD_MANAGER}${force}` : ''}`,
       headers: {
         authorization: `Bearer ${readFile(join(account, 'token')).trim()}`,
+        ...(only && { accept: ONLY_METADATA }),
         ...(patch && { 'content-type': `application/${patch.type}` }),
       },
       timeout: TIMEOUT_MS,
@@ -74,8 +78,8 @@ export function connectToApi(environment: Environment, readFile: ReadFile): Api 
     const object = fieldsIn(await readHead(response, MAX_ANSWER_BYTES));
     return { status: response.statusCode ?? 0, object, time: time(response.headers.date) };
   };
-  return (path, patch) =>
-    send(path, patch).catch((error: unknown) => {
+  return (path, patch, only) =>
+    send(path, patch, only).catch((error: unknown) => {
       const { detail } = failedConnection(error);
       throw new UnavailableError(`cannot reach the API server at ${host}, port ${port}: ${detail}`);
     });

@@ -1,34 +1,52 @@
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
-import { refreshDelayMs } from '../pod/credential/renewal.ts';
 import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
+import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { isGenerated } from '../pod/secrets/read/lifetime.ts';
 import type { SecretReader } from '../pod/secrets/read/reader.ts';
-import { RETRY_BACKOFF } from '../pod/secrets/refresh/refresher.ts';
 import { deletionCheckAt } from '../pod/secrets/refresh/scheduled-deletion.ts';
-import { backoffDelay } from '../shared/base/backoff.ts';
 import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';
+import { concurrencyLimit } from './concurrency-limit.ts';
 import { EntryProblems } from './entry-problems.ts';
 import { type Content, KeptSecret } from './kept-secret.ts';
 import type { Entry } from './list.ts';
+import type { Freshness } from './list-check.ts';
 import type { LiveSecret } from './live-secret.ts';
 import { readEntry, replacedAt } from './read-entry.ts';
 import { parseSources, pathsIn, type Source } from './sources.ts';
 
-/** A secret that is overdue in Vault, such as a static role's password, is read no more often than this. */
-const MIN_DELAY_MS = 5_000;
+/** More than one, so that a namespace whose admission webhook hangs doesn't delay the entry's other Secrets. */
+const MAX_CONCURRENT_WRITES = 4;
 
 export interface KeeperDeps extends PodSecretsDeps {
   readonly api: Api;
   /** Asks the API server whether the release has another list by now. */
-  readonly isListReplaced: (entry: Entry) => Promise<boolean>;
+  readonly isListReplaced: (entry: Entry, freshness: Freshness) => Promise<boolean>;
 }
 
 /** What one loop of refreshes has read. Its answers are newer than the Secrets in `seen`. */
 export interface Reading {
   readonly reader: SecretReader;
   readonly seen: Map<KeptSecret, string>;
+}
+
+/** How a refresh has ended. Its times are on the monotonic clock. */
+export interface Outcome {
+  readonly startedAt: number;
+  /** When the first value must be replaced or checked, or Infinity. */
+  readonly dueAt: number;
+  /** How many refreshes in a row have left something undone. */
+  readonly failures: number;
+}
+
+/** How far this process has got with an entry. */
+interface Progress {
+  isTried: boolean;
+  /** Whether the API server has accepted one of its Secrets. */
+  hasWritten: boolean;
+  /** The result of the last read. */
+  vault: 'not-asked' | 'read' | 'failed';
 }
 
 /** The Secrets that may be written, each as the API server has returned it. One that is gone is undefined. */
@@ -39,6 +57,7 @@ export class EntryKeeper {
   readonly problems: EntryProblems;
   /** What the notes of the written Secrets say. A change appears here only once the API server has it. */
   readonly changes = new Map<string, SecretChange>();
+  readonly progress: Progress = { isTried: false, hasWritten: false, vault: 'not-asked' };
   readonly #deps: KeeperDeps;
   readonly #entry: Entry;
   readonly #sources: readonly Source[] | InitError;
@@ -46,7 +65,7 @@ export class EntryKeeper {
   /** The Secrets that have not been seen to exist, made from this entry. */
   readonly #unwritten: Set<KeptSecret>;
   readonly #kvVersions = new Map<string, number>();
-  #retries = 0;
+  #failures = 0;
 
   constructor(deps: KeeperDeps, entry: Entry) {
     this.problems = new EntryProblems(deps);
@@ -58,6 +77,10 @@ export class EntryKeeper {
     this.#unwritten = new Set(this.#secrets);
   }
 
+  get namespaces(): readonly string[] {
+    return this.#entry.namespaces;
+  }
+
   unwritten(): string[] {
     return [...this.#unwritten].map(({ name }) => name);
   }
@@ -65,36 +88,37 @@ export class EntryKeeper {
   /**
    * Gets the Secrets, then reads Vault, and then writes each Secret unless it has changed in between. However long a
    * step takes, this order keeps an older value from replacing a newer one.
-   * @returns the time of the next refresh
    */
-  async refresh(reading: Reading): Promise<number> {
-    const { clock, random } = this.#deps;
+  async refresh(reading: Reading): Promise<Outcome> {
+    const { clock } = this.#deps;
     const startedAt = clock.now();
     const found = await this.#get(startedAt);
     const latest = found.size === 0 ? undefined : await this.#read(reading, found, startedAt);
     const dueTimes = [...reading.reader.answers.values()].flatMap((one) =>
       one ? [replacedAt(one), deletionCheckAt(one, clock)] : [],
     );
-    for (const [secret, before] of found) {
+    // The next refresh reads these again, so they would only take memory.
+    forgetAnswers(reading.reader, (answer) => !isGenerated(answer));
+    const update = async ([secret, before]: [KeptSecret, LiveSecret | undefined]) => {
       // What the writer remembers may be old, so it only restores a Secret that is gone.
       const content = latest ?? (before === undefined ? secret.remembered : undefined);
       const after = content ? await this.#write(secret, before, content, startedAt) : before;
       if (content === undefined) this.problems.succeeded(secret.name);
-      reading.seen.set(secret, stateOf(after));
+      if (reading.reader.answers.size > 0) reading.seen.set(secret, stateOf(after));
       const note = secret.noteOf(after);
       if (note) this.changes.set(secret.name, note.change ?? NO_CHANGE);
       if (note) this.#unwritten.delete(secret);
       else this.#unwritten.add(secret);
       this.problems.seen(secret.name, note?.expiry, note !== undefined && after?.hasOwner === true);
       if (note?.expiry) dueTimes.push(note.expiry.renewAt - clock.wallClock() + clock.now());
-    }
+    };
+    const inTurn = concurrencyLimit(MAX_CONCURRENT_WRITES);
+    await Promise.all([...found].map((one) => inTurn(() => update(one))));
 
     const isDone = !this.problems.hasFailure && this.#unwritten.size === 0;
-    this.#retries = isDone ? 0 : this.#retries + 1;
-    const nextAt = isDone
-      ? Math.max(Math.min(...dueTimes), startedAt + MIN_DELAY_MS)
-      : clock.now() + backoffDelay(RETRY_BACKOFF, this.#retries, random());
-    return Math.min(nextAt, startedAt + refreshDelayMs(this.#deps));
+    this.#failures = isDone ? 0 : this.#failures + 1;
+    this.progress.isTried = true;
+    return { startedAt, dueAt: Math.min(...dueTimes), failures: this.#failures };
   }
 
   async #get(startedAt: number): Promise<Found> {
@@ -117,7 +141,7 @@ export class EntryKeeper {
    */
   async #isDueToUpgrade(error: unknown): Promise<boolean> {
     if (error instanceof UnavailableError) return false;
-    return await this.#deps.isListReplaced(this.#entry).catch(() => false);
+    return await this.#deps.isListReplaced(this.#entry, 'recent').catch(() => false);
   }
 
   async #read(reading: Reading, found: Found, startedAt: number): Promise<Content | undefined> {
@@ -130,9 +154,11 @@ export class EntryKeeper {
       if (this.#sources instanceof InitError) throw this.#sources;
       const content = await readEntry(deps, this.#entry, this.#sources, kept);
       this.problems.wasRead(this.#entry.name, [...reading.reader.answers.values()]);
+      this.progress.vault = reading.reader.answers.size > 0 ? 'read' : 'not-asked';
       return content;
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
+      if (error !== this.#sources) this.progress.vault = 'failed';
       this.problems.failed(this.#entry.name, error, startedAt);
       return undefined;
     }
@@ -147,14 +173,17 @@ export class EntryKeeper {
   ): Promise<LiveSecret | undefined> {
     const { log, isListReplaced } = this.#deps;
     try {
-      // During an upgrade, the old writer must not undo what the new one has made from a changed entry.
-      if (!secret.noteOf(live) && (await isListReplaced(this.#entry))) return live;
+      // During an upgrade, the old writer must not undo what the new one has made from a changed entry. Without
+      // a note there is nothing to undo, so the Secrets of a first installation can share an answer.
+      const freshness = live?.note ? 'current' : 'recent';
+      if (!secret.noteOf(live) && (await isListReplaced(this.#entry, freshness))) return live;
       const edit = live && secret.editOf(live);
       const written = await secret.write(live, content);
       if (edit) this.problems.repaired(secret.name, edit);
       else if (written.resourceVersion !== live?.resourceVersion)
         log.info({ secret: secret.name }, 'wrote a Secret');
       this.problems.succeeded(secret.name);
+      this.progress.hasWritten = true;
       return written;
     } catch (error) {
       this.problems.failed(secret.name, error, startedAt);
@@ -172,12 +201,16 @@ function stateOf(live: LiveSecret | undefined): string {
  * are as they were, and keeping it spares Vault a certificate for each failed write.
  */
 function forgetOldAnswers({ reader, seen }: Reading, found: Found, now: number): void {
+  if (reader.answers.size === 0) return;
   const isChanged = [...found].some(([secret, live]) => seen.get(secret) !== stateOf(live));
+  forgetAnswers(reader, (answer) => isChanged || !isGenerated(answer) || replacedAt(answer) <= now);
+}
+
+function forgetAnswers(reader: SecretReader, isOld: (answer: SecretAnswer) => boolean): void {
   for (const [key, answer] of reader.answers) {
     // A leased secret is refused, and never read again, because each read could create a database user.
     if (answer?.lifetime.kind === 'leased') continue;
-    if (isChanged || !answer || !isGenerated(answer) || replacedAt(answer) <= now)
-      reader.answers.delete(key);
+    if (!answer || isOld(answer)) reader.answers.delete(key);
   }
 }
 

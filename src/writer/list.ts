@@ -1,17 +1,8 @@
 /** The list of Secrets that the chart vault-secrets gives its writer. */
 import { hash } from 'node:crypto';
-import { basename } from 'node:path';
-import type { ConfigMap } from '../shared/wire/kubernetes.ts';
-import { type Api, accepted } from './api.ts';
 
 /** The list's key in the ConfigMap of the writer's templates. */
 export const LIST_KEY = '.kubernetes-secrets.json';
-
-/** A list as the writer has read it from its file, which is named after its key in the chart's ConfigMap. */
-interface List {
-  readonly file: string;
-  readonly text: string;
-}
 
 export type Texts = Readonly<Record<string, string>>;
 
@@ -44,18 +35,4 @@ export function digestOf(entry: Entry): string {
   const { type, labels, annotations, from, keys, binaryKeys, constants, valuesLike = '' } = entry;
   const shown = JSON.stringify([type, labels, annotations, from, keys, binaryKeys, constants]);
   return hash('sha256', shown + valuesLike).slice(0, 16);
-}
-
-/**
- * Asks the API server whether an upgrade or a rollback has replaced this list. The kubelet takes a minute to update
- * the file, and a node that is cut off never does.
- * @throws UnavailableError
- */
-export async function isReplaced(api: Api, entry: Entry, list: List): Promise<boolean> {
-  const [namespace, name] = entry.list?.split('/') ?? [];
-  if (name === undefined) return false;
-  const answer = await api(`${namespace}/configmaps/${name}`);
-  // A tool has renamed the ConfigMap or left out the right to read it. That must not stop the writer for good.
-  if (answer.status === 403 || answer.status === 404) return false;
-  return accepted<ConfigMap>(answer).data?.[basename(list.file)] !== list.text;
 }

@@ -2,7 +2,6 @@
  * The writer keeps real Kubernetes Secrets up to date. It is the sidecar in the pod of the chart vault-secrets, so it
  * logs in and reports its problems like any other (docs/adr/0031-real-secrets.md).
  */
-import { setMaxListeners } from 'node:events';
 import type {
   PodSecrets,
   PodSecretsDeps,
@@ -14,18 +13,23 @@ import { RefreshRequests } from '../pod/secrets/refresh/refresh-requests.ts';
 import { pause } from '../shared/base/clock.ts';
 import { type Api, connectToApi } from './api.ts';
 import { EntryKeeper, type KeeperDeps } from './entry-keeper.ts';
-import { type Entry, isReplaced } from './list.ts';
+import type { Entry } from './list.ts';
+import { type Freshness, ListCheck } from './list-check.ts';
+import { whySharedUnready, whyUnready } from './readiness.ts';
 import { inOwnNamespace } from './restored-entry.ts';
+import { Schedule } from './schedule.ts';
 
-/** Each entry that is refreshed at the same time takes a connection to Vault and one to the API server. */
-const MAX_CONCURRENT_REFRESHES = 4;
 const LIST_CHECK_MS = 10_000;
 
 export class Writer implements PodSecrets {
   readonly #deps: KeeperDeps;
   readonly #listFile: string;
   readonly #requests: RefreshRequests;
+  /** By the ConfigMap that an entry names, which differs between entries only after a restore. */
+  readonly #listChecks = new Map<string, ListCheck>();
   #listText = '';
+  #startedAt = Infinity;
+  #wasReady = false;
   /** By the JSON of their entries, so that an unchanged entry keeps what it remembers. */
   #keepers = new Map<string, EntryKeeper>();
 
@@ -35,9 +39,7 @@ export class Writer implements PodSecrets {
     listFile: string,
     api: Api = connectToApi(deps.environment, deps.readFile),
   ) {
-    const isListReplaced = (entry: Entry) =>
-      isReplaced(api, entry, { file: listFile, text: this.#listText });
-    this.#deps = { ...deps, api, isListReplaced };
+    this.#deps = { ...deps, api, isListReplaced: this.#isListReplaced.bind(this) };
     this.#listFile = listFile;
     this.#requests = new RefreshRequests(deps);
     this.#useList(deps.readFile(listFile));
@@ -46,6 +48,7 @@ export class Writer implements PodSecrets {
   /** The sidecar starts without waiting for any Secret, because the leader hears only of a started sidecar's problems. */
   readonly write: PodSecrets['write'] = async (access) => ({
     keepFresh: (token, signal) => {
+      this.#startedAt = Math.min(this.#startedAt, this.#deps.clock.now());
       this.#requests.follow(signal);
       this.#followList(access, token, signal).catch((error: unknown) => {
         if (!signal.aborted) throw error;
@@ -63,10 +66,18 @@ export class Writer implements PodSecrets {
     },
   });
 
-  /** The readiness probe of the chart's own container asks this, so that `helm --wait` waits for the Secrets. */
-  readonly answerProbe = async (): Promise<string | undefined> => {
-    const unwritten = [...this.#keepers.values()].flatMap((keeper) => keeper.unwritten());
-    return unwritten.length === 0 ? undefined : `not written yet: ${unwritten.join(', ')}`;
+  /**
+   * Answers the readiness probe of the chart's own container. With `shared: true`, its path is `/livez/shared`, which
+   * images before 1.0.0-rc.6 answer by the default rule.
+   */
+  readonly answerProbe = async (name: string): Promise<string | undefined> => {
+    const keepers = [...this.#keepers.values()];
+    if (name !== 'shared') return whyUnready(keepers);
+    // The old writer gets an upgrade's list too. If that made it unready, Kubernetes could stop it.
+    if (this.#wasReady) return undefined;
+    const reason = whySharedUnready(keepers, this.#deps.clock.now() - this.#startedAt);
+    this.#wasReady = reason === undefined;
+    return reason;
   };
 
   /**
@@ -77,10 +88,9 @@ export class Writer implements PodSecrets {
     for (;;) {
       const replaced = new AbortController();
       const signal = AbortSignal.any([stop, replaced.signal]);
-      setMaxListeners(0, signal);
-      const inTurn = concurrencyLimit(MAX_CONCURRENT_REFRESHES);
+      const schedule = new Schedule(this.#deps, this.#keepers.size, signal);
       const loops = [...this.#keepers.values()].map((keeper) =>
-        this.#keep(keeper, { access, token, inTurn, signal }),
+        this.#keep(keeper, { access, token, schedule }),
       );
       const text = await Promise.race([this.#nextList(stop), ...loops]);
       replaced.abort();
@@ -92,23 +102,29 @@ export class Writer implements PodSecrets {
     }
   }
 
-  async #keep(keeper: EntryKeeper, { access, token, inTurn, signal }: Loop): Promise<never> {
+  async #keep(keeper: EntryKeeper, { access, token, schedule }: Loop): Promise<never> {
     const { clock, settings } = this.#deps;
     const { serviceAccountLogin } = settings;
     const reader = new SecretReader(this.#deps, { ...access, serviceAccountLogin });
     reader.onAccepted = () => token.onAccepted();
     const reading = { reader, seen: new Map() };
+    const { inTurn, signal } = schedule.laneOf(keeper.namespaces);
     const pauseUntilRequest = this.#requests.pauseFor(signal);
     for (;;) {
-      const nextAt = await inTurn(() => {
-        signal.throwIfAborted();
-        return keeper.refresh(reading);
-      });
+      const nextAt = schedule.nextAt(await inTurn(() => keeper.refresh(reading)));
       // The token may have been revoked. If it is valid, one entry's denial is no reason to restart the writer.
-      if (keeper.problems.all().some(({ reason }) => reason === 'denied'))
-        await token.onDenial(async () => false);
+      const isDenied = keeper.problems.all().some(({ reason }) => reason === 'denied');
+      if (isDenied && schedule.claimTokenCheck()) await token.onDenial(async () => false);
       await pauseUntilRequest(nextAt - clock.now());
     }
+  }
+
+  async #isListReplaced({ list }: Entry, freshness: Freshness): Promise<boolean> {
+    if (list === undefined) return false;
+    const own = { file: this.#listFile, text: this.#listText };
+    const check = this.#listChecks.get(list) ?? new ListCheck(this.#deps, list, own);
+    this.#listChecks.set(list, check);
+    return await check.isReplaced(freshness);
   }
 
   async #nextList(signal: AbortSignal): Promise<string> {
@@ -126,32 +142,18 @@ export class Writer implements PodSecrets {
   #useList(text: string): void {
     const entries: readonly Entry[] = JSON.parse(text);
     const keepers = entries.map((listed): [string, EntryKeeper] => {
-      const entry = inOwnNamespace(listed, this.#deps.environment['POD_NAMESPACE']);
+      const entry = inOwnNamespace(listed, this.#deps.environment['POD_NAMESPACE'], entries);
       const json = JSON.stringify(entry);
       return [json, this.#keepers.get(json) ?? new EntryKeeper(this.#deps, entry)];
     });
     [this.#listText, this.#keepers] = [text, new Map(keepers)];
+    this.#listChecks.clear();
   }
 }
 
-/** What the loops of all entries share, until the signal aborts because the token or the list is replaced. */
+/** What the loops of all entries share, until the token or the list is replaced. */
 interface Loop {
   readonly access: VaultAccess;
   readonly token: TokenState;
-  readonly inTurn: ReturnType<typeof concurrencyLimit>;
-  readonly signal: AbortSignal;
-}
-
-function concurrencyLimit(max: number): <T>(work: () => Promise<T>) => Promise<T> {
-  const waiting: (() => void)[] = [];
-  let pending = 0;
-  return async (work) => {
-    if (++pending > max) await new Promise<void>((resolve) => waiting.push(resolve));
-    try {
-      return await work();
-    } finally {
-      pending -= 1;
-      waiting.shift()?.();
-    }
-  };
+  readonly schedule: Schedule;
 }

@@ -157,7 +157,7 @@ noticedBy('unit/writer/ownership', {}, [
   },
   {
     title: 'takes an error of the API server for an unchanged list',
-    file: 'src/writer/list.ts',
+    file: 'src/writer/list-check.ts',
     from: 'answer.status === 403 || answer.status === 404',
     to: 'answer.status !== 200',
   },

@@ -68,13 +68,13 @@ function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | u
   const list = app.configMaps.get(name)?.data?.[LIST_KEY];
   if (list === undefined) return undefined;
   try {
-    return JSON.parse(list).flatMap((entry: Entry): Written[] => {
+    return JSON.parse(list).flatMap((entry: Entry, _: number, all: Entry[]): Written[] => {
       const sources = parseSources(entry, namespaceFolder(layoutOf(app), namespace));
       if (sources instanceof Error) {
         unresolved(app, `the entry ${entry.name} has a mistake: ${sources.message}`);
         return [];
       }
-      return inOwnNamespace(entry, namespace).namespaces.flatMap((target) =>
+      return inOwnNamespace(entry, namespace, all).namespaces.flatMap((target) =>
         sources.map((source) => ({ ...source, secret: `${target}/${entry.name}` })),
       );
     });

@@ -148,6 +148,29 @@ test('entries can have the same name, but not in the same namespace', async () =
   }
 });
 
+test('a shared writer has its own probe, and resources that podAnnotations can replace', async () => {
+  const podAnnotations = { 'pod.boostport.com/vault-limits-memory': '1Gi' };
+  const objects = await rendered(WRITER_CHART, { shared: true, podAnnotations });
+  assert.partialDeepStrictEqual(theOnly('Deployment', objects).spec.template, {
+    metadata: {
+      annotations: { ...podAnnotations, 'pod.boostport.com/vault-requests-memory': '128Mi' },
+    },
+    spec: { containers: [{ readinessProbe: { httpGet: { path: '/livez/shared' } } }] },
+  });
+});
+
+test('a list is accepted up to the last byte that a ConfigMap holds', async () => {
+  const configMapWith = async (bytes: number) => {
+    const secrets = { db: { constants: { text: `ü${'a'.repeat(bytes)}` } } };
+    return theOnly('ConfigMap', await rendered(WRITER_CHART, { secrets }));
+  };
+  const free =
+    2 ** 20 - Buffer.byteLength((await configMapWith(0)).data['.kubernetes-secrets.json']);
+  const full = { ...(await configMapWith(free)), metadata: { name: 'full' } };
+  await kube.request('POST', '/api/v1/namespaces/default/configmaps', full);
+  await assert.rejects(configMapWith(free + 1), /takes 1048577 bytes, .* several releases/);
+});
+
 test('valuesLike reaches the writer', async () => {
   const like = { valuesLike: 'vault-secrets-operator' };
   const objects = await rendered(WRITER_CHART, { secrets: { db: { ...DB, ...like } } });

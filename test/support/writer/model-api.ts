@@ -50,13 +50,13 @@ export class ModelApi {
   /** The namespaces in which the writer has no Role. */
   readonly forbidden = new Set<string>();
   onChange: (name: string, secret: StoredSecret) => void = () => {};
+  readonly #servedLists = new Map<string, { list: string | undefined; version: number }>();
   #version = 1;
 
-  readonly send: Api = async (path, patch) => {
+  readonly send: Api = async (path, patch, only) => {
     const [namespace = '', kind, name] = path.split('/');
     const key = `${namespace}/${name}`;
-    if (kind === 'configmaps')
-      return { status: 200, object: { data: { '.kubernetes-secrets.json': this.lists.get(key) } } };
+    if (kind === 'configmaps') return this.#getList(key, only === undefined);
     if (this.forbidden.has(namespace)) return failure(403);
     if (patch && !this.secrets.has(key) && this.full.has(namespace)) return failure(403);
     return (patch && this.#patch(key, patch)) ?? this.#get(key);
@@ -65,6 +65,15 @@ export class ModelApi {
   /** Creates or changes a Secret as another party. */
   edit(key: string, manager: string, change: Change): void {
     this.#store(key, manager, change, false);
+  }
+
+  #getList(key: string, withData: boolean): ApiAnswer {
+    const list = this.lists.get(key);
+    const last = this.#servedLists.get(key);
+    const version = last && last.list === list ? last.version : ++this.#version;
+    this.#servedLists.set(key, { list, version });
+    const data = withData ? { '.kubernetes-secrets.json': list } : undefined;
+    return { status: 200, object: { metadata: { resourceVersion: String(version) }, data } };
   }
 
   #get(key: string): ApiAnswer {

@@ -162,6 +162,11 @@ export class WriterPod {
     return (await this.#run.get('/livez/secrets')).status === 200;
   }
 
+  /** The text that the readiness probe gets, without and with `shared: true`. */
+  async probe(name: 'secrets' | 'shared'): Promise<string> {
+    return (await this.#run.get(`/livez/${name}`)).body.trim();
+  }
+
   /** What the leader hears about the Secrets' changes. */
   async changes(headers: object = { [LIST_SECRETS_HEADER]: 'true' }) {
     const { secrets } = parseExpiry((await this.#run.get('/expiry', headers)).body);
@@ -185,7 +190,7 @@ export class WriterPod {
       send: (request) => over('vault', () => world.askVault(request)),
       close() {},
     };
-    const api: Api = (path, patch) => over('api', () => world.api.send(path, patch));
+    const api: Api = (...request) => over('api', () => world.api.send(...request));
     const volume = this.#listFile.replace(/\/[^/]+$/, '');
     const run = virtualPod({
       clock,

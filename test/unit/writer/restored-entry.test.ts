@@ -54,3 +54,12 @@ for (const namespace of ['shop', 'third']) {
     assert.partialDeepStrictEqual(written, { values: OWN, annotations });
   });
 }
+
+test("a writer that is restored into a namespace which it serves keeps that namespace's entry", async () => {
+  using world = aWorld();
+  world.vault.kv.set('own', { from: 'its entry' });
+  const own = { name: 'db', from: ['secret/own'], annotations };
+  await world.start({ ...renderedForProd('prod'), 'shop.db': own });
+  await world.advanceSeconds(120);
+  assert.deepEqual(world.valuesOf('db'), { from: 'its entry' });
+});

@@ -8,6 +8,10 @@
 {{- $values := omit .Values "global" "secrets" -}}
 {{- include "vault-secrets.dropNulls" $values -}}
 {{- $_ := include "vault-secrets.pullSecrets" . | fromJsonArray | set $values "imagePullSecrets" -}}
+{{- if .Values.shared -}}
+{{- $memory := dict "pod.boostport.com/vault-requests-memory" "128Mi" "pod.boostport.com/vault-limits-memory" "256Mi" -}}
+{{- $_ := merge (dict) (default dict $values.podAnnotations) $memory (dict "pod.boostport.com/vault-requests-cpu" "100m") | set $values "podAnnotations" -}}
+{{- end -}}
 {{- if not (or $registry .Values.image) -}}
 {{- fail "global.imageRegistry: is required; set it to the registry that you gave to setup, or set image" -}}
 {{- end -}}
@@ -76,10 +80,10 @@ spec:
           command: [/usr/bin/node, --disable-sigusr1, --v8-pool-size=1, --eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 1e9)"]
           readinessProbe:
             httpGet:
-              path: /livez/secrets
+              path: /livez/{{ if .Values.shared }}shared{{ else }}secrets{{ end }}
               port: {{ get (default dict $values.podAnnotations) "pod.boostport.com/vault-init-port" | default 50000 }}
               scheme: HTTPS
-            periodSeconds: 5
+            periodSeconds: {{ if .Values.shared }}15{{ else }}5{{ end }}
             timeoutSeconds: 3
           resources: {{ default dict $values.resources | toJson }}
           securityContext:
