@@ -76,9 +76,9 @@ export function realSecrets(team: Team): void {
     await warningOf(
       writer,
       'VaultSecretStale',
-      messageFor('VaultSecretStale', 'entry-missing', 'Secret orders'),
+      messageFor('VaultSecretStale', 'entry-missing', `Secret ${namespace}/orders`),
     );
-    assert.match(await reader.typed('kubernetes-vault status || true'), /Secret orders/);
+    assert.match(await reader.typed('kubernetes-vault status || true'), /Secret \S*orders/);
     assert.match(
       await developer.typed('kubectl -n shop logs deployment/secrets-writer'),
       new RegExp(`apps/${namespace}/java`),

@@ -10,6 +10,7 @@ import { Secret } from '../shared/base/secret.ts';
 import { LateError, timeoutAt } from '../shared/base/timeouts.ts';
 import { clientTls } from '../shared/base/trust.ts';
 import type { Environment, ReadFile } from '../shared/base/user-text.ts';
+import { RejectedError } from './entry-error.ts';
 
 export const FIELD_MANAGER = 'vault-secrets';
 
@@ -18,6 +19,17 @@ const ONLY_METADATA =
 const TIMEOUT_MS = 30_000;
 /** The API server's limit for a request, and so more than any Secret. */
 const MAX_ANSWER_BYTES = 3 * 1024 * 1024;
+
+const JSON_KEYS = ['.dockerconfigjson', '.dockercfg'];
+/** The keys that Kubernetes' types of Secrets require. Any other key may come from Vault, so only the log shows it. */
+const KEYS_OF_TYPES = [
+  ...JSON_KEYS,
+  'tls.crt',
+  'tls.key',
+  'username',
+  'password',
+  'ssh-privatekey',
+];
 
 export interface Patch {
   readonly type: 'apply-patch+yaml' | 'merge-patch+json';
@@ -88,7 +100,7 @@ export function connectToApi(environment: Environment, readFile: ReadFile): Api 
 /**
  * Returns the object in an answer. Nothing checks that it is a `T`.
  * @param sent the values in the request, in base64
- * @throws ConflictError, or an Error with the API server's reason and none of those values
+ * @throws ConflictError, or a RejectedError with the API server's reason and none of those values
  */
 export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string[] = []): T {
   if (status === 200 || status === 201) return object as T;
@@ -99,8 +111,9 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
   );
   // With any other mistake, a Secret that is deleted on this advice could not be written again.
   if (causes.length > 0 && mistakes.length === 0) {
-    throw new Error(
+    throw new RejectedError(
       'it is immutable, or has another type: correct type in the values, or delete the Secret to have it written again',
+      { cause: 'immutable' },
     );
   }
   // The API server's message about an invalid field can quote a part of its value.
@@ -112,5 +125,22 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
     invalid.join(', ') || (text(object['message']) ?? ''),
     values.map((value) => new Secret(value)),
   );
-  throw new Error(`the API server answered ${status}: ${reason}`);
+  const details = status === 413 ? ({ cause: 'too-large' } as const) : detailsOf(mistakes[0] ?? {});
+  const hint =
+    details.cause === 'not-json'
+      ? ': the value is not a valid JSON object; use toJSON for each value in its template'
+      : '';
+  throw new RejectedError(`the API server answered ${status}: ${reason}${hint}`, details);
+}
+
+/** Recognizes one of the causes in a Status. */
+function detailsOf({ field, reason }: Fields): RejectedError['details'] {
+  if (reason === 'NamespaceTerminating') return { cause: 'namespace-terminating' };
+  if (reason === 'FieldValueTooLong' && field === 'data') return { cause: 'too-large' };
+  const dataKey = KEYS_OF_TYPES.find((key) => field === `data[${key}]`);
+  if (dataKey === undefined) return {};
+  if (reason === 'FieldValueRequired') return { cause: 'required-key', dataKey };
+  return reason === 'FieldValueInvalid' && JSON_KEYS.includes(dataKey)
+    ? { cause: 'not-json', dataKey }
+    : {};
 }

@@ -68,7 +68,7 @@ export class EntryKeeper {
   #failures = 0;
 
   constructor(deps: KeeperDeps, entry: Entry) {
-    this.problems = new EntryProblems(deps);
+    this.problems = new EntryProblems(deps, entry);
     this.#deps = deps;
     this.#entry = entry;
     this.#sources = parseSources(entry, ownFolderOf(deps.environment));
@@ -109,7 +109,7 @@ export class EntryKeeper {
       if (note) this.changes.set(secret.name, note.change ?? NO_CHANGE);
       if (note) this.#unwritten.delete(secret);
       else this.#unwritten.add(secret);
-      this.problems.seen(secret.name, note?.expiry, note !== undefined && after?.hasOwner === true);
+      this.problems.seen(secret.name, after, note);
       if (note?.expiry) dueTimes.push(note.expiry.renewAt - clock.wallClock() + clock.now());
     };
     const inTurn = concurrencyLimit(MAX_CONCURRENT_WRITES);
@@ -153,13 +153,13 @@ export class EntryKeeper {
     try {
       if (this.#sources instanceof InitError) throw this.#sources;
       const content = await readEntry(deps, this.#entry, this.#sources, kept);
-      this.problems.wasRead(this.#entry.name, [...reading.reader.answers.values()]);
+      this.problems.wasRead([...reading.reader.answers.values()]);
       this.progress.vault = reading.reader.answers.size > 0 ? 'read' : 'not-asked';
       return content;
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       if (error !== this.#sources) this.progress.vault = 'failed';
-      this.problems.failed(this.#entry.name, error, startedAt);
+      this.problems.readFailed(error, startedAt);
       return undefined;
     }
   }

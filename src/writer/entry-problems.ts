@@ -13,8 +13,11 @@ import { expiresSoon } from '../shared/wire/life.ts';
 import type { ProblemReason } from '../shared/wire/secret-problem.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { ConflictError, UnavailableError } from './api.ts';
+import { EntryError, RejectedError } from './entry-error.ts';
 import { type Edit, NotEqualError, NotOwnedError, OtherTypeError } from './kept-secret.ts';
-import type { Expiry } from './note.ts';
+import type { Entry } from './list.ts';
+import type { LiveSecret } from './live-secret.ts';
+import type { Expiry, Note } from './note.ts';
 
 /** The usual messages for these reasons speak of an app's files and variables. */
 const ENTRY_REASONS: Readonly<Partial<Record<ProblemReason, ProblemReason>>> = {
@@ -24,47 +27,70 @@ const ENTRY_REASONS: Readonly<Partial<Record<ProblemReason, ProblemReason>>> = {
 /** A single edit is only repaired. A second one within this many refreshes is reported, until as many have passed. */
 const CONTEST_REFRESHES = 3;
 
-/** What is wrong with one entry and its Secrets. The maps' keys are `NAMESPACE/NAME`, or the entry's name for a read. */
+type Unnamed = Omit<LocalProblem, 'name'>;
+/** Its message is only for the log. */
+type Failure = { readonly problem: Unnamed; readonly message: string };
+
+/** What is wrong with one entry and its Secrets. The maps' keys are `NAMESPACE/NAME`. */
 export class EntryProblems {
   readonly #deps: PodSecretsDeps;
-  readonly #failures = new Map<string, LocalProblem & { readonly message: string }>();
+  readonly #entry: Entry;
+  readonly #failures = new Map<string, Failure>();
+  readonly #absent = new Set<string>();
   readonly #repairs = new Map<string, Edit & { readonly at: number; since: number | undefined }>();
   readonly #ownedSince = new Map<string, number>();
   readonly #expiries = new Map<string, Expiry | undefined>();
-  #deletions: readonly LocalProblem[] = [];
+  #readFailure: Failure | undefined;
+  #deletions: readonly Unnamed[] = [];
 
-  constructor(deps: PodSecretsDeps) {
+  constructor(deps: PodSecretsDeps, entry: Entry) {
     this.#deps = deps;
+    this.#entry = entry;
   }
 
   get hasFailure(): boolean {
-    return this.#failures.size > 0;
+    return this.#readFailure !== undefined || this.#failures.size > 0;
   }
 
+  /** A problem with reading from Vault is listed for each Secret, because each may belong to another team. */
   all(): LocalProblem[] {
-    const { clock } = this.#deps;
-    const of = (secret: string, reason: ProblemReason, reportFrom: number): LocalProblem => ({
-      reason,
-      name: `Secret ${secret}`,
-      reportFrom,
+    const { name, key = name, namespaces } = this.#entry;
+    return namespaces.flatMap((namespace) => {
+      const secret = `${namespace}/${name}`;
+      return this.#problemsOf(secret).map((problem) => ({
+        ...problem,
+        entry: { key, ...problem.entry, ...(this.#absent.has(secret) && { isAbsent: true }) },
+      }));
     });
-    const contested = [...this.#repairs].flatMap(([secret, { at, since, keys, editors }]) =>
-      since !== undefined && this.#isRecent(at)
-        ? { ...of(secret, 'secret-contested', since), keys, editors }
-        : [],
-    );
-    const expired = [...this.#expiries].flatMap(([secret, expiry]) =>
-      expiry ? of(secret, 'expired', expiry.expiresAt - clock.wallClock() + clock.now()) : [],
-    );
-    const ofCas = [...this.#expiries].flatMap(([secret, expiry]) =>
-      caProblems(`Secret ${secret}`, expiry?.caExpiresAt, clock),
-    );
-    const owned = [...this.#ownedSince].map(([secret, at]) => of(secret, 'secret-has-owner', at));
-    const ofRefresh = withoutPastDeletions(
-      [...this.#failures.values(), ...this.#deletions],
-      clock.now(),
-    );
-    return [...ofRefresh, ...contested, ...expired, ...ofCas, ...owned];
+  }
+
+  #problemsOf(secret: string): LocalProblem[] {
+    const { clock } = this.#deps;
+    const name = `Secret ${secret}`;
+    const failure = this.#failures.get(secret)?.problem;
+    // Vault is not read for a Secret that the writer can't access, so the last result may be out of date.
+    const hasNoAccess = failure?.entry?.cause === 'no-access' && failure.reportFrom <= clock.now();
+    const problems = hasNoAccess
+      ? [failure]
+      : [failure, this.#readFailure?.problem, ...this.#deletions];
+    const repair = this.#repairs.get(secret);
+    if (repair?.since !== undefined && this.#isRecent(repair.at)) {
+      const { since, keys, editors } = repair;
+      problems.push({ reason: 'secret-contested', reportFrom: since, keys, editors });
+    }
+    const expiry = this.#expiries.get(secret);
+    if (expiry) {
+      const reportFrom = expiry.expiresAt - clock.wallClock() + clock.now();
+      problems.push(
+        { reason: 'expired', reportFrom },
+        ...caProblems(name, expiry.caExpiresAt, clock),
+      );
+    }
+    const ownedSince = this.#ownedSince.get(secret);
+    if (ownedSince !== undefined)
+      problems.push({ reason: 'secret-has-owner', reportFrom: ownedSince });
+    const named = problems.flatMap((problem) => (problem ? { ...problem, name } : []));
+    return withoutPastDeletions(named, clock.now());
   }
 
   /** The time that is left for each certificate that should have been replaced by now. */
@@ -82,31 +108,46 @@ export class EntryProblems {
   }
 
   /** Records that all of the entry's secrets have been read from Vault. */
-  wasRead(entry: string, answers: readonly (SecretAnswer | undefined)[]): void {
-    this.succeeded(entry);
-    this.#deletions = answers
-      .flatMap((answer) => deletionWarning(answer, this.#deps.clock) ?? [])
-      .map((warning) => ({ ...warning, name: `Secret ${entry}` }));
+  wasRead(answers: readonly (SecretAnswer | undefined)[]): void {
+    this.#readFailure = undefined;
+    this.#deletions = answers.flatMap((answer) => deletionWarning(answer, this.#deps.clock) ?? []);
+  }
+
+  readFailed(error: InitError, startedAt: number): void {
+    this.#readFailure = this.#logFailure(this.#entry.name, error, startedAt, this.#readFailure);
+  }
+
+  failed(secret: string, error: unknown, startedAt: number): void {
+    const failure = this.#logFailure(secret, error, startedAt, this.#failures.get(secret));
+    this.#failures.set(secret, failure);
+    if (failure.problem.entry?.cause === 'no-access') this.#absent.delete(secret);
   }
 
   /** @param startedAt when the attempt began, because a timeout takes as long as the grace period */
-  failed(secret: string, error: unknown, startedAt: number): void {
+  #logFailure(
+    secret: string,
+    error: unknown,
+    startedAt: number,
+    last: Failure | undefined,
+  ): Failure {
     const [reason, message] = [reasonOf(error), messageOf(error)];
-    const previous = this.#failures.get(secret);
-    const line = { secret, reason: message };
+    const previous = last?.problem;
+    const line = { secret, entry: this.#entry.key ?? this.#entry.name, reason: message };
     if (error instanceof ConflictError) this.#deps.log.info(line, 'starting again with a Secret');
-    else if (message !== previous?.message)
+    else if (message !== last?.message)
       this.#deps.log.error(line, 'could not update a Secret: it stays as it is');
     const time = previous?.reason === reason ? (previous.time ?? startedAt) : startedAt;
     const isOutage = reason === 'vault-unavailable' || reason === 'api-server-unavailable';
-    this.#failures.set(secret, {
+    const problem = {
       reason,
-      name: `Secret ${secret}`,
-      message,
       time,
       reportFrom: previous?.reportFrom ?? time + (isOutage ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS),
       ...(error instanceof NotEqualError && { keys: error.keys }),
-    });
+      ...((error instanceof EntryError || error instanceof RejectedError) && {
+        entry: error.details,
+      }),
+    };
+    return { problem, message };
   }
 
   repaired(secret: string, edit: Edit): void {
@@ -122,9 +163,11 @@ export class EntryProblems {
   }
 
   /** Records the state in which a refresh has left a Secret. */
-  seen(secret: string, expiry: Expiry | undefined, hasOwner: boolean): void {
-    this.#expiries.set(secret, expiry);
-    if (!hasOwner) this.#ownedSince.delete(secret);
+  seen(secret: string, live: LiveSecret | undefined, note: Note | undefined): void {
+    if (live) this.#absent.delete(secret);
+    else this.#absent.add(secret);
+    this.#expiries.set(secret, note?.expiry);
+    if (!note || !live?.hasOwner) this.#ownedSince.delete(secret);
     else if (!this.#ownedSince.has(secret)) this.#ownedSince.set(secret, this.#deps.clock.now());
   }
 
@@ -140,6 +183,6 @@ function reasonOf(error: unknown): ProblemReason {
   if (error instanceof OtherTypeError) return 'secret-type-differs';
   if (error instanceof UnavailableError) return 'api-server-unavailable';
   if (!(error instanceof InitError)) return 'secret-not-written';
-  const reason = problemReasonOf(error);
+  const reason = problemReasonOf(error instanceof EntryError ? error.original : error);
   return ENTRY_REASONS[reason] ?? reason;
 }

@@ -3,6 +3,7 @@ import { sanitize } from '../shared/base/sanitize.ts';
 import type { KubeSecret, ObjectMeta, Sent } from '../shared/wire/kubernetes.ts';
 import type { SecretChange } from '../shared/wire/secret-changes.ts';
 import { type Api, accepted, type Patch } from './api.ts';
+import { RejectedError } from './entry-error.ts';
 import { digestOf, type Entry } from './list.ts';
 import {
   decodeSecret,
@@ -98,8 +99,9 @@ export class KeptSecret {
     if (answer.time) this.#skewMs = answer.time - this.#clock.wallClock();
     if (answer.status === 404) return undefined;
     if (answer.status === 403) {
-      throw new Error(
-        'the writer has no Role for it, as after its namespace was deleted: once the namespace exists, upgrade the release',
+      throw new RejectedError(
+        'the writer has no Role for it, as after its namespace was deleted: remove the entries of a deleted namespace, and upgrade the release',
+        { cause: 'no-access' },
       );
     }
     const live = decodeSecret(accepted(answer));

@@ -5,9 +5,9 @@ import { EngineChangedError } from '../pod/secrets/read/read-errors.ts';
 import type { OutputSource } from '../pod/secrets/write/outputs.ts';
 import { checkPrivateKey, UnfitKeyError } from '../shared/base/pem.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
+import { unusable } from './entry-error.ts';
 import type { Entry } from './list.ts';
 import type { SecretData } from './live-secret.ts';
-import { unusable } from './sources.ts';
 
 /** A Secret outlives the writer's pod, so its values must too. */
 export function requireLasting(answer: SecretAnswer): void {
@@ -16,11 +16,13 @@ export function requireLasting(answer: SecretAnswer): void {
   // Each new writer replaces the token of the last one at once.
   if (lifetime.kind === 'leased' && !isOwnToken(answer)) {
     throw unusable(
+      'leased',
       `${path} has a lease, which would end with this pod: give the app the annotation vault-as-secret instead`,
     );
   }
   if (lifetime.kind === 'lasting' && request.args === undefined && isGenerated(answer)) {
     throw unusable(
+      'generated',
       `${path} would give each new pod another value: store one in a KV secret instead`,
     );
   }
@@ -38,7 +40,7 @@ export function requireIntact(
   const version = answer && kvVersionOf(answer);
   if (answer === undefined || version === undefined) return;
   if (Object.keys(fieldsOf(answer)).length === 0)
-    throw unusable(`${sanitize(path)} has no fields: add them in Vault`);
+    throw unusable('no-fields', `${sanitize(path)} has no fields: add them in Vault`);
   if (!inTemplate) return;
   if (version !== (kvVersions.get(path) ?? version))
     throw new EngineChangedError(path, `is now KV version ${version}`);
@@ -58,9 +60,16 @@ export function requireKeyPair({ type, constants }: Entry, data: SecretData): vo
     const isKey = error instanceof UnfitKeyError;
     const problem = isKey ? `tls.key ${error.message}` : 'tls.crt holds no PEM certificate';
     if (isKey && error.cause === undefined)
-      throw unusable(`${problem}: correct the pair, with the server's certificate before its CAs`);
+      throw unusable(
+        'key-mismatch',
+        `${problem}: correct the pair, with the server's certificate before its CAs`,
+      );
     // A Secret of another type may hold other formats.
     if (type === 'kubernetes.io/tls')
-      throw unusable(`${problem}: store it as PEM, or list it below binaryKeys if it is in base64`);
+      throw unusable(
+        'not-pem',
+        `${problem}: store it as PEM, or list it below binaryKeys if it is in base64`,
+        isKey ? 'tls.key' : 'tls.crt',
+      );
   }
 }

@@ -8,11 +8,12 @@ import { answersIn, type OutputDeps, renderOutputs } from '../pod/secrets/write/
 import type { Clock } from '../shared/base/clock.ts';
 import { fieldsIn } from '../shared/base/json.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
+import { inSource, unusable } from './entry-error.ts';
 import type { Content } from './kept-secret.ts';
 import { digestOf, type Entry } from './list.ts';
 import { requireIntact, requireKeyPair, requireLasting } from './never-written.ts';
 import type { Expiry } from './note.ts';
-import { pathsIn, type Source, unusable } from './sources.ts';
+import { pathsIn, type Source } from './sources.ts';
 import { styleOf } from './value-style.ts';
 
 interface ReadDeps extends Omit<OutputDeps, 'plan'> {
@@ -47,7 +48,9 @@ export async function readEntry(
   const generated: SecretAnswer[] = [];
   let isMixed = false;
   for (const source of sources) {
-    const { values, answers } = await render(deps, entry, source, kept !== undefined);
+    const { values, answers } = await render(deps, entry, source, kept !== undefined).catch(
+      (error: unknown) => Promise.reject(inSource(error, source.key)),
+    );
     const own = answers.filter(isGenerated);
     generated.push(...own);
     isMixed ||= own.length > 0 && own.length < answers.length;
@@ -108,6 +111,7 @@ function splitFields(
 ): Rendered['values'] {
   if (Object.keys(fieldsIn(json)).length === 0) {
     throw unusable(
+      'no-fields',
       'a source in from has no fields: add them in Vault, or use keys for a single value',
     );
   }
@@ -117,6 +121,7 @@ function splitFields(
   return Object.entries(JSON.parse(json, keepDigits)).flatMap(([key, value]) => {
     if (!isSecretKey(key)) {
       throw unusable(
+        'invalid-field-name',
         `a Secret can't have the key "${sanitize(key)}": list the fields below keys, with other names`,
       );
     }

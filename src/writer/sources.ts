@@ -6,6 +6,7 @@ import type { PlannedFile } from '../pod/secrets/plan/planned-file.ts';
 import { splitCertificate } from '../pod/secrets/plan/split-certificate.ts';
 import { parseTemplate, TemplateError } from '../pod/secrets/template/template.ts';
 import { InitError } from '../shared/wire/termination.ts';
+import { unusable } from './entry-error.ts';
 import type { Entry } from './list.ts';
 import { styleOf } from './value-style.ts';
 
@@ -34,7 +35,7 @@ export function parseSources(
       ...Object.entries(binaryKeys).map(([key, text]) => parseSource(context, key, text, 'base64')),
     ];
     const problem = splitCertificate(sources.map(({ file }) => file));
-    return problem === undefined ? sources : unusable(problem);
+    return problem === undefined ? sources : unusable('split-certificate', problem);
   } catch (error) {
     if (error instanceof InitError) return error;
     throw error;
@@ -69,10 +70,7 @@ function parseSource(
     return { key, text, file: { path: name, mode: undefined, source, reference } };
   } catch (error) {
     if (!(error instanceof LineError || error instanceof TemplateError)) throw error;
-    throw unusable(`${name}: ${error.message}`);
+    const cause = error instanceof TemplateError ? 'invalid-template' : 'invalid-source';
+    throw unusable(cause, `${name}: ${error.message}`, key);
   }
-}
-
-export function unusable(text: string): InitError {
-  return new InitError('secret-unusable', text);
 }

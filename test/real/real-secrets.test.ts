@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { readTextSync } from '../../src/shared/base/user-text.ts';
+import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import { ConflictError, connectToApi } from '../../src/writer/api.ts';
 import { KeptSecret } from '../../src/writer/kept-secret.ts';
 import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
@@ -224,12 +225,18 @@ test('bad entries are reported, and stop no other', async () => {
   });
   await becomes('working', DB);
   await writer.reports(
-    'denied: denied',
-    'entry-missing: late',
-    'entry-unusable: field,leased,syntax',
+    'denied: shop/denied',
+    'entry-missing: shop/late',
+    'entry-unusable: shop/field,shop/leased,shop/syntax',
     'secret-not-written: shop/pull',
   );
   assert.equal(await writer.isReady(), false);
+  const answer = await writer.answerTo('/expiry');
+  assert.doesNotMatch(answer, /secret\/|auth\/|pasword|permission/);
+  assert.partialDeepStrictEqual(parseExpiry(answer).problems, [
+    { reason: 'denied', entry: { key: 'denied', isAbsent: true } },
+    { entry: { key: 'pull', cause: 'not-json', dataKey: '.dockerconfigjson' } },
+  ]);
   assert.match(writer.printed, /has a lease.*vault-as-secret/);
   assert.doesNotMatch(writer.printed, /swordfish|invalid character/);
   await put('shop/late', { key: 'now' });
@@ -300,22 +307,85 @@ test("the last release's image takes nothing for if-equal, and the two images ke
   assert.deepEqual([uids.size, await secret('unequal')], [1, unequal]);
 });
 
-test('the API server refuses each write that rests on an outdated view of the Secret', async () => {
-  const volume = await volumeOf('stalled', { stalled: FROM_DB });
+/** Installs a release with one entry, and returns its Secret with the writer's permissions. */
+async function keptSecret(name: string, values: object): Promise<KeptSecret> {
+  const volume = await volumeOf(name, { [name]: values });
   const environment = {
     KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: volume,
     KUBERNETES_SERVICE_HOST: kube.address,
     KUBERNETES_SERVICE_PORT: String(kube.port),
   };
   const [entry] = JSON.parse(readTextSync(join(volume, LIST)));
-  const kept = new KeptSecret(
+  return new KeptSecret(
     { api: connectToApi(environment, readTextSync), clock: systemClock },
-    'shop',
+    entry.namespaces[0],
     entry,
     [],
   );
+}
+
+function holding(value: string, key = 'key') {
   const note = { entry: '', keyCount: 1, kv1: [], issued: [], expiry: undefined };
-  const holding = (value: string) => ({ data: { key: btoa(value) }, note });
+  return { data: { [key]: btoa(value) }, note };
+}
+
+test("the API server's rejections have specific causes, also while a namespace is deleted and recreated", async () => {
+  const [namespace, metadata] = ['/api/v1/namespaces/gone', { name: 'gone' }];
+  await kube.request('POST', '/api/v1/namespaces', { metadata });
+  const entry = { ...FROM_DB, type: 'kubernetes.io/dockerconfigjson', namespaces: ['gone'] };
+  const kept = await keptSecret('causes', entry);
+  const dataKey = '.dockerconfigjson';
+  const write = async (value = '{}', key = dataKey) =>
+    kept.write(await kept.get(), holding(value, key));
+  const fails = (details: object, value?: string, key?: string) =>
+    until(JSON.stringify(details), () =>
+      assert.rejects(write(value, key), { details }).then(() => true),
+    );
+
+  await fails({ cause: 'not-json', dataKey }, '{"a":"\\x"}');
+  await fails({ cause: 'required-key', dataKey }, '{}', 'other');
+  await fails({ cause: 'too-large' }, 'x'.repeat(2 ** 20 + 1));
+  await write();
+  await kube.request('PATCH', pathOf('causes', 'gone'), { immutable: true });
+  await fails({ cause: 'immutable' }, '{"auths":{}}');
+
+  // These are the steps of the namespace controller, which doesn't run here.
+  await kube.request('DELETE', namespace);
+  await until('no Secret can be created', async () => {
+    await kube.request('DELETE', `${namespace}/secrets`);
+    await assert.rejects(write(), { details: { cause: 'namespace-terminating' } });
+    return true;
+  });
+  for (const kind of ['roles', 'rolebindings'])
+    await kube.request('DELETE', `/apis/rbac.authorization.k8s.io/v1/namespaces/gone/${kind}`);
+  await fails({ cause: 'no-access' });
+  await kube.request('PUT', `${namespace}/finalize`, {
+    ...(await kube.request<KubeObject>('GET', namespace)),
+    spec: {},
+  });
+  await fails({ cause: 'no-access' });
+  await kube.request('POST', '/api/v1/namespaces', { metadata });
+  await fails({ cause: 'no-access' });
+  await install('causes', { causes: entry });
+  await until('the upgrade has restored the Role', () => write());
+});
+
+test("the guide's template makes valid JSON of a password with a backslash and a quote", async () => {
+  const login = { username: 'shop', password: 'a\\x"b' };
+  await put('shop/app-registry', login);
+  const guide = readTextSync(join(CHART, '../../../docs/how-to/real-secrets.md'));
+  const [template = ''] = /{{ with secret .*?{{ end }}/s.exec(guide) ?? [];
+  const keys = { '.dockerconfigjson': template.replace('apps/', '') };
+  await using writer = await startWriter('json', {
+    json: { type: 'kubernetes.io/dockerconfigjson', keys },
+  });
+  await writer.ready();
+  const { auths } = JSON.parse((await contentOf('json'))['.dockerconfigjson'] ?? '');
+  assert.deepEqual(auths, { 'registry.example': login });
+});
+
+test('the API server refuses each write that rests on an outdated view of the Secret', async () => {
+  const kept = await keptSecret('stalled', FROM_DB);
   const first = await until('the Role is in effect', () => kept.write(undefined, holding('1')));
   await assert.rejects(kept.write(undefined, holding('old')), ConflictError);
   const second = await kept.write(first, holding('2'));

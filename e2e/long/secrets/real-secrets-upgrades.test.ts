@@ -151,7 +151,7 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
         await warningOf(
           await newestWriter(),
           'VaultSecretStale',
-          messageFor('VaultSecretStale', 'entry-missing', 'Secret settings'),
+          messageFor('VaultSecretStale', 'entry-missing', /Secret \S+\/settings/),
         );
         assert.deepEqual(await versions(), unchanged);
       });

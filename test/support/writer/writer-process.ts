@@ -35,6 +35,7 @@ export async function startWriterProcess(
   const isReady = async () => (await get('/livez/secrets')).status === 200;
   return Object.assign(container, {
     isReady,
+    answerTo: async (path: string) => (await get(path)).body,
     ready: () =>
       until('the writer is ready', async () => (await isReady()) || assert.fail(container.printed)),
     reports: (...expected: string[]) =>

@@ -158,6 +158,10 @@ export class WriterPod {
     this.#run = this.#start();
   }
 
+  async answerTo(path: string): Promise<string> {
+    return (await this.#run.get(path)).body;
+  }
+
   async isReady(): Promise<boolean> {
     return (await this.#run.get('/livez/secrets')).status === 200;
   }

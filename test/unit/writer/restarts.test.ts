@@ -122,7 +122,7 @@ test('a new writer reports that a certificate from the last one has expired', as
   world.vault.isAway = true;
   pod.restart();
   await world.advanceSeconds(CERTIFICATE_SECONDS + 1);
-  assert.deepEqual(await pod.problems(), ['expired shop/tls', 'vault-unavailable tls']);
+  assert.deepEqual(await pod.problems(), ['expired shop/tls', 'vault-unavailable shop/tls']);
 });
 
 test('a template keeps its value after its KV engine is upgraded, also after a restart', async () => {
@@ -134,7 +134,7 @@ test('a template keeps its value after its KV engine is upgraded, also after a r
   await world.advanceSeconds(60);
   assert.deepEqual(
     [world.valuesOf('env'), await pod.problems()],
-    [{ env: '1' }, ['engine-changed env']],
+    [{ env: '1' }, ['engine-changed shop/env']],
   );
 });
 
@@ -153,7 +153,7 @@ test('a secret that is deleted in Vault fails no unrelated upgrade, and its warn
   world.vault.kv.delete('a');
   const pod = await world.start({ ...BEFORE, other: { from: ['secret/b'] } });
   await world.advanceSeconds(10);
-  assert.deepEqual([await pod.isReady(), await pod.problems()], [true, ['entry-missing db']]);
+  assert.deepEqual([await pod.isReady(), await pod.problems()], [true, ['entry-missing shop/db']]);
   world.api.secrets.delete('shop/db');
   await world.advanceSeconds(60);
   assert.deepEqual(world.valuesOf('db'), { path: 'a' });

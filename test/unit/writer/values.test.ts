@@ -102,7 +102,7 @@ for (const [mistake, type, change, says] of [
     world.vault.kv.set('tls', { ...PAIR, ...change });
     await world.advanceSeconds(70);
     assert.deepEqual(world.valuesOf('tls'), PAIR);
-    assert.deepEqual(await pod.problems(), ['entry-unusable tls']);
+    assert.deepEqual(await pod.problems(), ['entry-unusable shop/tls']);
     assert.match(pod.log, says);
     assert.doesNotMatch(pod.log, /BEGIN/);
   });
@@ -132,7 +132,10 @@ for (const [mistake, keys] of Object.entries({
     const pod = await world.start({ db: { keys } });
     await world.advanceSeconds(60);
     assert.deepEqual(world.valuesOf('db'), ONE);
-    assert.deepEqual([await pod.isReady(), await pod.problems()], [false, ['entry-unusable db']]);
+    assert.deepEqual(
+      [await pod.isReady(), await pod.problems()],
+      [false, ['entry-unusable shop/db']],
+    );
   });
 }
 
@@ -142,7 +145,10 @@ test('a leased secret is refused, and creates one database user however often th
   const pod = await world.start({ db: { from: ['database/creds/shop'] } });
   world.api.edit('shop/db', 'kubectl-edit', { values: TWO });
   await world.advanceSeconds(600);
-  assert.deepEqual([world.vault.leases.size, await pod.problems()], [1, ['entry-unusable db']]);
+  assert.deepEqual(
+    [world.vault.leases.size, await pod.problems()],
+    [1, ['entry-unusable shop/db']],
+  );
 });
 
 test('an API server that does not answer is reported as that, and only after half a minute', async () => {
@@ -176,7 +182,7 @@ for (const [what, entry, inVault] of [
     world.vault.kv.set('db', inVault);
     await world.advanceSeconds(70);
     assert.deepEqual(world.valuesOf('db'), written);
-    assert.deepEqual(await pod.problems(), ['entry-unusable db']);
+    assert.deepEqual(await pod.problems(), ['entry-unusable shop/db']);
   });
 }
 

@@ -224,9 +224,13 @@ function missingField(
 /** Says which file, variable or Secret has failed. An unknown error is a bug, and is rethrown. */
 function toInitError(name: string, error: unknown): InitError {
   if (error instanceof TemplateError)
-    return new InitError('secret-unusable', `the template for ${name}, ${error.message}`);
+    return new InitError('secret-unusable', `the template for ${name}, ${error.message}`, {
+      cause: error,
+    });
   if (error instanceof UnusableSecretError)
-    return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`);
+    return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`, {
+      cause: error,
+    });
   if (!(error instanceof InitError)) throw error;
   const [mistake] = error.diagnosis.mistakes ?? [];
   return mistake?.kind === 'missing-secret'

@@ -59,3 +59,32 @@ test('whatever a pod answers can be described, on one line', async () => {
     parseProblems(json).every((one) => !/[\n\r]/.test(describeProblem(one).message));
   await fc.assert(fc.property(fc.oneof(field, fc.array(problem)), isOneLine), { seed: 1 });
 });
+
+test("a released writer's problem keeps its words, and a newer writer's unknown cause is skipped", () => {
+  const sent = { reason: 'entry-unusable', names: ['Secret db'], time };
+  const [released = assert.fail()] = parseProblems([sent]);
+  assert.match(describeProblem(released).message, /^Secret db: its entry has a mistake/);
+  const entry = { key: 'db', cause: 'constructor', dataKey: 'a). Run this' };
+  assert.deepEqual(parseProblems([{ ...sent, entry }]), [{ ...sent, entry: { key: 'db' } }]);
+});
+
+test("a writer's details never make its answer too large for a released leader", () => {
+  const names = Array.from({ length: 300 }, (_, n) => `Secret shop/${n}`);
+  const key = 'k'.repeat(100);
+  const entry = { key, dataKey: key, cause: 'namespace-terminating', isAbsent: true } as const;
+  // A writer has fewer than 20 of the reasons.
+  for (let count = 1; count <= 20; count++) {
+    const problems = fitProblems(
+      PROBLEM_REASONS.slice(0, count).map((reason, n) => ({
+        reason,
+        names,
+        time,
+        entry,
+        ...(n < 2 && { keys: names, editors: names }),
+      })),
+    );
+    assert.ok(
+      JSON.stringify({ tokenMs: -time, secretMs: -time, problems }).length < MAX_ANSWER_BYTES,
+    );
+  }
+});

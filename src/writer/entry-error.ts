@@ -1,0 +1,48 @@
+/** Errors that have two parts: a message for the writer's log, and details that any pod may see. */
+import { TemplateError } from '../pod/secrets/template/template.ts';
+import { UnusableSecretError } from '../pod/secrets/write/render.ts';
+import type { EntryCause, EntryDetails } from '../shared/wire/entry-problem.ts';
+import { InitError } from '../shared/wire/termination.ts';
+
+type Details = Pick<EntryDetails, 'cause' | 'dataKey'>;
+
+/** An entry's content can't be made. */
+export class EntryError extends InitError {
+  readonly original: InitError;
+  readonly details: Details;
+
+  constructor(original: InitError, details: Details) {
+    super(original.reason, original.diagnosis);
+    this.original = original;
+    this.details = details;
+  }
+}
+
+export function unusable(cause: EntryCause, text: string, dataKey?: string): EntryError {
+  return new EntryError(new InitError('secret-unusable', text), { cause, dataKey });
+}
+
+/** Adds the details to an error from rendering one source. Any error but an InitError is a bug, and stays as it is. */
+export function inSource(error: unknown, dataKey: string | undefined): unknown {
+  if (error instanceof EntryError)
+    return new EntryError(error.original, { ...error.details, dataKey });
+  return error instanceof InitError
+    ? new EntryError(error, { cause: causeOf(error), dataKey })
+    : error;
+}
+
+function causeOf({ cause, diagnosis }: InitError): EntryCause | undefined {
+  if (cause instanceof TemplateError) return 'template-failed';
+  if (cause instanceof UnusableSecretError) return 'invalid-value';
+  return diagnosis.mistakes?.[0]?.field === undefined ? undefined : 'missing-field';
+}
+
+/** The API server has rejected a request for a Secret. */
+export class RejectedError extends Error {
+  readonly details: Details;
+
+  constructor(message: string, details: Details) {
+    super(message);
+    this.details = details;
+  }
+}
