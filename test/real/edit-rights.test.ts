@@ -1,6 +1,6 @@
 /** What an app's team can do with the ClusterRole `edit` in its namespace, and what it is told about the rest. */
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
+import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { WHOM_TO_ASK } from '../../src/shared/base/whom-to-ask.ts';
@@ -79,6 +79,8 @@ test('each command in an Event is allowed, unless the Event says whom to ask', a
 
 test('installing a writer and adding an entry take admin in the namespace, as the guide says', async () => {
   const admin = await teamMember(kube, 'shop', 'admin');
+  const guide = readFileSync(new URL('../../docs/how-to/real-secrets.md', import.meta.url), 'utf8');
+  const [quoted] = /^roles.* is forbidden.*/m.exec(guide) ?? assert.fail();
   for (const entries of [
     'secrets.a.from=secret/a',
     'secrets.a.from=secret/a,secrets.b.from=secret/b',
@@ -86,7 +88,7 @@ test('installing a writer and adding an entry take admin in the namespace, as th
     const release = ['secrets', join(CHART, '../vault-secrets'), `--set=image=init,${entries}`];
     const upgrade = ({ KUBECONFIG }: typeof admin) =>
       helm('upgrade', '--install', ...release, '--namespace=shop', `--kubeconfig=${KUBECONFIG}`);
-    assert.match((await upgrade(developer)).stderr, /roles\S* .* is forbidden/);
+    assert.match((await upgrade(developer)).stderr, new RegExp(quoted.replace('…', '.*')));
     const { ok, stderr } = await upgrade(admin);
     assert.ok(ok, stderr);
   }

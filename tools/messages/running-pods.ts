@@ -8,6 +8,11 @@ import {
 } from '../../src/controller/freshness/problems.ts';
 import type { HeldSecrets } from '../../src/controller/pods/held-secrets.ts';
 import { RISKS, type TokenRisk } from '../../src/controller/tokens/accessors.ts';
+import {
+  type EntryCause,
+  type EntryDetails,
+  entryWording,
+} from '../../src/shared/wire/entry-problem.ts';
 import type { Expiry } from '../../src/shared/wire/expiry.ts';
 import {
   encodeProbeWarning,
@@ -64,6 +69,27 @@ const DETAILS: Readonly<Partial<Record<ProblemReason, readonly Partial<SecretPro
   ],
 };
 
+const ENTRY_CAUSES: Readonly<Record<EntryCause, readonly [ProblemReason, dataKey?: string]>> = {
+  'missing-field': ['entry-unusable', 'password'],
+  'no-fields': ['entry-unusable'],
+  'invalid-field-name': ['entry-unusable'],
+  'invalid-value': ['entry-unusable', 'keystore'],
+  'invalid-source': ['entry-unusable', 'password'],
+  'invalid-template': ['entry-unusable', 'uri'],
+  'template-failed': ['entry-unusable', 'uri'],
+  leased: ['entry-unusable'],
+  generated: ['entry-unusable', 'password'],
+  'split-certificate': ['entry-unusable'],
+  'key-mismatch': ['entry-unusable'],
+  'not-pem': ['entry-unusable', 'tls.key'],
+  'not-json': ['secret-not-written', '.dockerconfigjson'],
+  'required-key': ['secret-not-written', 'tls.crt'],
+  'too-large': ['secret-not-written'],
+  immutable: ['secret-not-written'],
+  'namespace-terminating': ['secret-not-written'],
+  'no-access': ['secret-not-written'],
+};
+
 /** @param names replaces the files and variables in the leader's Events */
 export function runningPods(names?: readonly string[]): Section[] {
   const reported = keysOf(NAMES).flatMap((reason) =>
@@ -87,6 +113,7 @@ export function runningPods(names?: readonly string[]): Section[] {
   const probe = encodeProbeWarning([{ reason: 'missing', names: NAMES.missing, time: NOW }]);
   return [
     { title: 'A running pod reports a stale secret', messages: reported.flatMap(warningOf) },
+    { title: "A writer reports an entry's problem", messages: entryWarnings(names) },
     {
       title: "The kubelet repeats each of those, after its own words about the sidecar's probe",
       messages: [{ sample: 'missing', reason: 'ProbeWarning', message: probe }],
@@ -102,6 +129,37 @@ export function runningPods(names?: readonly string[]): Section[] {
   ];
 }
 
+function entryWarnings(names: readonly string[] = ['Secret shop/db']): Message[] {
+  const warning = (
+    reason: ProblemReason,
+    variant: string,
+    details: EntryDetails,
+    namespace = 'shop',
+  ) => {
+    const problems = [{ reason, names, time: NOW, entry: { key: 'db', ...details } }];
+    return withSidecar({ problems }, { ...POD, namespace, name: 'secrets-writer-5c8d7b9f4-q7m2z' })
+      .flatMap(warningOf)
+      .map((message) => ({ ...message, sample: `${reason}, ${variant}` }));
+  };
+  return [
+    ...keysOf(NAMES)
+      .filter((reason) => entryWording(reason, {}))
+      .flatMap((reason) => warning(reason, 'writer', {})),
+    ...(['denied', 'entry-missing'] as const).flatMap((reason) =>
+      warning(
+        reason,
+        'shared writer, no Secret',
+        { key: 'shop.db', isAbsent: true },
+        'vault-secrets',
+      ),
+    ),
+    ...keysOf(ENTRY_CAUSES).flatMap((cause) => {
+      const [reason, dataKey] = ENTRY_CAUSES[cause];
+      return warning(reason, cause, { cause, dataKey });
+    }),
+  ];
+}
+
 /** The warning on a pod with rollouts whose lease is running out. */
 export function expiringPod(sample: string, replacement: Replacement): Message[] {
   const expiring = ['DB_USER', 'DB_PASSWORD'];
@@ -111,9 +169,9 @@ export function expiringPod(sample: string, replacement: Replacement): Message[]
     .map((message) => ({ ...message, sample }));
 }
 
-function withSidecar(expiry: Expiry): PodProblem[] {
+function withSidecar(expiry: Expiry, pod = POD): PodProblem[] {
   const state = { target: undefined, isReady: true, restartCount: 0, appStartedAt: 0 };
-  return problemsWithSidecar({ ...POD, kind: 'sidecar', ...state }, { ...expiry, at: NOW });
+  return problemsWithSidecar({ ...pod, kind: 'sidecar', ...state }, { ...expiry, at: NOW });
 }
 
 function withoutSidecar(

@@ -1,4 +1,4 @@
-import { advise, asking, type Remedy, runnable } from '../../shared/base/advice.ts';
+import { asking, forNamespaceAdmin, type Remedy, runnable } from '../../shared/base/advice.ts';
 import { entryWording } from '../../shared/wire/entry-problem.ts';
 import type { SecretProblem } from '../../shared/wire/secret-problem.ts';
 import { CAUSES } from './causes.ts';
@@ -13,7 +13,7 @@ export function entryRemedy(
   if (entry === undefined) return remedy;
   const logs = runnable(`kubectl logs -n ${writer.namespace} ${writer.name}`);
   const steps = entryWording(reason, entry)
-    ? advise`${remedy}. The writer's log has the details: ${logs}`
+    ? forNamespaceAdmin`${remedy}. The writer's log has the details: ${logs}`
     : remedy;
   // An admin of the Secret's namespace can neither change a writer in another namespace nor read its log.
   const isElsewhere = names.some(

@@ -20,9 +20,9 @@ export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
 export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
   return new StandingProblems({
     maxPerSecond: MAX_EVENTS_PER_SECOND,
-    // A warning must not go on naming an obstacle that has given way to another one.
-    keyOf: ({ reason, impact, names, obstacle }) =>
-      `${reason} ${impact} ${names} ${obstacle?.reason} ${obstacle?.subject}`,
+    // A warning must not go on naming an obstacle or a cause that has given way to another one.
+    keyOf: ({ reason, impact, names, obstacle, entry }) =>
+      `${reason} ${impact} ${names} ${obstacle?.reason} ${obstacle?.subject} ${entry?.cause} ${entry?.dataKey}`,
     needsAction,
     report(pod, problem, isNew) {
       const { reason, impact, message, remedy } = problem;

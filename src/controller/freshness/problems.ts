@@ -29,6 +29,7 @@ export interface PodProblem extends Explanation {
   readonly names: string;
   /** When the problem began, or when it will occur, in milliseconds since the Unix epoch. */
   readonly time: number;
+  readonly entry?: SecretProblem['entry'];
   /** A renewal is overdue, and `time` is when the secret or token expires. */
   readonly isOverdue?: true;
   /** The pod relies on being replaced before its secret ends, and this is why that won't happen without someone's help. */
@@ -79,6 +80,8 @@ export interface Obstacle {
 
 /** An Event is cut after 1,024 characters, so the list of names must leave room for the remedy at its end. */
 const MAX_NAMES_BYTES = 500;
+/** A writer's message also has two keys and a command. */
+const MAX_SECRET_NAMES_BYTES = 200;
 
 const ADD_SIDECAR_REMEDY =
   'set the annotation pod.boostport.com/vault-renew to "true" (or KEEP_RENEWING, in an init container of your own), and recreate the pod';
@@ -202,11 +205,17 @@ function classified(
 }
 
 function toPodProblem(problem: SecretProblem, pod: PodIdentity): PodProblem {
-  const { reason, time } = problem;
+  const { reason, time, entry } = problem;
   const names = fitNames(problem.names, MAX_NAMES_BYTES);
-  const { message, remedy } = describeProblem({ ...problem, names });
+  const shown = entry ? fitNames(problem.names, MAX_SECRET_NAMES_BYTES) : names;
+  const { message, remedy } = describeProblem({ ...problem, names: shown });
   const explanation = { message, remedy: entryRemedy(problem, remedy, pod) };
-  return { ...classified(reason, explanation), names: names.join(', '), time };
+  return {
+    ...classified(reason, explanation),
+    names: names.join(', '),
+    time,
+    ...(entry && { entry }),
+  };
 }
 
 function overdueRenewal(

@@ -128,7 +128,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
   ],
 };
 
-export const ENTRY_CAUSES = Object.keys(BY_CAUSE) as readonly EntryCause[];
+const ENTRY_CAUSES = Object.keys(BY_CAUSE) as readonly EntryCause[];
 
 /** Returns undefined if the reason's usual message suits a writer too. */
 export function entryWording(
