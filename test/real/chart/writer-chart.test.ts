@@ -3,11 +3,19 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
+import { MAX_LIST_BYTES } from '../../../src/cli/convert/list-size.ts';
 import { helmOn, isAllowed } from '../../support/chart/chart-cluster.ts';
 import { helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, RELEASE, theOnly } from '../../support/chart/rendered-chart.ts';
 import { firstWriterChart, WRITER_CHART } from '../../support/chart/writer-chart.ts';
-import { converted, externalSecret, staticSecret, store } from '../../support/convert.ts';
+import {
+  converted,
+  exported,
+  externalSecret,
+  served,
+  staticSecret,
+  store,
+} from '../../support/convert.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { objectsIn } from '../../support/real/kube-objects.ts';
@@ -236,4 +244,35 @@ test("Helm accepts the values that convert writes, and keeps each constant's tex
     { name: 'app', from: ['secret/db'], takeOverIfEqual: true },
     { name: 'on', constants: data },
   ]);
+});
+
+test('convert and the chart agree to the byte on what fits into a shared writer', async () => {
+  const withPadding = (length: number) => {
+    const metadata = {
+      labels: { a: 'b' },
+      annotations: { note: `<é&\u2028"\n\b>${'x'.repeat(length)}` },
+    };
+    const template = { type: 'a/b', metadata, data: { url: 'db://{{ .user }}', plain: 'a' } };
+    const objects = [
+      store(),
+      served('2048', 'db'),
+      served('shop', 'db', { target: { template } }),
+      exported(staticSecret({}), { lastGeneration: 2 }),
+    ];
+    return converted(objects, { sharedWriter: 'writers' });
+  };
+  const free =
+    MAX_LIST_BYTES - Number(/entries take (\d+)/.exec((await withPadding(0)).printed)?.[1]);
+  const [full, over] = [await withPadding(free), await withPadding(free + 1)];
+  assert.deepEqual([full.code, over.code], [0, 2]);
+  const flags = [
+    `--values=${full.outputDir}/writers.yaml`,
+    '--set=image=init',
+    '--namespace=writers',
+  ];
+  const { data } = theOnly(
+    'ConfigMap',
+    objectsIn(await helmSucceeds('template', 'converted', WRITER_CHART, ...flags)),
+  );
+  assert.equal(Buffer.byteLength(data['.kubernetes-secrets.json']), MAX_LIST_BYTES);
 });

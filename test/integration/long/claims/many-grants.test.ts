@@ -4,9 +4,9 @@ import { stringify } from 'yaml';
 import { loadOptions } from '../../../../src/cli/setup/options/load-options.ts';
 import { atTheEnd } from '../../../support/config/config-text.ts';
 import { settingsOf } from '../../../support/config/load.ts';
-import { converted, externalSecret, store } from '../../../support/convert.ts';
+import { converted, externalSecret, store, teams } from '../../../support/convert.ts';
 import { shared } from '../../../support/installation/shared.ts';
-import { startOpenBao } from '../../../support/real/openbao.ts';
+import { startOpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
@@ -51,4 +51,43 @@ test('the controllers take those grants even if each is for another namespace', 
   const config = atTheEnd(stringify({ namespaceRoles }, { aliasDuplicateObjects: false }));
   assert.ok(config.length < 2 ** 20);
   assert.equal(settingsOf(config).namespaceRoles?.grants.length, OBJECTS);
+});
+
+test('a shared writer can read exactly its 1,500 paths, and the controllers only their metadata', async () => {
+  // Raft storage limits the size of a policy.
+  await using onRaft = await startOpenBaoPersistent();
+  const { textOf } = await converted(teams(300), { sharedWriter: 'writers' });
+  const grants = grantsIn(textOf('_grants.yaml'));
+  await kvOn(onRaft);
+  await new Administrator(onRaft).setsUp({ ...planFor(onRaft, tokenIssuer()), grants });
+  const names = grants.flatMap(({ read }) => read).map((path) => path.replace('secret/', ''));
+  // Vault evaluates the whole policy for each path, so asking about all of them would take minutes.
+  const sample = names.filter((_, index) => index % 30 === 29);
+  const others = ['teams/team-0/other', 'teams/team-0/db/below', 'apps/team-0/db'];
+  const readableWith = async (
+    policies: readonly string[],
+    endpoint: string,
+    asked: readonly string[],
+  ) => {
+    const { auth } = await onRaft.request<{ auth: { client_token: string } }>(
+      'POST',
+      'auth/token/create',
+      { policies },
+    );
+    const paths = asked.map((name) => `secret/${endpoint}/${name}`);
+    const { data } = await onRaft.request<{ data: Record<string, string[]> }>(
+      'POST',
+      'sys/capabilities',
+      { token: auth.client_token, paths },
+    );
+    return paths.filter((path) => data[path]?.includes('read')).length;
+  };
+  const role = await onRaft.request<{ data: { token_policies: string[] } }>(
+    'GET',
+    'auth/prod-pods/role/writers',
+  );
+  assert.equal(await readableWith(role.data.token_policies, 'data', sample), 50);
+  assert.equal(await readableWith(role.data.token_policies, 'data', others), 0);
+  assert.equal(await readableWith(['prod-controllers'], 'metadata', sample), 50);
+  assert.equal(await readableWith(['prod-controllers'], 'data', sample), 0);
 });
