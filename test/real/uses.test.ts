@@ -276,3 +276,31 @@ test('ConfigMaps that hold no templates take no memory', async () => {
   const limited = { ...admin, NODE_OPTIONS: '--max-old-space-size=40' };
   assert.match(await uses(limited, API, '-n', 'crowded'), /Found no user/);
 });
+
+test("a shared writer's Secrets of the same name each have their own users", async () => {
+  for (const name of ['writers', 'red', 'blue'])
+    await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
+  const entries = {
+    'red.db': { name: 'db', namespaces: ['red'], from: 'teams/red' },
+    'blue.db': { name: 'db', namespaces: ['blue'], from: 'teams/blue' },
+    'blue.broken': { name: 'broken', namespaces: ['blue'], from: '../db' },
+  };
+  await helmSucceeds(
+    'install',
+    'all',
+    join(CHART, '../vault-secrets'),
+    `--kubeconfig=${admin.KUBECONFIG}`,
+    '--namespace=writers',
+    '--set=image=init,shared=true',
+    `--set-json=secrets=${JSON.stringify(entries)}`,
+  );
+  for (const namespace of ['red', 'blue']) await create('app', naming('db', 'key'), { namespace });
+  const { users, unresolved }: Found = JSON.parse(
+    await uses(admin, 'teams/red', '-A', '-o', 'json'),
+  );
+  assert.deepEqual(
+    users.map(({ namespace, name, secret }) => `${namespace}/${name} ${secret}`),
+    ['red/app red/db', 'writers/all-writer red/db'],
+  );
+  assert.ok(unresolved.some(({ why }) => why.startsWith('the entry blue.broken ')));
+});

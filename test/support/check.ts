@@ -19,7 +19,13 @@ export function withTemplates(data: Fields): Fields[] {
   ];
 }
 
-export function writerWith(entry: Fields): Fields[] {
-  const list = [{ name: 'db', from: [], keys: {}, binaryKeys: {}, ...entry }];
+export function writerWith(...entries: readonly Fields[]): Fields[] {
+  const list = entries.map((entry) => ({
+    name: 'db',
+    from: [],
+    keys: {},
+    binaryKeys: {},
+    ...entry,
+  }));
   return withTemplates({ '.kubernetes-secrets.json': JSON.stringify(list) });
 }

@@ -178,16 +178,16 @@ function checkPlan(model: PodModel, inputs: ContainerInputs, folder: string): Pl
   };
 }
 
-/** Each key of a real Secret is planned as the file `SECRET/KEY`. */
+/** Each key of a real Secret is planned as the file `ENTRY/KEY`, because Secrets in different namespaces can share a name. */
 function checkWriter(list: string, folder: string): Plan {
   const files: PlannedFile[] = [];
   const mistakes: string[] = [];
   try {
     for (const entry of JSON.parse(list) as Entry[]) {
+      const { key = entry.name } = entry;
       const sources = parseSources(entry, folder);
-      if (sources instanceof Error) mistakes.push(`the entry ${entry.name}, ${sources.message}`);
-      else
-        files.push(...sources.map(({ file }) => ({ ...file, path: `${entry.name}/${file.path}` })));
+      if (sources instanceof Error) mistakes.push(`the entry ${key}, ${sources.message}`);
+      else files.push(...sources.map(({ file }) => ({ ...file, path: `${key}/${file.path}` })));
     }
   } catch {
     mistakes.push(`${LIST_KEY} is not a list of entries: let the chart vault-secrets write it`);

@@ -97,6 +97,14 @@ test('--show prints only the file that it names', async () => {
   assert.equal(await check([web], '--show=a'), '0 hunter2|Deployment shop/web: no mistake found\n');
 });
 
+test('--show tells apart the entries whose Secrets have the same name', async () => {
+  const writer = writerWith(
+    { key: 'shop.db', keys: { a: './db#password' } },
+    { key: 'billing.db', keys: { a: withDb('other') } },
+  );
+  assert.match(await check(writer, '--show=shop.db/a'), /^0 hunter2\|/);
+});
+
 const elsewhere = webWith({ env: 'A = database/creds/web#password' });
 
 test('a bad login or address does not pass, even if no path is in the own folder', async () => {

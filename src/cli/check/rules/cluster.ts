@@ -6,7 +6,7 @@ import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import { namedSecrets } from '../../../shared/kube/named-secrets.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
-import { formatGrant, mergeGrants } from '../../../shared/wire/grant.ts';
+import { formatGrant, isGrantable, mergeGrants } from '../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../shared/wire/kubernetes.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { UNKNOWN } from '../admission.ts';
@@ -114,18 +114,24 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
 
 export function neededGrant({ policy, files, namespace, folder, layout }: PlannedPod): Finding[] {
   if (policy.loginMethod !== 'namespace') return [];
-  const grant = mergeGrants(
-    files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
-      if (isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)) return [];
-      const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
-      return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
-    }),
-  );
+  const needed = files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
+    if (isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)) return [];
+    const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
+    return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
+  });
+  const grant = mergeGrants(needed);
   if (!grant) return [];
+  const countIn = (access: 'read' | 'write') =>
+    new Set(needed.flatMap((one) => one[access]).filter(isGrantable)).size;
+  const [shown, total] = [
+    grant.read.length + grant.write.length,
+    countIn('read') + countIn('write'),
+  ];
+  const part = shown < total ? ` all ${total} paths, which begin with` : '';
   return [
     warning(
       'needs-grant',
-      `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has: ${formatGrant(grant)}`,
+      `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
     ),
   ];
 }

@@ -58,6 +58,15 @@ test("a ConfigMap's templates and a writer's entries are checked", () => {
   assert.match(check(writerWith({ from: ['../db'] })), /^1 .*the entry db, from: /s);
 });
 
+test("a shared writer's entry is named by its key, and its paths are counted", () => {
+  const entries = Array.from({ length: 1_500 }, (_, n) => ({
+    key: `team-${n}.db`,
+    from: [`kv/team-${n}`],
+  }));
+  const printed = check(writerWith(...entries, { key: 'shop.db', from: ['../db'] }));
+  assert.match(printed, /^1 .*the entry shop\.db, from: .*all 1500 paths/s);
+});
+
 test('it refuses exactly the lines that the pod refuses, before and after inject', async () => {
   const good = { env, secrets: 'a = ./db' };
   const deployment = await injected(policyWith(LOGINS), webWith(good));
