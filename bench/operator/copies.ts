@@ -8,7 +8,7 @@ export interface Copies {
   delaysOf(tool: Tool, changes: readonly Change[]): Promise<number[]>;
 }
 
-const COPIED_WITHIN_MS = 240_000;
+const COPIED_WITHIN_MS = 420_000;
 
 export function watchCopies({ plane, undo }: Stage): Copies {
   const seen = new Map<string, Pick<Change, 'value' | 'at'>>();

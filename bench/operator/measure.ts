@@ -16,14 +16,15 @@ import { THEIR_MOUNT } from './theirs.ts';
 
 const MEMORY_SAMPLES = 24;
 
-/** @param groups the programs whose CPU time and memory are added up, by the prefix of their figures */
+/** The programs whose CPU time and memory are added up, by the prefix of their figures. */
+export type Groups = Readonly<Record<string, readonly Program[]>>;
+
 export async function measureTools(
   stage: Stage,
   copies: Copies,
-  groups: Readonly<Record<string, readonly Program[]>>,
-  changeCount: number,
+  groups: Groups,
+  { changeCount, seconds }: { readonly changeCount: number; readonly seconds: number },
 ): Promise<Values> {
-  const seconds = 2 * stage.intervalSeconds;
   const [changes, requests, ...usages] = await Promise.all([
     changeSecrets(stage, changeCount),
     requestRates(stage, seconds),

@@ -1,7 +1,8 @@
-/** Installs kubernetes-vault with `setup` and Helm, and a release of the chart vault-secrets in each namespace. */
+/** Installs kubernetes-vault with `setup` and Helm, and the chart vault-secrets in each namespace or once for all. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseDocument } from 'yaml';
+import type { Grant } from '../../src/cli/setup/options/types.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { CHART, helmSucceeds } from '../../test/support/chart/helm.ts';
 import { type KubeObject, theOnly } from '../../test/support/chart/rendered-chart.ts';
@@ -16,30 +17,80 @@ import { freePort } from '../../test/support/real/process/free-port.ts';
 import { Administrator } from '../../test/support/setup.ts';
 import { until } from '../../test/support/until.ts';
 import { type Program, startProgram } from '../rig/program.ts';
+import type { Groups } from './measure.ts';
 import { createPod, keepProbing, reportPhase, sandboxOf } from './process-pod.ts';
-import { copyName, type Stage, signingKeys } from './stage.ts';
+import {
+  copyName,
+  createNamespace,
+  type Stage,
+  secretsOf,
+  signingKeys,
+  type VaultSecret,
+} from './stage.ts';
 
 /** The name of the release, its namespace, its Deployment and its Service. */
 const NAME = 'kubernetes-vault';
 const READY_WITHIN_MS = 120_000;
+const SHARED_NAMESPACE = 'vault-secrets';
 
-export interface OurPrograms {
-  readonly controllers: readonly Program[];
-  /** Both containers of each writer's pod. */
-  readonly writers: readonly Program[];
+type Containers = [sidecar: Program, idle: Program];
+
+/** A release of the chart vault-secrets. */
+interface Release {
+  readonly namespace: string;
+  readonly values: object;
 }
 
-export async function installOurs(stage: Stage): Promise<OurPrograms> {
+export async function installWriterInEachNamespace(stage: Stage): Promise<Groups> {
   const controllers = await installControllers(stage);
   const writers: Program[] = [];
   for (const [index, namespace] of stage.namespaces.entries()) {
-    writers.push(...(await startWriter(stage, namespace, `127.9.1.${index + 1}`)));
+    const entries = stage.names.map((name) => [
+      copyName('ours', name),
+      { from: pathOf({ namespace, name }) },
+    ]);
+    const values = { secrets: Object.fromEntries(entries) };
+    writers.push(...(await startWriter(stage, { namespace, values }, `127.9.1.${index + 1}`)));
   }
-  return { controllers, writers };
+  return { ours: [...controllers, ...writers], controllers, writers };
 }
 
-export async function installControllers(stage: Stage): Promise<Program[]> {
-  const deployment = await installChart(stage);
+/** The writer has a grant for exactly the paths that it reads, as it has after `convert`. */
+export async function installSharedWriter(stage: Stage): Promise<Groups> {
+  const secrets = secretsOf(stage);
+  await createNamespace(stage, SHARED_NAMESPACE);
+  const grant = { namespaces: [SHARED_NAMESPACE], read: secrets.map(pathOf), write: [] };
+  const controllers = await installControllers(stage, [grant]);
+  const entries = secrets.map((secret) => {
+    const name = copyName('ours', secret.name);
+    return [
+      `${secret.namespace}.${name}`,
+      { name, namespaces: [secret.namespace], from: pathOf(secret) },
+    ];
+  });
+  const values = { shared: true, secrets: Object.fromEntries(entries) };
+  const [writer, idle] = await startWriter(
+    stage,
+    { namespace: SHARED_NAMESPACE, values },
+    '127.9.1.1',
+  );
+  return {
+    ours: [...controllers, writer, idle],
+    writer: [writer],
+    idle: [idle],
+    ...Object.fromEntries(controllers.map((one, index) => [`controller-${index + 1}`, [one]])),
+  };
+}
+
+function pathOf({ namespace, name }: VaultSecret): string {
+  return `secret/apps/${namespace}/${name}`;
+}
+
+export async function installControllers(
+  stage: Stage,
+  grants: readonly Grant[] = [],
+): Promise<Program[]> {
+  const deployment = await installChart(stage, grants);
   const pods: KubeObject[] = [];
   for (let replica = 1; replica <= deployment.spec.replicas; replica += 1) {
     pods.push(await createPod(stage, deployment, `127.9.0.${replica}`));
@@ -52,7 +103,10 @@ export async function installControllers(stage: Stage): Promise<Program[]> {
 }
 
 /** Returns the controllers' Deployment. */
-async function installChart({ plane, vault }: Stage): Promise<KubeObject> {
+async function installChart(
+  { plane, vault }: Stage,
+  grants: readonly Grant[],
+): Promise<KubeObject> {
   const { issuer } = await plane.request<KubeObject>('GET', '/.well-known/openid-configuration');
   const administrator = new Administrator(vault);
   await administrator.setsUp({
@@ -61,6 +115,7 @@ async function installChart({ plane, vault }: Stage): Promise<KubeObject> {
     kv: 'secret',
     folder: 'apps',
     namespace: NAME,
+    grants,
   });
   await helmSucceeds(
     'install',
@@ -110,9 +165,9 @@ async function startController(stage: Stage, pod: KubeObject): Promise<Program> 
   return controller;
 }
 
-async function startWriter(stage: Stage, namespace: string, host: string): Promise<Program[]> {
+async function startWriter(stage: Stage, release: Release, host: string): Promise<Containers> {
   const port = await freePort(host);
-  const deployment = await installWriterChart(stage, namespace, port);
+  const deployment = await installWriterChart(stage, release, port);
   const programs = await startPod(stage, deployment, { host, port });
   await stage.plane.request(
     'PATCH',
@@ -129,7 +184,7 @@ export async function startPod(
   stage: Stage,
   deployment: KubeObject,
   { host, port }: { readonly host: string; readonly port: number },
-): Promise<Program[]> {
+): Promise<Containers> {
   const { namespace } = deployment.metadata;
   await until('the admission policy is in effect', async () => {
     return (await createPod(stage, deployment, host, '?dryRun=All')).spec.initContainers;
@@ -161,23 +216,17 @@ export async function startPod(
 
 /** Returns the writer's Deployment. */
 async function installWriterChart(
-  stage: Stage,
-  namespace: string,
+  { lab, plane, intervalSeconds }: Stage,
+  { namespace, values }: Release,
   port: number,
 ): Promise<KubeObject> {
-  const { lab, plane, names, intervalSeconds } = stage;
-  const entries = names.map((name) => [
-    copyName('ours', name),
-    { from: `secret/apps/${namespace}/${name}` },
-  ]);
-  const values = {
+  const common = {
     image: 'kubernetes-vault-init',
-    secrets: Object.fromEntries(entries),
     refresh: `${intervalSeconds}s`,
     podAnnotations: { [ANNOTATION.initPort]: String(port) },
   };
   const file = join(lab.folder(), 'values.json');
-  writeFileSync(file, JSON.stringify(values));
+  writeFileSync(file, JSON.stringify({ ...common, ...values }));
   const flags = [`--namespace=${namespace}`, `--values=${file}`];
   const objects = objectsIn(await helmSucceeds('template', 'secrets', WRITER_CHART, ...flags));
   await createAll(plane, objects);

@@ -1,4 +1,4 @@
-/** The servers and the secrets that both tools share in the scenario `external-secrets`. */
+/** The servers and the secrets that both tools share in the scenarios `shared-writer` and `external-secrets`. */
 import { createPublicKey, type JsonWebKey, randomBytes } from 'node:crypto';
 import type { ControlPlane } from '../../test/support/real/control-plane.ts';
 import type { OpenBao } from '../../test/support/real/openbao.ts';
@@ -40,6 +40,10 @@ export function secretsOf({ namespaces, names }: Stage): VaultSecret[] {
 /** The name of the real Secret in which a tool keeps its copy. */
 export function copyName(tool: Tool, name: string): string {
   return `${tool}-${name}`;
+}
+
+export async function createNamespace({ plane }: Stage, name: string): Promise<void> {
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 
 /** Gives a secret a new value of 1 kB. */

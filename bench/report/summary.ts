@@ -66,7 +66,7 @@ ${origin.join('\n')}
 
 ${whatAPodCosts(tables.get('peers') ?? [])}${measuredAt('peers')}
 
-${besideExternalSecrets(tables.get('external-secrets'), measuredAt('external-secrets'))}## The controller
+${besideExternalSecrets(tables, measuredAt)}## The controller
 
 Vault and the API server are real here, but the pods are simulated.
 

@@ -14,6 +14,7 @@ import { realSecrets } from './real-secrets.ts';
 import { recovery } from './recovery.ts';
 import { rotation } from './rotation.ts';
 import type { Scenario } from './scenario.ts';
+import { sharedWriter } from './shared-writer.ts';
 import { tokenLife } from './token-life.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
@@ -46,7 +47,8 @@ export function wholeScenarios(): Scenario[] {
     peers({ singles: 5, many: 8 }),
     recovery({ pods: 7, waitSeconds: 300, spreadSeconds: 120 }),
     realSecrets,
-    externalSecrets({ namespaces: 20, secretsEach: 100, changes: 400, intervalSeconds: 60 }),
+    sharedWriter({ namespaces: 300, secretsEach: 5, intervalSeconds: 60, intervals: 4 }),
+    externalSecrets({ namespaces: 20, secretsEach: 100, intervalSeconds: 60, intervals: 2 }),
     rotation,
     initStart,
     initCpu,
@@ -70,7 +72,8 @@ function quickScenarios(): Scenario[] {
   return [
     peers({ singles: 1, many: 5 }),
     recovery({ pods: 3, waitSeconds: 60, spreadSeconds: 20 }),
-    externalSecrets({ namespaces: 2, secretsEach: 20, changes: 20, intervalSeconds: 30 }),
+    sharedWriter({ namespaces: 8, secretsEach: 5, intervalSeconds: 30, intervals: 2 }),
+    externalSecrets({ namespaces: 2, secretsEach: 20, intervalSeconds: 30, intervals: 2 }),
     initStart,
     initCpu,
     burst(1_000),
