@@ -139,8 +139,23 @@ noticedBy('unit/controller/delivery/pod-voice', {}, [
 noticedBy('unit/controller/rollouts/real-secrets', {}, [
   {
     title: 'believes any writer',
-    file: 'src/controller/rollouts/real-secrets.ts',
+    file: 'src/shared/kube/writer-access.ts',
     from: 'status?.allowed === true',
+    to: 'true',
+  },
+]);
+
+noticedBy('unit/controller/freshness/served-secrets', {}, [
+  {
+    title: "writes any pod's report into another namespace",
+    file: 'src/controller/freshness/writers/served-secrets.ts',
+    from: 'review === true',
+    to: 'true',
+  },
+  {
+    title: 'lets another account announce a recovery',
+    file: 'src/controller/freshness/writers/served-secrets.ts',
+    from: 'isSameAccount(known.reporter, reporter)',
     to: 'true',
   },
 ]);

@@ -3,17 +3,28 @@ import assert from 'node:assert/strict';
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { examineRealSecrets } from '../../src/cli/doctor/pod/real-secrets.ts';
+import { ServedSecrets } from '../../src/controller/freshness/writers/served-secrets.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
 import { WHOM_TO_ASK } from '../../src/shared/base/whom-to-ask.ts';
+import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
+import { createKubeClient } from '../../src/shared/kube/api/kube-client.ts';
+import { EventRecorder } from '../../src/shared/kube/events/recorder.ts';
 import { SECTIONS } from '../../tools/messages/sections.ts';
+import { helmOn } from '../support/chart/chart-cluster.ts';
 import { CHART, helm } from '../support/chart/helm.ts';
+import { RELEASE } from '../support/chart/rendered-chart.ts';
 import { execute } from '../support/execute.ts';
 import { podAskingFor, workload } from '../support/inject/pods.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
+import { createAll } from '../support/real/kube-objects.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { teamMember } from '../support/real/team-member.ts';
+import { recordedLog } from '../support/telemetry/recorded-log.ts';
+import { until } from '../support/until.ts';
 
 const kube = await shared(startControlPlane());
 const home = new ScratchFolder('edit-rights');
@@ -92,4 +103,78 @@ test('installing a writer and adding an entry take admin in the namespace, as th
     const { ok, stderr } = await upgrade(admin);
     assert.ok(ok, stderr);
   }
+});
+
+test("without rollouts, the team sees a shared writer's problem and recovery, but only for a Secret in that writer's Role", async (t) => {
+  await kube.request('POST', '/api/v1/namespaces', { metadata: { name: RELEASE.namespace } });
+  await helmOn(kube).install('token', '--set=watchNamespace=shop', '--set=rollouts.enabled=false');
+  const metadata = { namespace: 'shop', name: 'shared-writer' };
+  const [apiVersion, apiGroup] = ['rbac.authorization.k8s.io/v1', 'rbac.authorization.k8s.io'];
+  const rules = [
+    { apiGroups: [''], resources: ['secrets'], resourceNames: ['db'], verbs: ['patch'] },
+    { apiGroups: [''], resources: ['secrets'], resourceNames: ['other'], verbs: ['get'] },
+  ];
+  const subjects = [{ kind: 'ServiceAccount', namespace: 'platform', name: 'writer' }];
+  const roleRef = { apiGroup, kind: 'Role', name: metadata.name };
+  await createAll(kube, [
+    { apiVersion, kind: 'Role', metadata, rules },
+    { apiVersion, kind: 'RoleBinding', metadata, subjects, roleRef },
+  ]);
+  let laterMs = 0;
+  const clock = { ...systemClock, wallClock: () => Date.now() + laterMs };
+  const token = await kube.serviceAccountToken(RELEASE.namespace, 'kv-kubernetes-vault');
+  const client = createKubeClient(findCredentials(kube.laptop({ token }), clock), clock);
+  const deps = { clock, random: Math.random, logger: recordedLog(clock).logger };
+  const recorder = new EventRecorder({
+    ...deps,
+    client,
+    source: { component: 'kv', host: 'kv-0' },
+  });
+  t.after(() => recorder.stop());
+  t.after(() => client.close());
+  const write = recorder.write.bind(recorder);
+  const served = new ServedSecrets(
+    { ...deps, kube: client, write, scope: { includes: () => true } },
+    t.signal,
+  );
+  const state = {
+    kind: 'sidecar',
+    role: '',
+    target: undefined,
+    isReady: true,
+    restartCount: 0,
+    appStartedAt: 0,
+  } as const;
+  const isBelieved = async (namespace: string, secret: string, isFailing = true) => {
+    const pod = { ...state, namespace, uid: 'uid', name: 'writer-1', serviceAccount: 'writer' };
+    const problem = {
+      reason: 'entry-missing',
+      names: [`Secret ${secret}`],
+      time: 1,
+      entry: {},
+    } as const;
+    await served.take(pod, {
+      failing: { problems: new Map(isFailing ? [[secret, [problem]]] : []), isComplete: true },
+      secrets: new Map([[secret, { changedAt: 1, isNew: true }]]),
+    });
+    served.forgetPod(pod.uid);
+    const { hasDue } = served.events;
+    served.events.reportDue(clock.now());
+    return hasDue;
+  };
+  const teamSees = (event: RegExp) =>
+    until(event.source, async () => event.test(await typed('kubectl events --for secret/db')));
+
+  await until('the Roles are in effect', () => isBelieved('platform', 'shop/db'));
+  await teamSees(/Warning +VaultSecretStale +Secret\/db .*Vault has no secret.*platform team/);
+  const spec = { containers: [{ name: 'app', envFrom: [{ secretRef: { name: 'db' } }] }] };
+  const [finding] = await examineRealSecrets(client, 'shop', spec);
+  assert.match(finding?.reason ?? '', /Vault has no secret/);
+  laterMs = 30_000;
+  assert.ok(await isBelieved('platform', 'shop/db', false));
+  await teamSees(/Normal +VaultSecretCurrent/);
+  assert.deepEqual(await examineRealSecrets(client, 'shop', spec), []);
+  assert.equal(await isBelieved('platform', 'shop/other'), false);
+  assert.equal(await isBelieved('bank', 'shop/db'), false);
+  assert.equal(await isBelieved('platform', 'default/db'), false);
 });

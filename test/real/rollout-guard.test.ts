@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { examineRollouts } from '../../src/cli/doctor/cluster/rollouts.ts';
 import { summarizePods } from '../../src/cli/doctor/pod/pod-summary.ts';
-import { namespaceOf, RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
+import { RealSecrets } from '../../src/controller/rollouts/real-secrets.ts';
 import {
   isRecordGuarded,
   listRecords,
@@ -32,6 +32,7 @@ import { DEPLOYMENT } from '../../src/shared/kube/workloads/deployment.ts';
 import { kindOf, rbacRuleFor } from '../../src/shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
+import { namespaceOf } from '../../src/shared/wire/secret-changes.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';

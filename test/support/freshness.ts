@@ -4,6 +4,7 @@ import { registerFreshnessMetrics } from '../../src/controller/freshness/metrics
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import type { Replacement } from '../../src/controller/freshness/problems.ts';
 import { listWriters } from '../../src/controller/freshness/writers/deployments.ts';
+import type { KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { eventType } from '../../src/shared/kube/events/reasons.ts';
 import { podScope } from '../../src/shared/kube/follow-pods.ts';
@@ -53,6 +54,8 @@ export class FreshnessRig {
   readonly log = recordedLog(this.clock);
   /** Holds only the writers' Deployments. The pods come from `lists` and `sees`. */
   readonly kube = inMemoryKube(this.clock);
+  /** Answers whether a writer may patch a Secret. */
+  reviewer: Pick<KubeClient, 'json'> = this.kube.client;
   scope = podScope({ kind: 'matching', regex: /./ });
   readonly notices: PodNotice[] = [];
   /** The addresses that were asked, in order. */
@@ -72,6 +75,8 @@ export class FreshnessRig {
     logger: this.log.logger,
     random: () => this.random,
     tokens: undefined,
+    kube: { json: (request) => this.reviewer.json(request) },
+    scope: { includes: (namespace) => this.scope.includes(namespace) },
     replacementOf: () => this.replacement,
     write: (notice) => void this.notices.push(notice),
     onSecrets: ({ namespace, serviceAccount }, secrets) =>
@@ -109,7 +114,7 @@ export class FreshnessRig {
   }
 
   /** The kubelet records the sidecar's warning. */
-  warns(pod: PodBuilder): void {
+  warns(pod: Pick<PodBuilder, 'build'>): void {
     this.#onWarning(pod.build().metadata.uid);
   }
 
@@ -127,6 +132,14 @@ export class FreshnessRig {
     return all.map(
       ({ pod, reason, message }) => `${pod.name} ${eventType(reason)} ${reason} ${message}`,
     );
+  }
+
+  /** The labels of the alerts that go to the apps' teams, as `NAMESPACE REASON`. */
+  async appAlerts(): Promise<string[]> {
+    const samples = (await this.#metrics.expose()).matchAll(
+      /app_stale_secrets\{reason="(.*)",app_namespace="(.*)"/g,
+    );
+    return Array.from(samples, ([, reason, namespace]) => `${namespace} ${reason}`).sort();
   }
 
   /** The samples of the metrics, without the prefix of their names. */

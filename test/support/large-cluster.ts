@@ -72,6 +72,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     ask: async () => ({ at: clock.wallClock() }),
     followWarnings: never,
     listWriters: never,
+    scope: { includes: () => true },
   });
   const healer = startHealing(context, vault, policy, ignore, rollouts);
   const appVariables = new VariablesMonitor(versionOf, ignore);

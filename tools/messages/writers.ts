@@ -4,6 +4,11 @@ import {
   absenceReporter,
   explainAbsence,
 } from '../../src/controller/freshness/writers/report.ts';
+import {
+  explainForTeam,
+  secretReporter,
+  subjectOf,
+} from '../../src/controller/freshness/writers/secret-events.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 
 const WRITER: WriterDeployment = {
@@ -38,6 +43,24 @@ export const WRITERS: readonly Section[] = [
       }),
       ...eventsOf('recovered', [[explainAbsence(WRITER)], []]).slice(1),
     ],
+  },
+  {
+    title: 'On a Secret whose writer is in another namespace',
+    messages: writtenBy('shared writer', (outputs) => {
+      const pod = { uid: 'uid', namespace: 'vault-secrets', name: 'secrets-writer-1', role: '' };
+      const entry = { key: 'shop.db' };
+      const problem = {
+        reason: 'vault-unavailable',
+        names: ['Secret shop/db'],
+        time: 0,
+        entry,
+      } as const;
+      const reporter = secretReporter(outputs);
+      for (const problems of [explainForTeam(pod, [problem], 4), []]) {
+        reporter.update(subjectOf('shop/db'), problems, 0);
+        reporter.reportDue(0);
+      }
+    }),
   },
 ];
 

@@ -13,9 +13,6 @@ patches:
     patch: |
       - op: add
         path: /rules/-
-        value: { apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create] }
-      - op: add
-        path: /rules/-
         value: { apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list] }
       - op: add
         path: /rules/-

@@ -27,6 +27,8 @@ export function monitorFreshness(
     clock,
     random,
     logger,
+    kube,
+    scope,
     tokens,
     write,
     ask: (sidecar, signal, listsSecrets) =>

@@ -76,7 +76,8 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     });
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;
-    const running = listRunning(freshness.findings(), isLeader, rollouts?.hasCheckedAll());
+    const findings = freshness.findings();
+    const running = listRunning(findings, isLeader, rollouts?.hasCheckedAll());
     const workloads = rollouts && (rollouts.workloads() ?? []);
     const now = clock.wallClock();
     return {
@@ -87,7 +88,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       waiting: waiting.result(),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
-      writers: listWriterStatuses(freshness.writers(), filter, isLeader),
+      writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
         rollouts: groupWorkloads(workloads, filter),
         revisions: listRevisions(workloads, filter),

@@ -1,5 +1,6 @@
 import { readHead } from '../../shared/base/read-head.ts';
 import { EXPIRY_PATH, FROM_LEADER_HEADER, parseExpiry } from '../../shared/wire/expiry.ts';
+import { LIST_FAILING_HEADER, MAX_FAILING_BYTES } from '../../shared/wire/failing-secrets.ts';
 import { MAX_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
 import { LIST_SECRETS_HEADER, MAX_LIST_BYTES } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
@@ -21,11 +22,11 @@ export async function askSidecar(
     await connection.secured;
     const headers = {
       ...(deps.isLeader && { [FROM_LEADER_HEADER]: 'true' }),
-      ...(deps.listsSecrets && { [LIST_SECRETS_HEADER]: 'true' }),
+      ...(deps.listsSecrets && { [LIST_SECRETS_HEADER]: 'true', [LIST_FAILING_HEADER]: 'true' }),
     };
     const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });
     if (response.statusCode !== 200) return undefined;
-    const listBytes = deps.listsSecrets ? MAX_LIST_BYTES : 0;
+    const listBytes = deps.listsSecrets ? MAX_LIST_BYTES + MAX_FAILING_BYTES : 0;
     const text = await readHead(response, MAX_ANSWER_BYTES + listBytes);
     return { ...parseExpiry(text), at: deps.clock.wallClock() };
   } catch {

@@ -1,6 +1,5 @@
 import { setMaxListeners } from 'node:events';
 import { inBackground } from '../../shared/base/background.ts';
-import type { Random } from '../../shared/base/clock.ts';
 import { pause } from '../../shared/base/clock.ts';
 import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
@@ -23,10 +22,14 @@ import {
   type TokenKeepAlive,
 } from './problems.ts';
 import type { PodIdentity, PodWithoutSidecar, PodWithSidecar, RunningPod } from './running-pod.ts';
+import {
+  type ServedSecret,
+  ServedSecrets,
+  type ServedSecretsDeps,
+} from './writers/served-secrets.ts';
 import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers/writer-checker.ts';
 
-export interface CheckerDeps extends WriterCheckerDeps {
-  readonly random: Random;
+export interface CheckerDeps extends WriterCheckerDeps, ServedSecretsDeps {
   readonly tokens: TokenKeepAlive;
   /** Undefined if rollouts are off. */
   readonly replacementOf?: ((uid: string) => Replacement | 'unknown' | undefined) | undefined;
@@ -57,6 +60,7 @@ interface PodWithProblems {
 
 export interface Findings {
   readonly podsWithProblems: readonly PodWithProblems[];
+  readonly servedSecrets?: readonly ServedSecret[];
   /**
    * The number of pods that could not be checked: the sidecar does not answer, the leader is not allowed to connect, or
    * the init container did not report what it delivered.
@@ -91,6 +95,7 @@ export class Checker implements Disposable {
   readonly #history: PollHistory;
   readonly #schedule: PollSchedule;
   readonly #events: EventReporter;
+  readonly #served: ServedSecrets;
   readonly #ticker: WakeTimer;
   readonly #podsWithProblems = new Map<string, PodWithProblems>();
   readonly #writerPods = new Map<string, PodWithSidecar>();
@@ -116,6 +121,7 @@ export class Checker implements Disposable {
     this.#cleanup.defer(() => history.endTerm(clock.now()));
     setMaxListeners(0, this.#stop.signal);
     this.#events = eventReporter(deps);
+    this.#served = new ServedSecrets(deps, this.#stop.signal);
     const tickWhileLeading = () => {
       if (term.isValid(clock.now())) this.#tick();
       this.#planTick();
@@ -143,6 +149,7 @@ export class Checker implements Disposable {
 
   forget(pod: RunningPod): void {
     this.#events.forget(pod.uid);
+    this.#served.forgetPod(pod.uid);
     this.#podsWithProblems.delete(pod.uid);
     this.#writerPods.delete(pod.uid);
     this.#pollsInFlight.delete(pod.uid);
@@ -158,7 +165,8 @@ export class Checker implements Disposable {
     const ageMs = this.#schedule.oldestCheck(clock.now())?.ageMs ?? 0;
     const checkedAt = notYetPolled > 0 ? undefined : clock.wallClock() - ageMs;
     const podsWithProblems = [...this.#podsWithProblems.values()];
-    return { podsWithProblems, unchecked, notYetPolled, checkedAt };
+    const servedSecrets = this.#served.current();
+    return { podsWithProblems, servedSecrets, unchecked, notYetPolled, checkedAt };
   }
 
   [Symbol.dispose](): void {
@@ -192,7 +200,7 @@ export class Checker implements Disposable {
 
   /** Without sidecars or Events there are no ticks, because waking up is most of what an idle process costs. */
   #planTick(): void {
-    if (this.#schedule.size === 0 && !this.#events.hasDue) return;
+    if (this.#schedule.size === 0 && !this.#events.hasDue && !this.#served.events.hasDue) return;
     this.#ticker.set(this.#deps.clock.now() + TICK_MS);
   }
 
@@ -207,11 +215,12 @@ export class Checker implements Disposable {
       else void this.#poll(uid, pod.target);
     }
     this.#events.reportDue(now);
+    this.#served.events.reportDue(now);
   }
 
   async #poll(uid: string, target: PushTarget): Promise<void> {
-    const { ask, onSecrets, clock } = this.#deps;
-    const listsSecrets = onSecrets !== undefined && this.#writerPods.has(uid);
+    const { ask, clock } = this.#deps;
+    const listsSecrets = this.#writerPods.has(uid);
     const request = ask(target, this.#stop.signal, listsSecrets);
     this.#pollsInFlight.set(uid, request);
     const answer = await request;
@@ -228,15 +237,20 @@ export class Checker implements Disposable {
     else this.#history.silent.delete(uid);
     // If the sidecar has restarted during the poll, its answer is ignored: a new process has not noticed any problem yet.
     if (answer !== undefined && pod.target !== undefined)
-      this.#history.lastAnswers.set(uid, { ...answer, secrets: undefined });
-    const { namespace, serviceAccount } = pod;
-    if (answer?.secrets && serviceAccount)
-      onSecrets?.({ namespace, serviceAccount }, answer.secrets);
+      this.#history.lastAnswers.set(uid, { ...answer, secrets: undefined, failing: undefined });
+    if (answer !== undefined) this.#takeWritersLists(pod, answer);
     this.#evaluate(pod);
     const problems = this.#podsWithProblems.get(uid)?.problems ?? [];
     // Rollouts wait for a writer's answer, so it must not queue behind thousands of healthy sidecars.
     const needsAttention = listsSecrets || !pod.isReady || problems.some(isSidecarFailure);
     this.#schedule.markPolled(pod, needsAttention, clock.now());
+  }
+
+  #takeWritersLists(pod: PodWithSidecar, answer: SidecarAnswer): void {
+    const { namespace, serviceAccount } = pod;
+    if (!serviceAccount) return;
+    if (answer.secrets) this.#deps.onSecrets?.({ namespace, serviceAccount }, answer.secrets);
+    void this.#served.take({ ...pod, serviceAccount }, answer);
   }
 
   async #keepResyncing(signal: AbortSignal): Promise<never> {
@@ -248,6 +262,7 @@ export class Checker implements Disposable {
     };
     for (;;) {
       await pause(clock, RESYNC_MS, signal);
+      this.#served.forgetUnverified();
       await forEachInSlices(clock, this.#pods.values(), resync, signal);
     }
   }

@@ -5,6 +5,7 @@ import {
   type PodNotice,
 } from '../../shared/kube/events/events-api.ts';
 import { StandingProblems } from '../../shared/kube/events/standing-problems.ts';
+import { hasLostNamespace } from '../../shared/wire/entry-problem.ts';
 import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
 
@@ -29,7 +30,7 @@ export function eventReporter({ logger, write }: EventReporterDeps): EventReport
       const level = needsAction(problem) ? 'warn' : 'info';
       if (isNew)
         logger[level]({ ...logFields(pod), reason, impact, remedy: String(remedy) }, message);
-      const topic = `${reason} ${impact}`;
+      const topic = `${reason} ${impact}${hasLostNamespace(problem) ? ' namespace' : ''}`;
       write(leadersNotice(objectOf(pod), 'VaultSecretStale', topic, inSentences(problem)));
     },
     // Without this Event, the pod would look broken until Kubernetes deletes the last warning, an hour later.

@@ -3,6 +3,7 @@ import {
   namespaceLabeler,
 } from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
+import { namespaceOf } from '../../shared/wire/secret-changes.ts';
 import { CAUSES } from './causes.ts';
 import type { FreshnessMonitor } from './monitor.ts';
 import type { PodProblem } from './problems.ts';
@@ -41,11 +42,20 @@ export function registerFreshnessMetrics(
       .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
     stranded.set(reported.filter((one) => one.obstacle && one.impact === 'at-risk').length);
     countNotReplaced(metrics.secrets, reported);
-    for (const { reason, impact } of reported) withProblems.inc({ reason, impact });
+    // A writer can have two problems with one reason, but counts as one pod.
+    const distinct = new Map(
+      reported.map((one) => [`${one.pod.uid} ${one.reason} ${one.impact}`, one]),
+    );
+    for (const { reason, impact } of distinct.values()) withProblems.inc({ reason, impact });
     const labelOf = namespaceLabeler();
-    const ofApps = reported.filter(({ reason }) => CAUSES[reason].team === 'app');
-    for (const { reason, pod } of ofApps.sort((a, b) => a.time - b.time))
-      appMistakes.inc({ reason, app_namespace: labelOf(pod.namespace) });
+    const ofApps = [
+      ...reported.map(({ reason, time, pod }) => ({ reason, time, namespace: pod.namespace })),
+      ...(findings.servedSecrets ?? []).flatMap(({ secret, problems }) =>
+        problems.map(({ reason, time }) => ({ reason, time, namespace: namespaceOf(secret) })),
+      ),
+    ].filter(({ reason }) => CAUSES[reason].team === 'app');
+    for (const { reason, namespace } of ofApps.sort((a, b) => a.time - b.time))
+      appMistakes.inc({ reason, app_namespace: labelOf(namespace) });
   });
 }
 

@@ -204,7 +204,7 @@ function classified(
   return { reason, impact, message, remedy: asking(ask, remedy) };
 }
 
-function toPodProblem(problem: SecretProblem, pod: PodIdentity): PodProblem {
+export function toPodProblem(problem: SecretProblem, pod: PodIdentity): PodProblem {
   const { reason, time, entry } = problem;
   const names = fitNames(problem.names, MAX_NAMES_BYTES);
   const shown = entry ? fitNames(problem.names, MAX_SECRET_NAMES_BYTES) : names;

@@ -5,29 +5,23 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/base/clock.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
-import type { AccessReview } from '../../shared/wire/kubernetes.ts';
-import type { SecretChange, SecretChanges } from '../../shared/wire/secret-changes.ts';
+import {
+  MAX_DENIED_NAMESPACES,
+  mayPatchSecret,
+  type Writer,
+} from '../../shared/kube/writer-access.ts';
+import {
+  namespaceOf,
+  type SecretChange,
+  type SecretChanges,
+} from '../../shared/wire/secret-changes.ts';
 import type { SecretWarning, Unchecked } from './decide/workload-status.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { OVERDUE_AFTER_MS } from './schedule.ts';
 import type { Kube } from './workloads-api.ts';
 
-export const REVIEW_RBAC_RULE =
-  '{apiGroups: [authorization.k8s.io], resources: [localsubjectaccessreviews], verbs: [create]}';
-
 /** The leader polls each writer twice a minute, but a writer may be deployed a little later than its app. */
 const FIRST_REPORT_MS = 180_000;
-/**
- * A writer loses its Role with a namespace, and lists that Secret until its next refresh. An impostor is denied
- * everywhere, and this limits the requests that it causes with each poll.
- */
-const MAX_DENIED_NAMESPACES = 5;
-
-/** The service account of a pod that claims to be a writer. */
-export interface Writer {
-  readonly namespace: string;
-  readonly serviceAccount: string;
-}
 
 /** What is known about a Secret that some pod uses. */
 interface Known {
@@ -103,7 +97,7 @@ export class RealSecrets {
     for (const { secret, change, known } of news) {
       const namespace = namespaceOf(secret);
       if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
-      const review = await this.#mayWrite(writer, secret).catch(asKubeError);
+      const review = await mayPatchSecret(this.#kube, writer, secret).catch(asKubeError);
       if (isKubeError(review) && review.retryable) break;
       if (isKubeError(review)) return noteRefusal(news, review.detail);
       known.refusal = undefined;
@@ -125,30 +119,6 @@ export class RealSecrets {
   #isSilent({ heard }: Known): boolean {
     return heard !== undefined && this.#clock.now() - heard.at > OVERDUE_AFTER_MS.secrets;
   }
-
-  /** @throws KubeError */
-  async #mayWrite(writer: Writer, secret: string): Promise<boolean> {
-    const [namespace, name] = secret.split('/');
-    const accounts = 'system:serviceaccounts';
-    const spec = {
-      user: `system:serviceaccount:${writer.namespace}:${writer.serviceAccount}`,
-      groups: [accounts, `${accounts}:${writer.namespace}`, 'system:authenticated'],
-      resourceAttributes: { namespace, verb: 'patch', resource: 'secrets', name },
-    };
-    const apiVersion = 'authorization.k8s.io/v1';
-    const value = { apiVersion, kind: 'LocalSubjectAccessReview', metadata: { namespace }, spec };
-    const { status } = await this.#kube.json<AccessReview>({
-      name: 'review whether a writer may write a Secret',
-      method: 'POST',
-      path: `/apis/${apiVersion}/namespaces/${namespace}/localsubjectaccessreviews`,
-      body: { contentType: 'application/json', value },
-    });
-    return status?.allowed === true;
-  }
-}
-
-export function namespaceOf(secret: string): string {
-  return secret.split('/')[0] ?? '';
 }
 
 function accept(known: Known, change: SecretChange, heard: NonNullable<Known['heard']>): void {

@@ -1,8 +1,8 @@
+import { roundRobin } from '../../shared/base/round-robin.ts';
 import { type Owner, ownerKey } from '../../shared/kube/owner.ts';
 import type { RevisionRecord } from '../../shared/wire/revision-record.ts';
 import { mayHaveFailed } from './decide/pacing.ts';
 import { MAX_REVISIONS } from './decide/revisions.ts';
-import { roundRobin } from './decide/round-robin.ts';
 import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { TrackedWorkload } from './tracked-workload.ts';

@@ -60,7 +60,7 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
     return { severity: 'problem', text: `${writers} missing` };
   }
   if (ofRunning !== undefined) return ofRunning;
-  const other = workloadVerdict(status, pod) ?? overdueVerdict(status);
+  const other = workloadVerdict(status, pod) ?? writerVerdict(status) ?? overdueVerdict(status);
   if (other !== undefined) return other;
   const matchesNothing = isFiltered && listsNothing(status);
   const summary = matchesNothing ? 'Nothing matches the filter' : `No ${pod} is stuck`;
@@ -75,6 +75,12 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
 
 const WHAT_FILTERS_SEARCH =
   "It searches the names and roles of pods with a problem or a recent delivery. For a secret's path, run kubernetes-vault uses PATH";
+
+/** A filter can match a failing Secret, but not the pod of its writer. */
+function writerVerdict({ writers }: Status): Verdict | undefined {
+  if (!writers?.deployments.some(({ state }) => state === 'failing')) return undefined;
+  return { severity: 'warning', text: 'A writer of real Secrets reports problems' };
+}
 
 function listsNothing(status: Status): boolean {
   const { waiting, expiring, stale, writers, rollouts, revisions, rotations } = status;

@@ -3,10 +3,13 @@
  * the kubelet records as a Warning Event on the pod.
  */
 import type { Clock } from '../../shared/base/clock.ts';
+import { roundRobin } from '../../shared/base/round-robin.ts';
 import { commonDetails } from '../../shared/wire/entry-problem.ts';
+import type { ProblemsBySecret } from '../../shared/wire/failing-secrets.ts';
+import { namespaceOf } from '../../shared/wire/secret-changes.ts';
 import {
   fitProblems,
-  PROBLEM_REASONS,
+  groupProblems,
   type ProblemReason,
   type SecretProblem,
 } from '../../shared/wire/secret-problem.ts';
@@ -52,11 +55,11 @@ export function currentProblems(
   clock: Clock,
 ): SecretProblem[] {
   const now = clock.now();
-  const problems = PROBLEM_REASONS.flatMap((reason) => {
-    const matching = localProblems.filter(
-      (problem) => problem.reason === reason && problem.reportFrom <= now,
-    );
-    if (matching.length === 0) return [];
+  const begun = localProblems.filter(({ reportFrom }) => reportFrom <= now);
+  // Only the first names fit, so a writer's namespaces take turns.
+  const inTurns = roundRobin(begun, (problem) => namespaceOf(secretOf(problem) ?? ''));
+  const problems = groupProblems(inTurns).map((matching) => {
+    const [{ reason }] = matching;
     const times = matching.map(({ reportFrom, time = reportFrom }) => time);
     // An outdated variable is reported with its latest change. Other problems are reported with their earliest time.
     const useLatest = reason === 'variable-expired' || reason === 'variable-outdated';
@@ -74,6 +77,26 @@ export function currentProblems(
     };
   });
   return fitProblems(problems);
+}
+
+/** A failure that is too recent to be reported still lists its Secret, or a writer's restart would look like a recovery. */
+export function problemsBySecret(
+  localProblems: readonly LocalProblem[],
+  clock: Clock,
+): ProblemsBySecret {
+  const begun = localProblems.filter(
+    ({ reportFrom, time = reportFrom }) => Math.min(time, reportFrom) <= clock.now(),
+  );
+  const groups = Map.groupBy(begun, secretOf);
+  return new Map(
+    [...groups].flatMap(([secret, problems]) =>
+      secret ? [[secret, currentProblems(problems, clock)] as const] : [],
+    ),
+  );
+}
+
+function secretOf({ name }: LocalProblem): string | undefined {
+  return /^Secret (\S+\/\S+)/.exec(name)?.[1];
 }
 
 /**

@@ -1,10 +1,20 @@
 import type { IncomingMessage } from 'node:http';
 import { every, pause } from '../../shared/base/clock.ts';
 import { EXPIRY_PATH, type Expiry, FROM_LEADER_HEADER } from '../../shared/wire/expiry.ts';
+import {
+  encodeFailing,
+  LIST_FAILING_HEADER,
+  type ProblemsBySecret,
+} from '../../shared/wire/failing-secrets.ts';
 import { encodeChanges, LIST_SECRETS_HEADER } from '../../shared/wire/secret-changes.ts';
 import { encodeProbeWarning, PROBE_WARNING_STATUS } from '../../shared/wire/secret-problem.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
-import { currentProblems, type LocalProblem, readinessOf } from '../base/problems.ts';
+import {
+  currentProblems,
+  type LocalProblem,
+  problemsBySecret,
+  readinessOf,
+} from '../base/problems.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { ReverseConnector } from '../server/reverse-connector.ts';
 import {
@@ -107,8 +117,9 @@ export function serveProbes(
       };
       updateConnector();
     }
-    const secrets = LIST_SECRETS_HEADER in headers ? expiry.secrets : undefined;
-    const body = JSON.stringify({ ...expiry, secrets: secrets && encodeChanges(secrets) });
+    const body = encodeExpiry(expiry, headers, () =>
+      problemsBySecret(sidecar?.health.problems() ?? [], clock),
+    );
     return { status: 200, type: 'application/json', body };
   };
   const answerLiveness = async (request: IncomingMessage): Promise<HttpReply> => {
@@ -129,6 +140,19 @@ export function serveProbes(
     },
     waitForOldKubelet: kubelet.waitForUnsupportedVersion,
   };
+}
+
+/** A writer adds each of its two lists only for a caller that asks for it. */
+function encodeExpiry(
+  { secrets, ...expiry }: Expiry,
+  headers: IncomingMessage['headers'],
+  failing: () => ProblemsBySecret,
+): string {
+  return JSON.stringify({
+    ...expiry,
+    ...(secrets && LIST_SECRETS_HEADER in headers && { secrets: encodeChanges(secrets) }),
+    ...(secrets && LIST_FAILING_HEADER in headers && { failing: encodeFailing(failing()) }),
+  });
 }
 
 /** After this long without a poll, a sidecar with a problem assumes that a new NetworkPolicy keeps the leader out. */

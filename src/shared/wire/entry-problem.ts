@@ -141,6 +141,15 @@ export function entryWording(
   return [`${what}, so the Secret ${isAbsent ? 'has not been created' : 'is not updated'}`, remedy];
 }
 
+/** Such a problem can't be reported in the Secret's namespace, so the writer's summary keeps it apart from others. */
+export function hasLostNamespace({
+  entry,
+}: {
+  readonly entry?: EntryDetails | undefined;
+}): boolean {
+  return entry?.cause === 'no-access' || entry?.cause === 'namespace-terminating';
+}
+
 /** Returns what is true of each of several problems that are reported as one. */
 export function commonDetails(
   all: readonly (EntryDetails | undefined)[],

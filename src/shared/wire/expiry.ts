@@ -1,5 +1,6 @@
 import { bounded } from '../base/bounded.ts';
 import { fieldsIn } from '../base/json.ts';
+import { type FailingSecrets, parseFailing } from './failing-secrets.ts';
 import { parseChanges, type SecretChanges } from './secret-changes.ts';
 import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
@@ -13,17 +14,18 @@ export interface Expiry {
   readonly tokenMs?: number | undefined;
   /** Of the secret that expires first. */
   readonly secretMs?: number | undefined;
-  /** At most one for each reason, the worst first. Missing if there is none, and before 1.0.0-alpha.5. */
+  /** One for each group of `groupProblems`. Missing if there is none, and before 1.0.0-alpha.5. */
   readonly problems?: readonly SecretProblem[] | undefined;
-  /** Only a writer has these, and lists them only if it is asked to. */
+  /** Only a writer has these two, and lists them only if it is asked to. */
   readonly secrets?: SecretChanges | undefined;
+  readonly failing?: FailingSecrets | undefined;
 }
 
 const TEN_YEARS_MS = 520 * 7 * 24 * 3_600_000;
 
 /** The pod can answer anything. What is not a plausible time counts as missing. */
 export function parseExpiry(body: string): Expiry {
-  const { tokenMs, secretMs, problems, secrets } = fieldsIn(body);
+  const { tokenMs, secretMs, problems, secrets, failing } = fieldsIn(body);
   const plausible = (ms: unknown) =>
     typeof ms === 'number' && Math.abs(ms) < TEN_YEARS_MS ? ms : undefined;
   return {
@@ -31,5 +33,6 @@ export function parseExpiry(body: string): Expiry {
     secretMs: plausible(secretMs),
     ...(problems !== undefined && { problems: bounded(parseProblems(problems)) }),
     ...(secrets !== undefined && { secrets: parseChanges(secrets) }),
+    ...(failing !== undefined && { failing: parseFailing(failing) }),
   };
 }

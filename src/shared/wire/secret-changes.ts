@@ -18,6 +18,10 @@ export const NO_CHANGE: SecretChange = { changedAt: 0, isNew: false };
 /** The keys are `NAMESPACE/NAME`. */
 export type SecretChanges = ReadonlyMap<string, SecretChange>;
 
+export function namespaceOf(secret: string): string {
+  return secret.split('/')[0] ?? '';
+}
+
 /** If the list is too long, the oldest changes are left out. */
 export function encodeChanges(changes: SecretChanges): unknown[] {
   let room = MAX_LIST_BYTES;

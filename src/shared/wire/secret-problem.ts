@@ -8,7 +8,12 @@ import { formatTime } from '../base/duration.ts';
 import { asHeadline, capitalized, type Explanation, quoted } from '../base/explanation.ts';
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import { type EntryDetails, entryWording, parseEntryDetails } from './entry-problem.ts';
+import {
+  type EntryDetails,
+  entryWording,
+  hasLostNamespace,
+  parseEntryDetails,
+} from './entry-problem.ts';
 import { A_REAL_SECRET } from './from-vault.ts';
 
 /** Why a secret is not up to date. These are also values of the metric label `reason`. */
@@ -259,8 +264,22 @@ export function fitNames(names: readonly string[], bytes: number): string[] {
       room -= jsonBytes(name) + 1;
       return room >= 0;
     });
-  const more = names.length - shown.length;
+  // The leader shortens a list that the pod has already shortened.
+  const more = names
+    .slice(shown.length)
+    .reduce((sum, name) => sum + Number(/^(\d{1,6}) more$/.exec(name)?.[1] ?? 1), 0);
   return more === 0 ? shown : [...shown, `${more} more`];
+}
+
+/** Groups the problems that are reported as one, the worst first. */
+export function groupProblems<Problem extends Pick<SecretProblem, 'reason' | 'entry'>>(
+  problems: readonly Problem[],
+): [Problem, ...Problem[]][] {
+  const rank = (one: Problem) =>
+    2 * PROBLEM_REASONS.indexOf(one.reason) + Number(hasLostNamespace(one));
+  return [...Map.groupBy(problems, rank)]
+    .sort(([a], [b]) => a - b)
+    .map(([, group]) => group as [Problem, ...Problem[]]);
 }
 
 /** The largest timestamp that a Date can represent. */
@@ -268,13 +287,16 @@ const MAX_TIMESTAMP = 8.64e15;
 
 /** A pod can send anything, so invalid entries are skipped. So are unknown reasons, which a newer sidecar may send. */
 export function parseProblems(json: unknown): SecretProblem[] {
-  const entries = elements(json).map(fields);
-  return PROBLEM_REASONS.flatMap((reason) => {
-    const found = entries.find((one) => one['reason'] === reason) ?? {};
+  const known = elements(json)
+    .map(fields)
+    .flatMap((found) => {
+      const reason = PROBLEM_REASONS.find((one) => one === found['reason']);
+      return reason ? { reason, found, entry: parseEntryDetails(found['entry']) } : [];
+    });
+  return groupProblems(known).flatMap(([{ reason, found, entry }]) => {
     const names = parseNames(found['names']);
     const time = count(found['time']);
     const details = fitDetails(parseNames(found['keys']), parseNames(found['editors']));
-    const entry = parseEntryDetails(found['entry']);
     return names.length > 0 && time !== undefined && time <= MAX_TIMESTAMP
       ? [{ reason, names, time, ...details, ...(entry && { entry }) }]
       : [];

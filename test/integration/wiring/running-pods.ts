@@ -5,6 +5,7 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { FROM_LEADER_HEADER } from '../../../src/shared/wire/expiry.ts';
+import { encodeFailing, LIST_FAILING_HEADER } from '../../../src/shared/wire/failing-secrets.ts';
 import { LIST_SECRETS_HEADER } from '../../../src/shared/wire/secret-changes.ts';
 import { PROBE_WARNING_PREFIX } from '../../../src/shared/wire/secret-problem.ts';
 import { encodeToken } from '../../../src/shared/wire/termination.ts';
@@ -352,6 +353,38 @@ test("a writer's warning makes the leader ask it at once, and a changed Secret s
   await advanceUntil(
     'the writer is listed',
     async () => (await leader.status()).writers?.count === 1,
+  );
+});
+
+test("without rollouts, a writer's longest list of failures reaches another namespace", async () => {
+  await using leader = await localLeader(home);
+  const secrets = [...Array.from({ length: 4_000 }, (_, at) => `shop/secret-${at}`), 'billing/db'];
+  const failing = encodeFailing(
+    new Map(
+      secrets.map((one) => [
+        one,
+        [{ reason: 'denied', names: [`Secret ${one}`], time: Date.now(), entry: {} }],
+      ]),
+    ),
+  );
+  await using sidecar = await serveHttp(
+    ({ headers }, responder) =>
+      sendJson(responder, 200, headers[LIST_FAILING_HEADER] ? { failing } : {}),
+    { tls },
+  );
+  const pod = aPod({ namespace: 'shop', name: 'writer' }).annotated('web').nativeSidecar();
+  const listening = pod.withInitPort(sidecar.port).withIp('127.0.0.1').withInitRunning();
+  await create(inWriter(listening.sidecarStarted().running().build()));
+  const { involvedObject } = await untilEvent('db', 'VaultSecretStale');
+  assert.deepEqual(involvedObject, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    namespace: 'billing',
+    name: 'db',
+  });
+  assert.equal(
+    await leader.metric('app_stale_secrets', { reason: 'denied', app_namespace: 'billing' }),
+    1,
   );
 });
 

@@ -36,6 +36,7 @@ test('the doctor finds nothing wrong with a new installation', async () => {
     'ok kubernetes.rights list events',
     'ok kubernetes.rights watch events',
     'ok kubernetes.rights list deployments',
+    'ok kubernetes.rights create localsubjectaccessreviews',
     'ok kubernetes.rights get leases',
     'ok kubernetes.rights list leases',
     'ok kubernetes.rights watch leases',

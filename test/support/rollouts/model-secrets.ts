@@ -1,5 +1,5 @@
-import type { Writer } from '../../../src/controller/rollouts/real-secrets.ts';
 import type { Clock } from '../../../src/shared/base/clock.ts';
+import type { Writer } from '../../../src/shared/kube/writer-access.ts';
 import type { SecretChange, SecretChanges } from '../../../src/shared/wire/secret-changes.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 

@@ -177,6 +177,10 @@ export class WriterPod {
     return secrets && Object.fromEntries(secrets);
   }
 
+  async expiryBody(headers: object): Promise<string> {
+    return (await this.#run.get('/expiry', headers)).body;
+  }
+
   /** Each as its reason, followed by its names, keys and editors. */
   async problems(): Promise<string[]> {
     const { problems = [] } = parseExpiry((await this.#run.get('/expiry')).body);

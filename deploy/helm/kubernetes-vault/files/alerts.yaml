@@ -122,7 +122,7 @@ groups:
         annotations:
           summary: 'Running pods{{ with $labels.namespace }} in {{ . }}{{ end }} have a secret that is not kept current ({{ $labels.reason }})'
           description: >-
-            The VaultSecretStale Events of the pods say which secrets, and what to do.
+            The VaultSecretStale Events of the pods or Secrets say which secrets, and what to do.
 
       - alert: KubernetesVaultPodsRefused
         expr: max by (cluster) (kubernetesvault_pods_hindered{reason="not-authorized"}) > 0

@@ -3,12 +3,10 @@
 {{- if and (.Values.rollouts).enabled (include "kubernetes-vault.problems.rollouts" . | fromJsonArray | empty) -}}
 {{- $workloadsRule := dict "apiGroups" (list "apps") "resources" (list "deployments" "statefulsets" "daemonsets") "verbs" (list "get" "patch") -}}
 {{- $recordRule := dict "apiGroups" (list "") "resources" (list "configmaps") "resourceNames" (list "kubernetes-vault-versions") "verbs" (list "list" "create" "patch") -}}
-{{- /* The leader asks whether a writer may write the Secret that it reports. That changes nothing, so it needs no guard. */ -}}
-{{- $reviewRule := dict "apiGroups" (list "authorization.k8s.io") "resources" (list "localsubjectaccessreviews") "verbs" (list "create") -}}
 {{- /* A rotation that stops pods first waits for these. */ -}}
 {{- $budgetsRule := dict "apiGroups" (list "policy") "resources" (list "poddisruptionbudgets") "verbs" (list "list") -}}
 {{- $quotasRule := dict "apiGroups" (list "") "resources" (list "resourcequotas") "verbs" (list "list") -}}
-{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule $reviewRule $budgetsRule $quotasRule) "-record" (list $recordRule))) }}
+{{ include "kubernetes-vault.guardedRight" (list . "rollouts" (dict "" (list $workloadsRule $budgetsRule $quotasRule) "-record" (list $recordRule))) }}
 {{- if .Capabilities.APIVersions.Has "argoproj.io/v1alpha1/Rollout" }}
 {{- $argoRule := dict "apiGroups" (list "argoproj.io") "resources" (list "rollouts") "verbs" (list "get" "patch") }}
 ---

@@ -138,6 +138,8 @@ export function rightsOfController(
   const withoutEvents = 'no Events will explain why a pod is waiting';
   const withoutWarnings = 'in a large cluster, the leader needs longer to notice a stale secret';
   const withoutWriters = 'a missing writer of real Secrets is not reported';
+  const reviews = { group: 'authorization.k8s.io', resource: 'localsubjectaccessreviews' };
+  const withoutReviews = 'a real Secret gets no Events and starts no rollouts';
   const withoutSlices = 'the controllers use Endpoints instead, if they are allowed to';
   const ofRaft = (verb: string) => {
     const name = `${service}-cluster`;
@@ -148,6 +150,7 @@ export function rightsOfController(
     ...each(['create', 'patch'], { ...watched, resource: 'events', without: withoutEvents }),
     ...each(['list', 'watch'], { ...watched, resource: 'events', without: withoutWarnings }),
     { ...watched, verb: 'list', group: 'apps', resource: 'deployments', without: withoutWriters },
+    { ...watched, ...reviews, verb: 'create', without: withoutReviews },
     ...each(LEASE_VERBS, { ...leases, name: service }),
     { ...leases, verb: 'create' },
     ...(election === 'lease' ? [] : LEASE_VERBS.map(ofRaft)),

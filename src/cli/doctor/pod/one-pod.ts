@@ -36,6 +36,7 @@ import {
   type FoundPod,
 } from './pod-steps.ts';
 import { examinePort } from './port.ts';
+import { examineRealSecrets } from './real-secrets.ts';
 import { examinePodSecrets } from './secrets.ts';
 import { examineTokenAndLeases } from './tokens.ts';
 
@@ -54,7 +55,8 @@ export async function examinePod(deps: DoctorDeps, name: PodName): Promise<Findi
   const isWell =
     isServed(found.pod) && steps.every(({ result }) => result === 'ok' || result === 'skipped');
   const lastEvent = await examineLastEvent(clients.own, found.pod, deps.clock.wallClock(), isWell);
-  return [...findings, exists, ...steps, lastEvent];
+  const realSecrets = await examineRealSecrets(clients.own, name.namespace, found.json.spec);
+  return [...findings, exists, ...steps, ...realSecrets, lastEvent];
 }
 
 async function examineSteps(

@@ -3,6 +3,7 @@
  * workloads at once. `pace` is a pure function.
  */
 
+import { roundRobin } from '../../../shared/base/round-robin.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
 import { includesVersion, type Revision } from '../../../shared/wire/revision-record.ts';
 import { BRIEFLY_MS } from '../../disruption/availability.ts';
@@ -18,7 +19,6 @@ import {
 } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
 import { currentRevision, isGood, STUCK_AFTER_MS } from './revisions.ts';
-import { roundRobin } from './round-robin.ts';
 import { isTakenBack, suspectsOf } from './suspects.ts';
 import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
 

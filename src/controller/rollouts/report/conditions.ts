@@ -9,6 +9,7 @@ import {
 } from '../../../shared/base/advice.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../../shared/kube/volume-restore.ts';
+import { REVIEW_RBAC_RULE } from '../../../shared/kube/writer-access.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { AVOID_DELETION } from '../../../shared/wire/secret-problem.ts';
@@ -23,7 +24,6 @@ import type {
   WorkloadStatus,
 } from '../decide/workload-status.ts';
 import { listed } from '../listed.ts';
-import { REVIEW_RBAC_RULE } from '../real-secrets.ts';
 import { MAX_PATHS_PER_NAMESPACE } from '../schedule.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { type Change, isRotation, realSecretsIn } from '../versions-annotation.ts';

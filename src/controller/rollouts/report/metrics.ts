@@ -1,9 +1,9 @@
+import { roundRobin } from '../../../shared/base/round-robin.ts';
 import {
   MAX_NAMED_WORKLOADS,
   namespaceLabeler,
 } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
-import { roundRobin } from '../decide/round-robin.ts';
 import type { Progress } from '../decide/workload-status.ts';
 import type { RolloutController } from '../rollout-controller.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';

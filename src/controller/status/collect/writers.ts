@@ -1,8 +1,11 @@
 /** The writers of real Secrets, as the status shows them. */
 import { commandsIn } from '../../../shared/base/advice.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
+import { roundRobin } from '../../../shared/base/round-robin.ts';
 import { needsAction, type PodProblem } from '../../freshness/problems.ts';
 import { WRITER_MISSING } from '../../freshness/writers/report.ts';
+import { subjectOf } from '../../freshness/writers/secret-events.ts';
+import type { ServedSecret } from '../../freshness/writers/served-secrets.ts';
 import type { Writer, WriterFindings } from '../../freshness/writers/writer-checker.ts';
 import { counted } from '../describe.ts';
 import {
@@ -16,18 +19,26 @@ import {
 } from '../status.ts';
 
 const MAX_WRITERS = 50;
+const MAX_SERVED_PROBLEMS = 50;
 
 /** @param findings undefined on a standby, and on a leader that has not listed the writers yet */
 export function listWriterStatuses(
   findings: WriterFindings | undefined,
   filter: PodFilter,
   isLeader: boolean,
+  served: readonly ServedSecret[] = [],
 ): Writers {
+  const matching = Map.groupBy(
+    served.filter(({ secret }) => filter(subjectOf(secret))),
+    ({ reporter }) => `${reporter.namespace}/deployment/${reporter.writer}`,
+  );
   const rank = ({ state }: WriterStatus) => WRITER_STATES.indexOf(state);
   const key = ({ namespace, name }: WriterStatus) => `${namespace}/${name}`;
   const all = (findings?.writers ?? [])
     .map(statusOf)
-    .filter(filter)
+    .flatMap((status) =>
+      filter(status) ? status : narrowedTo(matching.get(key(status)) ?? [], status),
+    )
     .sort((a, b) => rank(a) - rank(b) || (key(a) < key(b) ? -1 : 1));
   return {
     count: all.length,
@@ -36,6 +47,16 @@ export function listWriterStatuses(
     deployments: all.slice(0, MAX_WRITERS),
     gap: findings === undefined ? (isLeader ? 'Checking the writers…' : null) : gapOf(findings),
   };
+}
+
+/** A filter for a team's namespace shows a writer from another namespace, with only that team's problems. */
+function narrowedTo(secrets: readonly ServedSecret[], status: WriterStatus): WriterStatus[] {
+  const problems = roundRobin(secrets, ({ secret }) => subjectOf(secret).namespace)
+    .flatMap((one) =>
+      one.problems.map((problem) => problemOf(problem.reason, [one.secret], problem)),
+    )
+    .slice(0, MAX_SERVED_PROBLEMS);
+  return problems.length === 0 ? [] : [{ ...status, problems }];
 }
 
 function gapOf({ failure, skipped }: WriterFindings): string | null {

@@ -14,7 +14,7 @@ export interface PodNotice {
     readonly uid: string;
     readonly namespace: string;
     readonly name: string;
-    /** For an Event on a workload instead, such as `Deployment` or `Job`. */
+    /** For an Event on another object instead, such as `Deployment` or `Secret`. */
     readonly kind?: string;
   };
   readonly reason: EventReason;
@@ -149,7 +149,8 @@ export async function writeEvent(
       kind: kind ?? 'Pod',
       namespace,
       name,
-      uid,
+      // The controllers can't read a Secret's UID, and the Secret may not exist.
+      ...(kind !== 'Secret' && { uid }),
     },
     type: notice.type,
     reason: notice.reason,

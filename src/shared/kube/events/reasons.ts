@@ -50,13 +50,13 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'A secret of a running pod is [stale](../how-to/old-secret.md). For a missing writer of real Secrets, the Event is on its Deployment',
+      'A secret of a running pod is [stale](../how-to/old-secret.md). For a missing writer of real Secrets, the Event is on its Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)',
   },
   VaultSecretCurrent: {
     type: 'Normal',
     object: 'pod',
     meaning:
-      'A pod that had `VaultSecretStale` has no stale secret any more, or a missing writer is ready again',
+      'A pod that had `VaultSecretStale` has no stale secret any more, a real Secret is up to date, or a missing writer is ready again',
   },
   VaultRolloutStarted: {
     type: 'Normal',

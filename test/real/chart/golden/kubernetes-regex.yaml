@@ -247,6 +247,10 @@ rules:
   - apiGroups: [apps]
     resources: [deployments]
     verbs: [list]
+  # Without it, the leader can't verify a writer, so a real Secret gets no Events and starts no rollouts.
+  - apiGroups: [authorization.k8s.io]
+    resources: [localsubjectaccessreviews]
+    verbs: [create]
 ---
 # Source: kubernetes-vault/templates/rbac/pods.yaml
 apiVersion: rbac.authorization.k8s.io/v1

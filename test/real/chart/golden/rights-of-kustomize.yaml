@@ -1,6 +1,7 @@
 base:
   ServiceAccount kubernetes-vault/kubernetes-vault in default:
     - apps/deployments (list)
+    - authorization.k8s.io/localsubjectaccessreviews (create)
     - core/events (create,patch)
     - core/events (list,watch)
     - core/pods (list,watch)
@@ -17,6 +18,7 @@ quick-start:
     - discovery.k8s.io/endpointslices (list,watch)
   ServiceAccount kubernetes-vault/kubernetes-vault in sample-app:
     - apps/deployments (list)
+    - authorization.k8s.io/localsubjectaccessreviews (create)
     - core/events (create,patch)
     - core/events (list,watch)
     - core/pods (list,watch)
@@ -28,6 +30,7 @@ secured-external-ca:
     - discovery.k8s.io/endpointslices (list,watch)
   ServiceAccount kubernetes-vault/kubernetes-vault in all namespaces:
     - apps/deployments (list)
+    - authorization.k8s.io/localsubjectaccessreviews (create)
     - core/events (create,patch)
     - core/events (list,watch)
     - core/pods (list,watch)

@@ -1,10 +1,18 @@
 /** Rollouts of workloads that use a writer's Secret. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { RealSecrets } from '../../../../src/controller/rollouts/real-secrets.ts';
+import type { RolloutPod } from '../../../../src/controller/rollouts/rollout-pod.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
+import {
+  encodeChanges,
+  namespaceOf,
+  parseChanges,
+} from '../../../../src/shared/wire/secret-changes.ts';
 import { messageFor } from '../../../support/messages.ts';
 import type { WorkloadSpec } from '../../../support/rollouts/model-workload.ts';
 import { API, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
+import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const REVIEW = 'review whether a writer may write a Secret';
 
@@ -178,3 +186,28 @@ for (const secrets of [[], [API]]) {
     );
   });
 }
+
+test('one report of 1,500 Secrets in 300 namespaces is followed in full, and then costs a review for each change', async () => {
+  let reviews = 0;
+  const json = async () => {
+    reviews += 1;
+    return { status: { allowed: true } } as never;
+  };
+  const secrets = new RealSecrets({ kube: { json }, clock: virtualClock() });
+  const names = Array.from(
+    { length: 1_500 },
+    (_, at) => `${'n'.repeat(50)}${at % 300}/${'s'.repeat(50)}${at}`,
+  );
+  for (const [namespace, realSecrets] of Map.groupBy(names, namespaceOf))
+    secrets.setPods(namespace, [{ realSecrets } as unknown as RolloutPod]);
+  const changes = new Map(names.map((name) => [name, { changedAt: 1e12, isNew: false }]));
+  const report = () =>
+    secrets.take(
+      { namespace: 'platform', serviceAccount: 'writer' },
+      parseChanges(encodeChanges(changes)),
+    );
+  await report();
+  assert.ok(names.every((name) => secrets.lastChange(name)));
+  changes.set(names.at(-1) ?? '', { changedAt: 2e12, isNew: false });
+  assert.deepEqual([await report(), await report(), reviews], [true, false, 1_501]);
+});

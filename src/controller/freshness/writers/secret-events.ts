@@ -1,0 +1,54 @@
+/** The Events on a real Secret whose writer is in another namespace. */
+import { inSentences } from '../../../shared/base/explanation.ts';
+import type { Ticket } from '../../../shared/base/fair-queue.ts';
+import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
+import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
+import { needsAction, type PodProblem, toPodProblem } from '../problems.ts';
+import type { PodIdentity } from '../running-pod.ts';
+
+/** Together with the Events on pods and on missing writers, this stays below the rate limit of the Event recorder. */
+const MAX_EVENTS_PER_SECOND = 2;
+
+interface Subject extends Ticket {
+  readonly kind: 'Secret';
+  readonly name: string;
+}
+
+export type SecretReporter = StandingProblems<Subject, PodProblem>;
+
+/** @param secret `NAMESPACE/NAME`, which stands in for the UID in the queues */
+export function subjectOf(secret: string): Subject {
+  const [namespace = '', name = ''] = secret.split('/');
+  return { kind: 'Secret', uid: secret, namespace, name, role: '' };
+}
+
+/** @param omitted how many other Secrets of the namespace have the first problem, and get no Event */
+export function explainForTeam(
+  writer: PodIdentity,
+  problems: readonly SecretProblem[],
+  omitted: number,
+): PodProblem[] {
+  const others = `. This kind of problem affects ${omitted} more of the namespace's Secrets`;
+  return problems.map((reported, index) => {
+    const problem = toPodProblem(reported, writer);
+    return index === 0 && omitted > 0 ? { ...problem, message: problem.message + others } : problem;
+  });
+}
+
+/** Writes no log lines, because the same problems are logged for the writer's pod. */
+export function secretReporter({ write }: EventReporterDeps): SecretReporter {
+  return new StandingProblems({
+    maxPerSecond: MAX_EVENTS_PER_SECOND,
+    keyOf: ({ reason, entry }) => `${reason} ${entry?.cause} ${entry?.dataKey}`,
+    needsAction,
+    report(secret, problem) {
+      write(leadersNotice(secret, 'VaultSecretStale', problem.reason, inSentences(problem)));
+    },
+    reportRecovery(secret) {
+      write(
+        leadersNotice(secret, 'VaultSecretCurrent', '', `The Secret ${secret.name} is up to date`),
+      );
+    },
+  });
+}

@@ -1,0 +1,48 @@
+/**
+ * A writer tells the leader the problems of each of its real Secrets. The summary that every sidecar sends has one
+ * problem for each reason, and room for only a few names.
+ */
+import { elements, fields, text } from '../base/json.ts';
+import { roundRobin } from '../base/round-robin.ts';
+import { namespaceOf } from './secret-changes.ts';
+import { parseProblems, type SecretProblem } from './secret-problem.ts';
+
+/** With this header, the answer at `/expiry` has the list. Leaders up to 1.0.0-rc.5 couldn't read such a long answer. */
+export const LIST_FAILING_HEADER = 'x-list-failing';
+/** Room for about 2,000 Secrets. */
+export const MAX_FAILING_BYTES = 400_000;
+const MAX_ROWS = 4_000;
+
+/** The keys are `NAMESPACE/NAME`. The list is empty for a Secret whose failure is too recent to be reported. */
+export type ProblemsBySecret = ReadonlyMap<string, readonly SecretProblem[]>;
+
+export interface FailingSecrets {
+  readonly problems: ProblemsBySecret;
+  /** If false, a Secret that isn't listed may be failing too. */
+  readonly isComplete: boolean;
+}
+
+/** If the list is too long, only the namespaces with the most failures are shortened. */
+export function encodeFailing(problems: ProblemsBySecret): object {
+  let room = MAX_FAILING_BYTES;
+  const rows = roundRobin([...problems], ([secret]) => namespaceOf(secret), MAX_ROWS).filter(
+    (row) => {
+      room -= Buffer.byteLength(JSON.stringify(row)) + 1;
+      return room >= 0;
+    },
+  );
+  return { rows, isComplete: rows.length === problems.size };
+}
+
+const SECRET = /^[a-z0-9][a-z0-9-]{0,62}\/[a-z0-9][a-z0-9.-]{0,252}$/;
+
+/** Any pod can claim to be a writer, and the names end up in requests to the API server, so invalid rows are skipped. */
+export function parseFailing(json: unknown): FailingSecrets {
+  const { rows, isComplete } = fields(json);
+  const problems = new Map<string, SecretProblem[]>();
+  for (const row of elements(rows).slice(0, MAX_ROWS).map(elements)) {
+    const secret = text(row[0]) ?? '';
+    if (SECRET.test(secret)) problems.set(secret, parseProblems(row[1]));
+  }
+  return { problems, isComplete: isComplete === true };
+}
