@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
 import type { AppRole } from '../init/app-role.ts';
-import { InitContainer } from '../init/init-container.ts';
+import { InitContainer, type InitOptions } from '../init/init-container.ts';
 import { post } from '../init/post.ts';
 import { until } from '../until.ts';
 
@@ -15,9 +15,11 @@ export async function startWriterProcess(
   apiServer: { readonly address: string; readonly port: number },
   dist?: string,
   environment: Readonly<Record<string, string>> = {},
+  node?: InitOptions['node'],
 ) {
   const container = await InitContainer.listening({
     dist,
+    node,
     environment: {
       VAULT_ROLE_ID: approle.roleId('shop'),
       KEEP_RENEWING: 'true',
@@ -34,6 +36,7 @@ export async function startWriterProcess(
     post({ host: container.host, port: container.port, path, method: 'GET' });
   const isReady = async () => (await get('/livez/secrets')).status === 200;
   return Object.assign(container, {
+    get,
     isReady,
     answerTo: async (path: string) => (await get(path)).body,
     ready: () =>
