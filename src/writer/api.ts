@@ -2,6 +2,8 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
+import { createSecureContext } from 'node:tls';
+import { type Clock, systemClock } from '../shared/base/clock.ts';
 import { failedConnection } from '../shared/base/connection-problem.ts';
 import { type Fields, fields, fieldsIn, listOf, text, time } from '../shared/base/json.ts';
 import { readHead } from '../shared/base/read-head.ts';
@@ -17,6 +19,7 @@ export const FIELD_MANAGER = 'vault-secrets';
 const ONLY_METADATA =
   'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json';
 const TIMEOUT_MS = 30_000;
+const ACCOUNT_REREAD_MS = 1_000;
 /** The API server's limit for a request, and so more than any Secret. */
 const MAX_ANSWER_BYTES = 3 * 1024 * 1024;
 
@@ -56,25 +59,44 @@ export class UnavailableError extends Error {}
 /** The Secret is no longer as it was when the writer got it. */
 export class ConflictError extends Error {}
 
-export function connectToApi(environment: Environment, readFile: ReadFile): Api {
+/** The kubelet replaces the token and the CA while the pod runs. All connections share the parsed CA. */
+function followAccount(directory: string, readFile: ReadFile, clock: Clock) {
+  let last: { at: number; ca: string; agent: Agent; token: string } | undefined;
+  return () => {
+    const at = clock.now();
+    if (last && at < last.at + ACCOUNT_REREAD_MS) return last;
+    const ca = readFile(join(directory, 'ca.crt'));
+    const agent =
+      last?.ca === ca
+        ? last.agent
+        : new Agent({ keepAlive: true, secureContext: createSecureContext(clientTls({ ca })) });
+    last = { at, ca, agent, token: readFile(join(directory, 'token')).trim() };
+    return last;
+  };
+}
+
+export function connectToApi(
+  environment: Environment,
+  readFile: ReadFile,
+  clock: Clock = systemClock,
+): Api {
   const account =
     environment['KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR'] ??
     '/var/run/secrets/kubernetes.io/serviceaccount';
   const host = environment['KUBERNETES_SERVICE_HOST'];
   const port = environment['KUBERNETES_SERVICE_PORT'];
-  const agent = new Agent({ keepAlive: true, maxFreeSockets: 32 });
+  const currentAccount = followAccount(account, readFile, clock);
   const send: Api = async (path, patch, only) => {
     const force = patch?.type === 'apply-patch+yaml' ? '&force=true' : '';
-    // The kubelet replaces the token and the CA while the pod runs.
+    const { agent, token } = currentAccount();
     const sent = request({
-      ...clientTls({ ca: readFile(join(account, 'ca.crt')) }),
       agent,
       host,
       port,
       method: patch ? 'PATCH' : 'GET',
       path: `/api/v1/namespaces/${path}${patch ? `?fieldManager=${FIELD_MANAGER}${force}` : ''}`,
       headers: {
-        authorization: `Bearer ${readFile(join(account, 'token')).trim()}`,
+        authorization: `Bearer ${token}`,
         ...(only && { accept: ONLY_METADATA }),
         ...(patch && { 'content-type': `application/${patch.type}` }),
       },

@@ -89,6 +89,8 @@ export class EntryProblems {
     const ownedSince = this.#ownedSince.get(secret);
     if (ownedSince !== undefined)
       problems.push({ reason: 'secret-has-owner', reportFrom: ownedSince });
+    // Each probe comes here for every Secret, and most have no problem.
+    if (!problems.some(Boolean)) return [];
     const named = problems.flatMap((problem) => (problem ? { ...problem, name } : []));
     return withoutPastDeletions(named, clock.now());
   }

@@ -37,7 +37,7 @@ export class Writer implements PodSecrets {
   constructor(
     deps: PodSecretsDeps,
     listFile: string,
-    api: Api = connectToApi(deps.environment, deps.readFile),
+    api: Api = connectToApi(deps.environment, deps.readFile, deps.clock),
   ) {
     this.#deps = { ...deps, api, isListReplaced: this.#isListReplaced.bind(this) };
     this.#listFile = listFile;

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { readTextSync } from '../../src/shared/base/user-text.ts';
 import { parseExpiry } from '../../src/shared/wire/expiry.ts';
-import { ConflictError, connectToApi } from '../../src/writer/api.ts';
+import { accepted, ConflictError, connectToApi } from '../../src/writer/api.ts';
 import { KeptSecret } from '../../src/writer/kept-secret.ts';
 import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
@@ -323,6 +323,19 @@ async function keptSecret(name: string, values: object): Promise<KeptSecret> {
     [],
   );
 }
+
+test("the writer's Role lets it get the version of its list without the list", async () => {
+  const environment = {
+    KUBERNETES_VAULT_SERVICE_ACCOUNT_DIR: await volumeOf('version', { version: FROM_DB }),
+    KUBERNETES_SERVICE_HOST: kube.address,
+    KUBERNETES_SERVICE_PORT: String(kube.port),
+  };
+  const api = connectToApi(environment, readTextSync);
+  const list = await until('the Role is in effect', async () =>
+    accepted<KubeObject>(await api('shop/configmaps/version-writer', undefined, 'metadata')),
+  );
+  assert.deepEqual([typeof list.metadata.resourceVersion, list.data], ['string', undefined]);
+});
 
 function holding(value: string, key = 'key') {
   const note = { entry: '', keyCount: 1, kv1: [], issued: [], expiry: undefined };

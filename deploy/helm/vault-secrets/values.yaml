@@ -43,5 +43,5 @@ nodeSelector: { kubernetes.io/os: linux }
 tolerations: []
 # Name of a PriorityClass.
 priorityClassName: ''
-# CPU and memory of the pod's idle container. The writer itself gets those of any sidecar.
+# CPU and memory of the pod's idle container. For those of the writer itself, see docs/reference/sizing.md#a-shared-writer.
 resources: { requests: { cpu: 1m, memory: 16Mi }, limits: { memory: 64Mi } }

@@ -74,7 +74,7 @@ spec:
       securityContext: {{ toJson . }}
       {{- end }}
       containers:
-        # The sidecar that kubernetes-vault adds does the work. This container only waits, and is ready once the Secrets exist.
+        # The sidecar that kubernetes-vault adds does the work. This container only waits, and its probe asks the writer.
         - name: idle
           image: {{ .Values.image | default (printf "%s/kubernetes-vault-init:%s" $registry .Chart.AppVersion) | quote }}
           command: [/usr/bin/node, --disable-sigusr1, --v8-pool-size=1, --eval, "process.on('SIGTERM', () => process.exit()); setInterval(() => {}, 1e9)"]

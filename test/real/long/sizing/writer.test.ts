@@ -47,7 +47,8 @@ await helmSucceeds('install', 'secrets', WRITER_CHART, `--values=${file}`, ...pl
 const installed = (group: string, path: string) =>
   kube.request<KubeObject>('GET', `/${group}/v1/namespaces/${HOME}/${path}`);
 const list: string = (await installed('api', 'configmaps/secrets-writer')).data[LIST_KEY];
-const { annotations } = (await installed('apis/apps', 'deployments/secrets-writer')).spec.template.metadata;
+const { annotations } = (await installed('apis/apps', 'deployments/secrets-writer')).spec.template
+  .metadata;
 const limitMib = Number.parseInt(annotations['pod.boostport.com/vault-limits-memory'], 10);
 const volume = dirname(folder.write(`volume/${LIST_KEY}`, list));
 await kube.writeServiceAccountDir(HOME, 'secrets-writer', volume);
@@ -74,8 +75,19 @@ for (const sizes of [
     const { command, args } = container.node([]);
     const variables = { ...asInImage(), SECRETS_REFRESH: '1m' };
     const node = [command, ...args] as const;
-    await using writer = await startWriterProcess(approle, volume, kube, undefined, variables, node);
-    using _probes = every(systemClock, PROBE_EVERY_MS, () => void writer.get('/readyz').catch(() => {}));
+    await using writer = await startWriterProcess(
+      approle,
+      volume,
+      kube,
+      undefined,
+      variables,
+      node,
+    );
+    using _probes = every(
+      systemClock,
+      PROBE_EVERY_MS,
+      () => void writer.get('/readyz').catch(() => {}),
+    );
     const hasWritten = (rounds: number) =>
       writer.printed.split('wrote a Secret').length > rounds * entries.length;
     await until('all Secrets are written', () => hasWritten(1), ROUND_MS);
