@@ -145,7 +145,7 @@ noticedBy('unit/controller/rollouts/real-secrets', {}, [
   },
 ]);
 
-noticedBy('unit/controller/freshness/served-secrets', {}, [
+noticedBy('unit/controller/freshness/served-secrets.slow', {}, [
   {
     title: "writes any pod's report into another namespace",
     file: 'src/controller/freshness/writers/served-secrets.ts',

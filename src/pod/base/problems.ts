@@ -49,7 +49,7 @@ const FIRST_REPEAT_MS = 5 * 60_000;
 /** Warnings are repeated at this interval, because Kubernetes deletes Events after an hour. */
 const REPEAT_MS = 30 * 60_000;
 
-/** Returns the problems that have already begun, merged into one for each reason, in the format that is reported. */
+/** Returns the problems that have already begun, merged into one for each group, in the format that is reported. */
 export function currentProblems(
   localProblems: readonly LocalProblem[],
   clock: Clock,

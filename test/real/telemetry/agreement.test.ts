@@ -34,6 +34,7 @@ const MESSAGES = SECTIONS.flatMap(({ messages }) => messages);
 
 /** The messages that leave nothing to compare, as patterns of `SECTION: SAMPLE`, each with the reason. */
 const EXCUSED: readonly (readonly [RegExp, string])[] = [
+  [/: shared writer$/, "the same problems are compared for the writer's pod"],
   [/^A pod starts: (delivered|after a wait)|: recovered$/, 'nothing is wrong'],
   [/^A rollout takes its course:/, 'nothing is wrong'],
   [/^A pod starts: (manifest-warning|old-kubelet)$/, 'it is advice, and no state of the pod'],
