@@ -31,7 +31,7 @@ for (const [name, start] of Object.entries(WATCHERS)) {
       const reports = new Set<string>();
       for (let passed = 0; passed < seconds; passed += 5) {
         await clock.advanceAsync(5_000);
-        reports.add((await problems()).join().replace('entry-', ''));
+        reports.add((await problems()).join().replace('entry-', '').replace('shop/', ''));
       }
       return [...reports];
     };
