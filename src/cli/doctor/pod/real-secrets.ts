@@ -10,7 +10,7 @@ import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { listFew } from '../cluster/api-server.ts';
 import { about, type Finding } from '../finding.ts';
 
-/** Shows the leader's warnings on the real Secrets that a pod uses, if their writer is in another namespace. */
+/** Shows the leader's warnings on the real Secrets that a pod uses. */
 export async function examineRealSecrets(
   client: KubeClient,
   namespace: string,

@@ -1,4 +1,4 @@
-/** The Events on a real Secret whose writer is in another namespace. */
+/** The Events on a real Secret. */
 import { inSentences } from '../../../shared/base/explanation.ts';
 import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';

@@ -1,6 +1,8 @@
 /**
  * Reports a writer's problems in the other namespaces that it serves, whose teams can't see the writer's pod. Nothing
  * is stored or reported about a Secret until the API server has confirmed that the writer may patch it.
+ *
+ * A Secret in the writer's own namespace is reported only if the summary on the pod omits its cause.
  */
 import { bounded } from '../../../shared/base/bounded.ts';
 import type { Timing } from '../../../shared/base/clock.ts';
@@ -31,7 +33,7 @@ export interface ServedSecretsDeps extends EventReporterDeps, Timing {
 
 type Reporter = PodWithSidecar & Writer;
 
-/** A failing Secret outside its writer's namespace. */
+/** A failing Secret that gets its own Events. */
 export interface ServedSecret {
   /** `NAMESPACE/NAME` */
   readonly secret: string;
@@ -72,9 +74,12 @@ export class ServedSecrets {
     this.events = secretReporter(deps);
   }
 
-  /** The Secrets that a running pod reports. */
+  /** The Secrets that a running pod reports in other namespaces. In its own, metrics and the status count the pod. */
   current(): ServedSecret[] {
-    return this.#all().filter(({ reporter }) => this.#reporters.has(reporter.uid));
+    return this.#all().filter(
+      ({ reporter, secret }) =>
+        this.#reporters.has(reporter.uid) && namespaceOf(secret) !== reporter.namespace,
+    );
   }
 
   forgetPod(uid: string): void {
@@ -88,12 +93,15 @@ export class ServedSecrets {
   }
 
   /** Takes a writer's answer. Whatever an error or a limit leaves undone, a later answer brings again. */
-  async take(reporter: Reporter, { failing, secrets }: Expiry): Promise<void> {
+  async take(
+    reporter: Reporter,
+    { failing, secrets, problems: summary = [] }: Expiry,
+  ): Promise<void> {
     if (failing === undefined) return;
     const { clock } = this.#deps;
     const state = this.#reporters.get(reporter.uid) ?? { mayReviewAt: -Infinity };
     this.#reporters.set(reporter.uid, state);
-    const selected = this.#select(reporter, failing.problems);
+    const selected = this.#select(reporter, failing.problems, summary);
     const keep = (secret: string, verifiedAt: number) => {
       const problems = explainForTeam(
         reporter,
@@ -135,11 +143,18 @@ export class ServedSecrets {
   }
 
   /** Returns the Secrets to report, each with the number of others that are left out in its namespace for its reason. */
-  #select(reporter: Reporter, problems: ProblemsBySecret): Map<string, number> {
+  #select(
+    reporter: Reporter,
+    problems: ProblemsBySecret,
+    summary: readonly SecretProblem[],
+  ): Map<string, number> {
+    const isSummarized = ({ entry }: SecretProblem) =>
+      entry?.cause === undefined || summary.some((one) => one.entry?.cause === entry.cause);
     const served = [...problems].flatMap(([secret, own]) => {
       const worst = isForTeam(own) ? own[0] : undefined;
       const namespace = namespaceOf(secret);
-      const isServed = namespace !== reporter.namespace && this.#deps.scope.includes(namespace);
+      const isShownOnPod = namespace === reporter.namespace && own.every(isSummarized);
+      const isServed = !isShownOnPod && this.#deps.scope.includes(namespace);
       return isServed && worst ? { secret, namespace, reason: worst.reason } : [];
     });
     const selected = new Map<string, number>();

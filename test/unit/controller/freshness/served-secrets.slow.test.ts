@@ -216,3 +216,16 @@ test("an older writer, the writer's own namespace, an unwatched one and an inval
   for (const report of [saying('entry-missing', 'Secret shop/db'), skipped])
     assert.deepEqual([await rig.hears(report), rig.onPod().length, rig.reviews], [[], 1, 0]);
 });
+
+test("a Secret in the writer's own namespace gets an Event if the summary omits its cause", async () => {
+  const rig = new Rig(writerPod(0, 'shop'));
+  rig.allows = () => true;
+  const leased = failure('shop/api', 'entry-unusable', 'leased');
+  assert.deepEqual(await rig.hears([leased]), []);
+  const events = await rig.hears([leased, failure('shop/db', 'entry-unusable', 'missing-field')]);
+  assert.deepEqual(events.sort(), ['shop/api VaultSecretStale', STALE]);
+  const messages = rig.events().join();
+  for (const cause of [/with a lease/, /missing a field/]) assert.match(messages, cause);
+  assert.deepEqual(rig.monitor.findings()?.servedSecrets, []);
+  assert.deepEqual(await rig.hears([leased]), [CURRENT]);
+});
