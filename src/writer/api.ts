@@ -147,7 +147,7 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
     invalid.join(', ') || (text(object['message']) ?? ''),
     values.map((value) => new Secret(value)),
   );
-  const details = status === 413 ? ({ cause: 'too-large' } as const) : detailsOf(mistakes[0] ?? {});
+  const details = detailsOf(status, text(object['message']) ?? '', mistakes[0] ?? {});
   const hint =
     details.cause === 'not-json'
       ? ': the value is not a valid JSON object; use toJSON for each value in its template'
@@ -156,7 +156,13 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
 }
 
 /** Recognizes one of the causes in a Status. */
-function detailsOf({ field, reason }: Fields): RejectedError['details'] {
+function detailsOf(
+  status: number,
+  message: string,
+  { field, reason }: Fields,
+): RejectedError['details'] {
+  if (status === 413) return { cause: 'too-large' };
+  if (status === 403 && message.includes('is forbidden: exceeded quota')) return { cause: 'quota' };
   if (reason === 'NamespaceTerminating') return { cause: 'namespace-terminating' };
   if (reason === 'FieldValueTooLong' && field === 'data') return { cause: 'too-large' };
   const dataKey = KEYS_OF_TYPES.find((key) => field === `data[${key}]`);

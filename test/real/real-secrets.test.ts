@@ -207,6 +207,21 @@ test('the writer says how to get back the Role that a recreated namespace has lo
   await becomes('lost', DB);
 });
 
+test("the guide's flag gets an upgrade past a Role that a team has edited", async () => {
+  const guide = readTextSync(join(CHART, '../../../docs/how-to/shared-writer.md'));
+  const [, error = '', flag = ''] =
+    /fails with `(.*?)` for a Role.*`(--.*?)`/.exec(guide) ?? assert.fail();
+  const secrets = { edited: FROM_DB };
+  await install('edited', secrets);
+  const role = '/apis/rbac.authorization.k8s.io/v1/namespaces/shop/roles/edited-writer.shop';
+  await kube.request('PATCH', role, {
+    rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }],
+  });
+  const upgrade = ['upgrade', 'edited', SECRETS_CHART, valuesFile(secrets), ...ACCESS];
+  assert.match((await helm(...upgrade)).stderr, new RegExp(error));
+  await helmSucceeds(...upgrade, flag);
+});
+
 test('bad entries are reported, and stop no other', async () => {
   const policy = 'path "auth/token/create" { capabilities = ["update"] }';
   await vault.request('POST', 'sys/policies/acl/child', { policy });
@@ -345,6 +360,9 @@ function holding(value: string, key = 'key') {
 test("the API server's rejections have specific causes, also while a namespace is deleted and recreated", async () => {
   const [namespace, metadata] = ['/api/v1/namespaces/gone', { name: 'gone' }];
   await kube.request('POST', '/api/v1/namespaces', { metadata });
+  const [quotas, hard] = [`${namespace}/resourcequotas`, { secrets: '0' }];
+  await kube.request('POST', quotas, { metadata, spec: { hard } });
+  await kube.request('PATCH', `${quotas}/gone/status`, { status: { hard, used: hard } });
   const entry = { ...FROM_DB, type: 'kubernetes.io/dockerconfigjson', namespaces: ['gone'] };
   const kept = await keptSecret('causes', entry);
   const dataKey = '.dockerconfigjson';
@@ -358,7 +376,9 @@ test("the API server's rejections have specific causes, also while a namespace i
   await fails({ cause: 'not-json', dataKey }, '{"a":"\\x"}');
   await fails({ cause: 'required-key', dataKey }, '{}', 'other');
   await fails({ cause: 'too-large' }, 'x'.repeat(2 ** 20 + 1));
-  await write();
+  await fails({ cause: 'quota' });
+  await kube.request('DELETE', quotas);
+  await until('the quota is gone', () => write());
   await kube.request('PATCH', pathOf('causes', 'gone'), { immutable: true });
   await fails({ cause: 'immutable' }, '{"auths":{}}');
 

@@ -86,6 +86,7 @@ const ENTRY_CAUSES: Readonly<Record<EntryCause, readonly [ProblemReason, dataKey
   'required-key': ['secret-not-written', 'tls.crt'],
   'too-large': ['secret-not-written'],
   immutable: ['secret-not-written'],
+  quota: ['secret-not-written'],
   'namespace-terminating': ['secret-not-written'],
   'no-access': ['secret-not-written'],
 };

@@ -87,11 +87,15 @@ const BY_CAUSE = {
     'the existing Secret is immutable, or has a different type than the entry',
     "correct the entry's type, or delete the Secret to have it written again",
   ],
+  quota: [
+    "the namespace's ResourceQuota allows no more Secrets",
+    'delete Secrets that the namespace no longer needs, or raise the quota',
+  ],
   'namespace-terminating': ['the namespace is being deleted', REMOVE_ENTRIES],
   // The API server answers the same whether the namespace is deleted or recreated, or only the Role is missing.
   'no-access': [
     "the API server denies the writer access, as it does when the namespace or the writer's Role in it has been deleted",
-    `if the namespace is gone, ${REMOVE_ENTRIES}. If it exists or was recreated, upgrade the writer's release to restore the Role`,
+    `if the namespace is gone or another team has reused its name, ${REMOVE_ENTRIES}. Otherwise, upgrade the writer's release to restore the Role`,
   ],
 } satisfies Record<string, Wording>;
 
