@@ -140,8 +140,8 @@ noticedBy('unit/writer/ownership', {}, [
   {
     title: 'overwrites a Secret that has replaced its own',
     file: 'src/writer/kept-secret.ts',
-    from: 'uid === this.#remembered?.uid',
-    to: 'this.#remembered !== undefined',
+    from: '? uid === this.#remembered?.uid',
+    to: '? this.#remembered !== undefined',
   },
   {
     title: 'removes keys from a Secret that has changed',
