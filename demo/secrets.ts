@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { AUDIENCES, namesInVault } from '../src/cli/setup/plan.ts';
+import { AUDIENCES, namesInVault } from '../src/cli/common/access/plan.ts';
 import { RequestFailed } from '../test/support/real/admin-client.ts';
 import { until } from '../test/support/until.ts';
 import { type PreparedVault, prepareLikeSetup } from '../test/support/vault/like-setup.ts';

@@ -1,5 +1,5 @@
-import { namesInVault } from '../src/cli/setup/plan.ts';
-import { roleIdLogin } from '../src/cli/setup/roles.ts';
+import { namesInVault } from '../src/cli/common/access/plan.ts';
+import { roleIdLogin } from '../src/cli/common/access/roles.ts';
 import { pemsOf } from '../src/shared/kube/signing-keys.ts';
 import { command, type Kubectl, output } from './kubectl.ts';
 import type { Step } from './steps.ts';

@@ -1,6 +1,6 @@
 /** Fills a real API server and a real OpenBao with the usual mix. */
 import { readFileSync } from 'node:fs';
-import { namesInVault } from '../../src/cli/setup/plan.ts';
+import { namesInVault } from '../../src/cli/common/access/plan.ts';
 import { namespaceRoleParameters } from '../../src/controller/delivery/namespace-roles.ts';
 import { leaseListPath, type SecretVersion } from '../../src/shared/wire/versions.ts';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';

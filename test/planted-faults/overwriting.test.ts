@@ -106,25 +106,25 @@ noticedBy('unit/pod/secrets/plan/references', {}, [
 noticedBy('unit/cli/inject/authors-parts', {}, [
   {
     title: 'takes a volume of the app for its own',
-    file: 'src/cli/inject/uninject.ts',
+    file: 'src/cli/common/admission/uninject.ts',
     from: '!mountsAppVolume(mount)',
     to: 'true',
   },
   {
     title: "removes an author's own init container",
-    file: 'src/cli/inject/uninject.ts',
+    file: 'src/cli/common/admission/uninject.ts',
     from: 'hasVolume && hasRoleVariable',
     to: 'true',
   },
   {
     title: "removes an author's mount of our volume",
-    file: 'src/cli/inject/uninject.ts',
+    file: 'src/cli/common/admission/uninject.ts',
     from: ' && isAtFolder',
     to: '',
   },
   {
     title: 'replaces a volume that the author has declared',
-    file: 'src/cli/inject/uninject.ts',
+    file: 'src/cli/common/admission/uninject.ts',
     from: '(isVolumeDeclaredByAuthor &&',
     to: '(false &&',
   },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { AGENT_LABEL } from '../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../src/cli/common/admission/policy.ts';
 import type { Found } from '../../src/cli/uses/users.ts';
 import { encodeVersions } from '../../src/shared/wire/versions.ts';
 import { helmOn } from '../support/chart/chart-cluster.ts';

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
+import { parseManifest } from '../../src/cli/common/manifests/manifests.ts';
 import { type ConvertCommand, runConvert } from '../../src/cli/convert/run-convert.ts';
-import { parseManifest } from '../../src/cli/manifests/manifests.ts';
 import { readTextSync } from '../../src/shared/base/user-text.ts';
 import type { KubeObject } from './chart/rendered-chart.ts';
 import { ScratchFolder } from './real/scratch-folder.ts';

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { parse } from 'yaml';
-import type { SetupPlan } from '../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { removalScript } from '../../src/cli/setup/script/remove-script.ts';
 import { setupScript } from '../../src/cli/setup/script/script.ts';
 import { execute } from './execute.ts';

@@ -1,4 +1,4 @@
-import { FORMS, IMAGE_PATH } from '../../src/cli/setup/options/names.ts';
+import { FORMS, IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { PLACEHOLDER } from '../../src/shared/base/placeholder.ts';
 import { configSchema, type JsonSchema } from './config-schema.ts';
 

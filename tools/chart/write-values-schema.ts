@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { IMAGE_PATH } from '../../src/cli/setup/options/names.ts';
+import { IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import type { JsonSchema } from './config-schema.ts';
 import { orNull, orPlaceholder } from './value-rules.ts';

@@ -1,6 +1,6 @@
 /** Generates the example of docs/reference/admission-policy.md, by running the policy on a pod. */
 import { Document, isMap, isPair, isScalar, isSeq, parse, visit } from 'yaml';
-import { applyPatch, evaluatePolicy, policiesIn } from '../../src/cli/inject/policy.ts';
+import { applyPatch, evaluatePolicy, policiesIn } from '../../src/cli/common/admission/policy.ts';
 import type { Fields } from '../../src/shared/base/json.ts';
 import { policyFrom } from '../policies/assemble.ts';
 import { listedChanges } from '../policies/listed-changes.ts';

@@ -2,7 +2,7 @@
 import type { Command, Option } from 'commander';
 import { defineProgram } from '../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../src/bin/command-line/subcommands.ts';
-import { ALL_OPTIONS } from '../../src/cli/setup/options/options.ts';
+import { ALL_OPTIONS } from '../../src/cli/common/access/options/options.ts';
 import { replacePart } from './replace-part.ts';
 
 /** The program, and every command that its help lists. */

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
-import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
+import { ACCESS_FILE } from '../../src/cli/common/access/options/access-file.ts';
 import { USAGE } from '../../src/pod/settings/usage.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';

@@ -1,6 +1,6 @@
 /** Describes the keys of the access file, for the manual and for editors. */
-import { ALL_OPTIONS, type NamedOption } from '../../src/cli/setup/options/options.ts';
-import { onOrOff } from '../../src/cli/setup/options/types.ts';
+import { ALL_OPTIONS, type NamedOption } from '../../src/cli/common/access/options/options.ts';
+import { onOrOff } from '../../src/cli/common/access/options/types.ts';
 import { sentence } from './commands.ts';
 import { replacePart } from './replace-part.ts';
 

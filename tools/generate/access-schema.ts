@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
-import { ACCESS_FILE } from '../../src/cli/setup/options/access-file.ts';
-import { ALL_OPTIONS } from '../../src/cli/setup/options/options.ts';
+import { ACCESS_FILE } from '../../src/cli/common/access/options/access-file.ts';
+import { ALL_OPTIONS } from '../../src/cli/common/access/options/options.ts';
 import { type ConfigPath, keyPath } from '../../src/shared/config/problem.ts';
 import type { FileFormat } from '../../src/shared/config/schema/file-format.ts';
 import type { JsonSchema } from '../chart/config-schema.ts';

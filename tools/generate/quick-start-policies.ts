@@ -1,6 +1,6 @@
 import { CLUSTER } from '../../quick-start/namespace-roles.ts';
 import { ACCESSOR } from '../../quick-start/vault.ts';
-import { setupPolicies } from '../../src/cli/setup/policies.ts';
+import { setupPolicies } from '../../src/cli/common/access/policies.ts';
 import type { Generator } from './generators.ts';
 
 const policies = setupPolicies(
@@ -17,6 +17,7 @@ const policies = setupPolicies(
 export const QUICK_START_POLICIES: readonly Generator[] = Object.entries(policies).map(
   ([name, text]) => ({
     files: `deploy/quick-start/policies/${name}.hcl`,
-    rewrite: () => `# Written by make generate, from src/cli/setup/policies.ts.\n\n${text}\n`,
+    rewrite: () =>
+      `# Written by make generate, from src/cli/common/access/policies.ts.\n\n${text}\n`,
   }),
 );

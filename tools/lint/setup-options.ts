@@ -4,9 +4,10 @@
  */
 import { globSync, readFileSync } from 'node:fs';
 import { type BindingPattern, type Node, parseSync, Visitor } from 'oxc-parser';
-import { ALL_OPTIONS } from '../../src/cli/setup/options/options.ts';
+import { ALL_OPTIONS } from '../../src/cli/common/access/options/options.ts';
 
-const FOLDER = 'src/cli/setup';
+const SETUP = 'src/cli/setup';
+const ACCESS = 'src/cli/common/access';
 /** The names and the types under which the options are passed around. */
 const HOLDER = /^(?:plan|options)$/;
 const HOLDER_TYPE = /: (?:Pick<)?Setup(?:Plan|Options|Command)\b(?!\[)/;
@@ -37,17 +38,19 @@ function* problems(): Iterable<string> {
   const read = (glob: string, exclude: string[] = []) =>
     globSync(glob, { exclude }).map((file) => readFileSync(file, 'utf8'));
   // To check an option against the others is not to use it.
-  const used = read(`${FOLDER}/**/*.ts`, [`${FOLDER}/options/rules.ts`]).flatMap(fieldsReadIn);
+  const used = read(`{${SETUP},${ACCESS}}/**/*.ts`, [`${ACCESS}/options/rules.ts`]).flatMap(
+    fieldsReadIn,
+  );
   for (const { name, field } of ALL_OPTIONS) {
     if (!used.includes(field)) {
-      yield `nothing reads the option ${name}: use plan.${field}, for example in ${FOLDER}/values.ts`;
+      yield `nothing reads the option ${name}: use plan.${field}, for example in ${SETUP}/values.ts`;
     }
   }
 }
 
 if (import.meta.main) {
   for (const problem of problems()) {
-    console.error(`${FOLDER}/options/table.ts: ${problem}`);
+    console.error(`${ACCESS}/options/table.ts: ${problem}`);
     process.exitCode = 1;
   }
 }

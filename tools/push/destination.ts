@@ -1,4 +1,4 @@
-import { IMAGE_PATH } from '../../src/cli/setup/options/names.ts';
+import { IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { Failure } from '../servers/failure.ts';
 
 /** Where `make push` puts the images and the charts. */

@@ -1,4 +1,4 @@
-# Written by make generate, from src/cli/setup/policies.ts.
+# Written by make generate, from src/cli/common/access/policies.ts.
 
 # Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
 path "auth/quick-start-pods/role/+" {

@@ -1,4 +1,4 @@
-# Written by make generate, from src/cli/setup/policies.ts.
+# Written by make generate, from src/cli/common/access/policies.ts.
 
 # A service account token gets the role_ids of its namespace (shop, shop.ledger), and nothing else.
 path "auth/quick-start-pods/role/{{identity.entity.aliases.ACCESSOR.name}}/role-id" { capabilities = ["read"] }

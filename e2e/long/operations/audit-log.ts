@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
 import { agentPod } from '../../../test/support/inject/pods.ts';
 import { AUDIT_DEVICE } from '../../../test/support/real/openbao-config.ts';

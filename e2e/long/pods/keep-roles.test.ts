@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { agentPod, workload } from '../../../test/support/inject/pods.ts';
 import { awkwardPods } from '../../../test/support/inject/role-pods.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { AGENT_LABEL } from '../../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import {
   BARE_ROOT,

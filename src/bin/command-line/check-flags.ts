@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
-import { CONTROLLER_NAMESPACE } from '../../cli/check/uses.ts';
+import { CONTROLLER_NAMESPACE } from '../../cli/common/model/target.ts';
 import { collect, parseNamespace } from './common-flags.ts';
 import { addInput } from './input-flags.ts';
 

@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
-import { readLabel } from '../../cli/setup/options/names.ts';
+import { readLabel } from '../../cli/common/access/options/names.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 
 export function addCleanup(program: Command, choose: (options: CleanupCommand) => void): void {

@@ -1,7 +1,7 @@
 /** The flags that say which manifests or which chart a command reads. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import type { Input } from '../../cli/check/inputs.ts';
-import { DEFAULT_LAYOUT } from '../../cli/check/uses.ts';
+import type { Input } from '../../cli/common/inputs/inputs.ts';
+import { DEFAULT_LAYOUT } from '../../cli/common/model/target.ts';
 import { collect, parseFolder, parseNamespace } from './common-flags.ts';
 
 const VALUE_FLAGS = {

@@ -4,10 +4,10 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { runCheck } from '../../cli/check/run-check.ts';
+import { manifestFiles, readManifest } from '../../cli/common/manifests/manifest-files.ts';
 import { runConvert } from '../../cli/convert/run-convert.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
-import { manifestFiles, readManifest } from '../../cli/manifests/manifest-files.ts';
 import { runApp } from '../../cli/run/run-app.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
 import { runUses } from '../../cli/uses/run-uses.ts';

@@ -3,7 +3,7 @@ import {
   ALL_OPTIONS,
   type NamedOption,
   type SetupCommand,
-} from '../../cli/setup/options/options.ts';
+} from '../../cli/common/access/options/options.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 
 export function addSetup(program: Command, choose: (options: SetupCommand) => void): void {

@@ -1,11 +1,11 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
+import type { SetupCommand } from '../../cli/common/access/options/options.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
 import type { RunCommand } from '../../cli/run/run-app.ts';
-import type { SetupCommand } from '../../cli/setup/options/options.ts';
 import { USUAL_SELECTOR } from '../../cli/status/port-forwards.ts';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';

@@ -3,8 +3,8 @@ import { stringify } from 'yaml';
 import { A_REAL_SECRET, FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { namesSecret, placesIn } from './places.ts';
-import { DEFAULT_LAYOUT, isLeftAlone, type Target } from './uses.ts';
+import { DEFAULT_LAYOUT, isLeftAlone, type Target } from '../common/model/target.ts';
+import { namesSecret, placesIn } from '../common/references/places.ts';
 import type { Verdict } from './verdicts.ts';
 
 const TYPES = [

@@ -1,14 +1,14 @@
 /** Writes the verdicts, what the check could not see, and the advice. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { secretAt } from '../common/inputs/lookups.ts';
+import type { Rendering } from '../common/inputs/render.ts';
+import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
+import { InputError } from '../common/manifests/input-error.ts';
+import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';
-import { secretAt } from './lookups.ts';
-import type { Rendering } from './render.ts';
 import { sectionsFor } from './sections.ts';
-import type { Target } from './uses.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
-import { type CheckedWorkload, checkWorkloads } from './workloads.ts';
 
 export interface ReportOptions extends Target {
   readonly strict?: boolean | undefined;

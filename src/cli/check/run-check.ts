@@ -1,11 +1,11 @@
 /** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
 
-import { formatInputError, InputError } from '../manifests/input-error.ts';
-import type { VaultDeps } from './caller-login.ts';
-import { type Input, isChart, namespaceOf, readInput } from './inputs.ts';
+import type { VaultDeps } from '../common/caller/login.ts';
+import { type Input, isChart, namespaceOf, readInput } from '../common/inputs/inputs.ts';
+import { checkWorkloads } from '../common/lint/workloads.ts';
+import { formatInputError, InputError } from '../common/manifests/input-error.ts';
 import { type ReportOptions, report } from './report.ts';
 import { type Trial, tryVault } from './try-vault.ts';
-import { checkWorkloads } from './workloads.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   readonly vault?: boolean | undefined;

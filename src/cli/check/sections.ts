@@ -2,13 +2,13 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
-import { titleOf } from '../model/workloads.ts';
-import { excused } from './excuses.ts';
-import type { Finding } from './finding.ts';
-import type { Rendering } from './render.ts';
-import { annotationsWithoutPod, unusedValues } from './rules/annotations.ts';
-import { lossesInYaml } from './rules/yaml.ts';
-import type { CheckedWorkload } from './workloads.ts';
+import type { Rendering } from '../common/inputs/render.ts';
+import { excused } from '../common/lint/excuses.ts';
+import type { Finding } from '../common/lint/finding.ts';
+import { annotationsWithoutPod, unusedValues } from '../common/lint/rules/annotations.ts';
+import { lossesInYaml } from '../common/lint/rules/yaml.ts';
+import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { titleOf } from '../common/model/workloads.ts';
 
 interface SectionOptions {
   readonly namespace: string;

@@ -4,14 +4,14 @@ import type { RequestedSecret } from '../../pod/secrets/read/request.ts';
 import { KV_V1_WARNING, MISSING_VARIABLE } from '../../pod/secrets/template/template.ts';
 import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
-import { InputError } from '../manifests/input-error.ts';
-import { UNKNOWN } from './admission.ts';
-import { type Caller, logInAsCaller, type VaultDeps } from './caller-login.ts';
-import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from './caller-render.ts';
-import { type Finding, mistake, note, unchecked, warning } from './finding.ts';
-import { isInFolder, type OwnFolder } from './own-folder.ts';
-import { subPathsWithoutField } from './rules/lines.ts';
-import type { CheckedWorkload } from './workloads.ts';
+import { UNKNOWN } from '../common/admission/admit.ts';
+import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { CallerRenderer, DeniedError, isKvRead, NoEngineError } from '../common/caller/render.ts';
+import { type Finding, mistake, note, unchecked, warning } from '../common/lint/finding.ts';
+import { isInFolder, type OwnFolder } from '../common/lint/own-folder.ts';
+import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
+import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 
 export interface Trial {
   readonly workloads: readonly CheckedWorkload[];

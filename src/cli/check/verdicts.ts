@@ -1,12 +1,20 @@
 /** Decides for each name whether it is served. The first problem in the list below is its verdict. */
+
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { FIRST_MINOR, isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
-import { secretAt } from './lookups.ts';
-import { lackedConnections } from './network.ts';
-import { definedIn, namesIn, namesSecret, vaultPlacesIn } from './places.ts';
-import type { Rendering } from './render.ts';
-import { findUses, type Target, type Use } from './uses.ts';
+import { secretAt } from '../common/inputs/lookups.ts';
+import type { Rendering } from '../common/inputs/render.ts';
+import { lackedConnections } from '../common/lint/network.ts';
+import type { Target } from '../common/model/target.ts';
+import {
+  definedIn,
+  NEARLY_PREFIX,
+  namesIn,
+  namesSecret,
+  vaultPlacesIn,
+} from '../common/references/places.ts';
+import { findUses, type Use } from '../common/references/uses.ts';
 
 export interface Verdict {
   readonly name: string;
@@ -24,8 +32,6 @@ const MAY_NEED_REAL_SECRET = 'may need a real Secret';
 export function callsForRealSecret({ result }: Verdict): boolean {
   return result === NEEDS_REAL_SECRET || result === MAY_NEED_REAL_SECRET;
 }
-
-export const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;
 
 export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
   const { values, objects } = rendering;

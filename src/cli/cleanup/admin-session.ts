@@ -3,7 +3,7 @@ import { type Fields, fields } from '../../shared/base/json.ts';
 import { patience } from '../../shared/base/patience.ts';
 import { parseFields, type VaultRequest } from '../../shared/vault/client/vault-client.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import type { Caller } from '../check/caller-login.ts';
+import type { Caller } from '../common/caller/login.ts';
 
 /** Vault returns a list in one piece, and by default gives up on a request after 90 s. */
 const LIMITS = { deadlineMs: 95_000, maxAnswerMiB: 256 };

@@ -2,8 +2,8 @@
 import { elements, fields, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allows } from '../../shared/vault/token.ts';
-import { clusterMark } from '../setup/marks.ts';
-import { namesInVault } from '../setup/plan.ts';
+import { clusterMark } from '../common/access/marks.ts';
+import { namesInVault } from '../common/access/plan.ts';
 import type { AdminSession } from './admin-session.ts';
 
 export interface Installation extends ReturnType<typeof namesInVault> {

@@ -1,7 +1,7 @@
 /** Makes every change to Vault. */
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
-import { ENTITIES_PER_REQUEST } from '../setup/script/remove-script.ts';
+import { ENTITIES_PER_REQUEST } from '../common/access/plan.ts';
 import type { AdminSession } from './admin-session.ts';
 import { namespacesWithPods } from './cluster.ts';
 import type { Installation } from './installation.ts';

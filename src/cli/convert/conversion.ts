@@ -1,10 +1,10 @@
 /** Converts all objects, and skips those that can't be part of one installation. */
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
-import { FORMS } from '../setup/options/names.ts';
-import type { SetupOptions } from '../setup/options/options.ts';
-import { namespaceFlaw } from '../setup/options/rules.ts';
-import { splitKvPath } from '../setup/policies.ts';
+import { FORMS } from '../common/access/options/names.ts';
+import type { SetupOptions } from '../common/access/options/options.ts';
+import { namespaceFlaw } from '../common/access/options/rules.ts';
+import { splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Difference, Entry } from './entry.ts';
 import { fromExternalSecret } from './external-secret.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';

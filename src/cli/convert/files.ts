@@ -1,7 +1,7 @@
 /** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
 import { createHash } from 'node:crypto';
 import { elements, fields } from '../../shared/base/json.ts';
-import { FORMS } from '../setup/options/names.ts';
+import { FORMS } from '../common/access/options/names.ts';
 import type { MissingAccess } from './grants.ts';
 import type { InputObject } from './objects.ts';
 import { type Earlier, RELEASE, type Release, withoutEmpty } from './release.ts';

@@ -2,9 +2,9 @@
 
 import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
-import type { SetupOptions } from '../setup/options/options.ts';
-import type { Grant } from '../setup/options/types.ts';
-import { ownFolderPaths, splitKvPath } from '../setup/policies.ts';
+import type { SetupOptions } from '../common/access/options/options.ts';
+import type { Grant } from '../common/access/options/types.ts';
+import { ownFolderPaths, splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Read } from './entry.ts';
 import type { Release } from './release.ts';
 import { type Place, placesOf, type Use } from './skipped-uses.ts';

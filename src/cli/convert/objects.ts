@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 import { elements, fields, isObject, text } from '../../shared/base/json.ts';
 import { keyPath } from '../../shared/config/problem.ts';
-import type { ManifestObject } from '../manifests/shapes.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
 
 export const ESO = 'external-secrets.io';
 export const VSO = 'secrets.hashicorp.com';

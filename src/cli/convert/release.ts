@@ -1,6 +1,6 @@
 /** The values of the releases: what the output folder has already, and an entry for each further Secret. */
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 import type { Converted, Entry } from './entry.ts';
 import type { KeySource } from './kv-secret.ts';
 import { AGAINST_PRUNING } from './list-size.ts';

@@ -1,10 +1,10 @@
 /** The one release of `--shared-writer`: where it can run, how often it refreshes, and whether its entries fit. */
 import { formatDuration, parseGoDuration } from '../../shared/base/duration.ts';
 import { type Fields, fields, text } from '../../shared/base/json.ts';
-import { InputError } from '../manifests/input-error.ts';
-import { FORMS } from '../setup/options/names.ts';
-import type { SetupOptions } from '../setup/options/options.ts';
-import { namespaceFlaw } from '../setup/options/rules.ts';
+import { FORMS } from '../common/access/options/names.ts';
+import type { SetupOptions } from '../common/access/options/options.ts';
+import { namespaceFlaw } from '../common/access/options/rules.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 import type { Converted, Difference } from './entry.ts';
 import { bytesInList, LIST_START_BYTES, MAX_LIST_BYTES } from './list-size.ts';
 import { nameOf } from './objects.ts';

@@ -1,6 +1,6 @@
 import { Document, isScalar, visit } from 'yaml';
-import { plainValue } from '../manifests/yaml/kubectl-values.ts';
-import { escapeUnprintable, UNPRINTABLE } from '../manifests/yaml/write.ts';
+import { plainValue } from '../common/manifests/yaml/kubectl-values.ts';
+import { escapeUnprintable, UNPRINTABLE } from '../common/manifests/yaml/write.ts';
 
 /** Helm reads YAML 1.1 with quirks of its own, so whatever it wouldn't take for the same text gets quotes. */
 export function yamlOf(values: object): string {

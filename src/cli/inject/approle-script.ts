@@ -7,7 +7,7 @@ import { text } from '../../shared/base/json.ts';
 import { quoted } from '../../shared/base/shell-quote.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
-import type { App } from './policy.ts';
+import type { App } from '../common/admission/policy.ts';
 import type { EvaluatedApp } from './predict-failures.ts';
 
 /**

@@ -6,9 +6,9 @@ import { join, relative } from 'node:path/posix';
 import { agentFiles } from '../../pod/secrets/plan/agent-files.ts';
 import { overlap } from '../../pod/secrets/plan/grammar.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
-import { configMapsIn, type PodModel, readFromVolume } from '../model/pod-model.ts';
-import { findTemplateError } from '../model/template-check.ts';
-import type { App, PolicyVariables } from './policy.ts';
+import type { App, PolicyVariables } from '../common/admission/policy.ts';
+import { configMapsIn, type PodModel, readFromVolume } from '../common/model/pod-model.ts';
+import { findTemplateError } from '../common/model/template-check.ts';
 
 /** An app, with the result of evaluating the admission policy for the injector's annotations on it. */
 export interface EvaluatedApp extends App {

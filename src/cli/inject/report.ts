@@ -2,9 +2,9 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { quantity } from '../../shared/kube/quantity.ts';
-import { RESTARTABLE_KINDS } from '../model/kinds.ts';
+import { AGENT_LABEL } from '../common/admission/policy.ts';
+import { RESTARTABLE_KINDS } from '../common/model/kinds.ts';
 import { approleScript, isOnHostNetwork, scriptBlockers, shellCommand } from './approle-script.ts';
-import { AGENT_LABEL } from './policy.ts';
 import {
   type ConfigMaps,
   type EvaluatedApp,

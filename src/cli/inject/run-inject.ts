@@ -19,18 +19,6 @@ import {
 } from '../../shared/kube/versions.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../shared/wire/annotations.ts';
 import type { PodTemplate } from '../../shared/wire/kubernetes.ts';
-import { InputError } from '../manifests/input-error.ts';
-import { type Manifest, parseManifest } from '../manifests/manifests.ts';
-import type { ManifestObject } from '../manifests/shapes.ts';
-import { listKind } from '../model/kinds.ts';
-import {
-  annotationsOf,
-  findWorkloads,
-  listApps,
-  namesSecretFromVault,
-  type Workload,
-} from '../model/workloads.ts';
-import { meshOrderWarnings } from './mesh-order.ts';
 import {
   type App,
   applyPatch,
@@ -39,10 +27,22 @@ import {
   policiesIn,
   policyForNamespace,
   possibleAdditions,
-} from './policy.ts';
+} from '../common/admission/policy.ts';
+import { dropEmptyProbes, uninject } from '../common/admission/uninject.ts';
+import { InputError } from '../common/manifests/input-error.ts';
+import { type Manifest, parseManifest } from '../common/manifests/manifests.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { listKind } from '../common/model/kinds.ts';
+import {
+  annotationsOf,
+  findWorkloads,
+  listApps,
+  namesSecretFromVault,
+  type Workload,
+} from '../common/model/workloads.ts';
+import { meshOrderWarnings } from './mesh-order.ts';
 import { type ConfigMaps, usesConfigMaps } from './predict-failures.ts';
 import { migrationReport } from './report.ts';
-import { dropEmptyProbes, uninject } from './uninject.ts';
 import { needsOf, unmetNeeds } from './version-limits.ts';
 
 export interface InjectCommand {

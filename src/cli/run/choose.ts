@@ -4,13 +4,13 @@ import { parseReferences, type References } from '../../pod/secrets/plan/referen
 import type { Environment } from '../../shared/base/user-text.ts';
 import type { Container } from '../../shared/wire/kubernetes.ts';
 import { LIST_KEY } from '../../writer/list.ts';
-import { isTestHook } from '../check/mentions.ts';
-import type { Target } from '../check/uses.ts';
-import { type CheckedWorkload, checkWorkloads } from '../check/workloads.ts';
-import { InputError } from '../manifests/input-error.ts';
-import type { ManifestObject } from '../manifests/shapes.ts';
-import { configMapsIn } from '../model/pod-model.ts';
-import { namesSecretFromVault } from '../model/workloads.ts';
+import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
+import { InputError } from '../common/manifests/input-error.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { configMapsIn } from '../common/model/pod-model.ts';
+import type { Target } from '../common/model/target.ts';
+import { namesSecretFromVault } from '../common/model/workloads.ts';
+import { isTestHook } from '../common/references/mentions.ts';
 
 export interface Choice {
   /** `NAME`, `KIND/NAME`, or the title that `check` prints. */

@@ -7,9 +7,9 @@ import { fields, text } from '../../shared/base/json.ts';
 import { Secret } from '../../shared/base/secret.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../shared/wire/termination.ts';
-import { UNKNOWN } from '../check/admission.ts';
-import { type Caller, isLoggedOut } from '../check/caller-login.ts';
-import { type CallerRenderer, isKvRead } from '../check/caller-render.ts';
+import { UNKNOWN } from '../common/admission/admit.ts';
+import { type Caller, isLoggedOut } from '../common/caller/login.ts';
+import { type CallerRenderer, isKvRead } from '../common/caller/render.ts';
 import { type Consent, missingFlag, type PathFlag } from './guards.ts';
 
 export const NEEDS_POD =

@@ -3,7 +3,7 @@ import { withoutDataSegment } from '../../pod/secrets/read/denial.ts';
 import type { Engine } from '../../pod/secrets/read/engine.ts';
 import type { SecretRequest } from '../../pod/secrets/read/request.ts';
 import { CODE_LOADING_VARIABLE } from '../../pod/secrets/write/render.ts';
-import { isKvRead } from '../check/caller-render.ts';
+import { isKvRead } from '../common/caller/render.ts';
 
 export interface Consent {
   readonly allowRead?: readonly string[] | undefined;

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import type { RenderedFile } from '../../pod/secrets/write/render.ts';
 import { codeOf } from '../../shared/base/errors.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 
 /**
  * Returns the folder. Only the caller can enter its parent. The folder itself has the modes that it has in a pod, so

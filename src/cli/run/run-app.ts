@@ -2,11 +2,11 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { type Caller, logInAsCaller, type VaultDeps } from '../check/caller-login.ts';
-import { CallerRenderer } from '../check/caller-render.ts';
-import { type Input, namespaceOf, readInput } from '../check/inputs.ts';
-import { DEFAULT_LAYOUT } from '../check/uses.ts';
-import { formatInputError, InputError } from '../manifests/input-error.ts';
+import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { CallerRenderer } from '../common/caller/render.ts';
+import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
+import { formatInputError, InputError } from '../common/manifests/input-error.ts';
+import { DEFAULT_LAYOUT } from '../common/model/target.ts';
 import { type Choice, chooseApp } from './choose.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { writePrivateFolder } from './private-folder.ts';

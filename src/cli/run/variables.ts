@@ -4,7 +4,7 @@ import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import { envFileKey } from '../../pod/secrets/plan/references.ts';
 import { fields } from '../../shared/base/json.ts';
 import type { EnvVar, StringMap } from '../../shared/wire/kubernetes.ts';
-import { UNKNOWN } from '../check/admission.ts';
+import { UNKNOWN } from '../common/admission/admit.ts';
 import type { App } from './choose.ts';
 
 export type Variable = { readonly name: string } & (

@@ -5,8 +5,8 @@ import {
   type NamedOption,
   type SetupCommand,
   type SetupOptions,
-} from './options/options.ts';
-import type { Invocation } from './plan.ts';
+} from '../common/access/options/options.ts';
+import type { Invocation } from '../common/access/plan.ts';
 
 const GUARDED = ALL_OPTIONS.filter(({ flag }) => flag?.later === 'guarded');
 /** The command is part of a policy's text, so another order would be a change in Vault. There, the cluster comes first. */

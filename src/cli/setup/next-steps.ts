@@ -8,7 +8,7 @@ import {
   OLDER_CLUSTERS_GUIDE,
   type PolicyApi,
 } from '../../shared/kube/versions.ts';
-import type { SetupPlan } from './plan.ts';
+import type { SetupPlan } from '../common/access/plan.ts';
 
 /** One sentence for each thing that works differently in this cluster than in a current one. */
 export function clusterLimits(version: string, policyApi: PolicyApi | undefined): string[] {

@@ -1,4 +1,5 @@
 /** Looks at the cluster and at Vault's address, and prints a script or a Terraform file. Changes nothing. */
+
 import type { Clock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
@@ -13,13 +14,17 @@ import {
   OLDER_CLUSTERS_GUIDE,
   readVersion,
 } from '../../shared/kube/versions.ts';
-import type { Namespace } from '../../shared/wire/kubernetes.ts';
+import { readClusterId } from '../common/access/cluster-id.ts';
+import { AccessFileError, loadOptions } from '../common/access/options/load-options.ts';
+import {
+  type SetupCommand,
+  SetupError,
+  type SetupOptions,
+} from '../common/access/options/options.ts';
+import { optionWarnings } from '../common/access/options/rules.ts';
+import type { SetupPlan } from '../common/access/plan.ts';
 import { invocationOf } from './invocation.ts';
 import { clusterLimits } from './next-steps.ts';
-import { AccessFileError, loadOptions } from './options/load-options.ts';
-import { type SetupCommand, SetupError, type SetupOptions } from './options/options.ts';
-import { optionWarnings } from './options/rules.ts';
-import type { SetupPlan } from './plan.ts';
 import { policySizeWarnings } from './policy-size.ts';
 import { removalScript } from './script/remove-script.ts';
 import { setupScript } from './script/script.ts';
@@ -95,13 +100,6 @@ async function clusterToRemove(
     );
     return unknown;
   }
-}
-
-export async function readClusterId(client: KubeClient): Promise<string> {
-  const request = { name: 'get the namespace kube-system', path: '/api/v1/namespaces/kube-system' };
-  const id = (await client.json<Namespace>(request)).metadata?.uid;
-  if (!id) throw new Error('the API server names no UID of kube-system');
-  return id;
 }
 
 async function readCluster(client: KubeClient): Promise<ClusterFacts> {

@@ -4,7 +4,7 @@ import {
   CONTROLLERS_ROLE,
   namesInVault,
   type SetupPlan,
-} from './plan.ts';
+} from '../common/access/plan.ts';
 
 /**
  * The chart's values, except for `rollouts`, which depends on the version of the KV engine.

@@ -19,9 +19,9 @@ import {
   readVaultAddress,
   type VaultAddress,
 } from '../../shared/wire/vault-address.ts';
-import { SetupError, type SetupOptions } from './options/options.ts';
-import { PUBLIC_CAS } from './options/table.ts';
-import type { SetupPlan } from './plan.ts';
+import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
+import { PUBLIC_CAS } from '../common/access/options/table.ts';
+import type { SetupPlan } from '../common/access/plan.ts';
 
 const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
 

@@ -5,9 +5,9 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { findBlockingSetting, isExempt } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
-import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../model/kinds.ts';
-import { configMapsIn, type PodModel } from '../model/pod-model.ts';
-import { workloadsIn } from '../model/workloads.ts';
+import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../common/model/kinds.ts';
+import { configMapsIn, type PodModel } from '../common/model/pod-model.ts';
+import { workloadsIn } from '../common/model/workloads.ts';
 
 /** A pod that has not ended, or the pod template of a workload. */
 export interface App extends PodModel {

@@ -16,8 +16,8 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { planPod } from '../model/pod-model.ts';
-import { annotationsOf } from '../model/workloads.ts';
+import { planPod } from '../common/model/pod-model.ts';
+import { annotationsOf } from '../common/model/workloads.ts';
 import type { App } from './cluster.ts';
 
 /** Stands for a part of a path that only a running pod knows. */

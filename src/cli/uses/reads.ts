@@ -11,8 +11,8 @@ import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { inOwnNamespace } from '../../writer/restored-entry.ts';
 import { parseSources, type Source } from '../../writer/sources.ts';
-import { restoreReferences } from '../inject/restore-references.ts';
-import { annotationsOf } from '../model/workloads.ts';
+import { restoreReferences } from '../common/admission/restore-references.ts';
+import { annotationsOf } from '../common/model/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 import {
   AGENT,

@@ -7,9 +7,12 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { describe, test } from 'node:test';
 import { parse } from 'yaml';
-import { loadOptions } from '../../../src/cli/setup/options/load-options.ts';
-import { DEFAULT_OPTIONS, type SetupOptions } from '../../../src/cli/setup/options/options.ts';
-import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
+import { loadOptions } from '../../../src/cli/common/access/options/load-options.ts';
+import {
+  DEFAULT_OPTIONS,
+  type SetupOptions,
+} from '../../../src/cli/common/access/options/options.ts';
+import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import type { SecretRequest } from '../../../src/pod/secrets/read/request.ts';
 import { accessFilesIn, examplesIn, requestsOf } from '../../support/docs/examples.ts';
 import { shared } from '../../support/installation/shared.ts';

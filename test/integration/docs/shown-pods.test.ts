@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { AUDIENCES, namesInVault } from '../../../src/cli/setup/plan.ts';
+import { AUDIENCES, namesInVault } from '../../../src/cli/common/access/plan.ts';
 import { describeCredential } from '../../../src/pod/sample/describe-credential.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { blocksIn, sectionOf } from '../../support/docs/markdown.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type PolicyPlan, setupPolicies } from '../../../src/cli/setup/policies.ts';
+import { type PolicyPlan, setupPolicies } from '../../../src/cli/common/access/policies.ts';
 import { policySizeWarnings } from '../../../src/cli/setup/policy-size.ts';
 import { startOpenBaoPersistent } from '../../support/real/openbao.ts';
 

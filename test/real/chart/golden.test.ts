@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { setupScript } from '../../../src/cli/setup/script/script.ts';
 import { setupTerraform } from '../../../src/cli/setup/terraform/terraform.ts';
 import { version } from '../../../src/shared/base/version.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { policiesIn, policyForNamespace } from '../../../src/cli/inject/policy.ts';
+import { policiesIn, policyForNamespace } from '../../../src/cli/common/admission/policy.ts';
 import { compileGoRegex } from '../../../src/shared/config/go-regex.ts';
 import { CHART, helm } from '../../support/chart/helm.ts';
 import { VALUES_FILES } from '../../support/chart/rendered-chart.ts';

@@ -1,7 +1,7 @@
 /** `inject` never changes a value. kubectl is the judge of what a manifest says, before and after. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseManifest } from '../../../src/cli/manifests/manifests.ts';
+import { parseManifest } from '../../../src/cli/common/manifests/manifests.ts';
 import { forEachSeed } from '../../simulation/seeds.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { inject, policyWith } from '../../support/inject/inject.ts';

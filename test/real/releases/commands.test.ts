@@ -149,11 +149,13 @@ test('inject --report', async (t) => {
 test('check', async (t) => {
   const load: Command['load'] = async (checkout) => {
     type Report = typeof import('../../../src/cli/check/report.ts');
-    type Manifests = typeof import('../../../src/cli/manifests/manifests.ts');
+    type Manifests = typeof import('../../../src/cli/common/manifests/manifests.ts');
     const isFirst = checkout.version === FIRST_RELEASE.version;
     const file = `src/cli/check/${isFirst ? 'run-check' : 'report'}.ts`;
     const { report } = await moduleOf<Report>(checkout, file);
-    const folder = existsSync(join(checkout.root, 'src/cli/manifests')) ? 'manifests' : 'inject';
+    const folder = ['common/manifests', 'manifests', 'inject'].find((one) =>
+      existsSync(join(checkout.root, 'src/cli', one)),
+    );
     const { parseManifest } = await moduleOf<Manifests>(checkout, `src/cli/${folder}/manifests.ts`);
     return async (input) => {
       try {

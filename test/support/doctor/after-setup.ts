@@ -1,11 +1,11 @@
 /** Runs the doctor with the controllers' own login in a Vault that setup has prepared, and plants faults there. */
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
+import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
 import type { RolesToExamine } from '../../../src/cli/doctor/vault/role-shapes.ts';
 import { examineVault } from '../../../src/cli/doctor/vault/vault.ts';
 import { examineKeepAlive } from '../../../src/cli/doctor/vault/vault-policy.ts';
-import type { SetupPlan } from '../../../src/cli/setup/plan.ts';
 import { setupValues } from '../../../src/cli/setup/values.ts';
 import { systemClock as clock } from '../../../src/shared/base/clock.ts';
 import { settingsOf } from '../config/load.ts';

@@ -1,6 +1,6 @@
-import { namesInVault } from '../../../src/cli/setup/plan.ts';
-import { setupPolicies } from '../../../src/cli/setup/policies.ts';
-import { roleIdLogin } from '../../../src/cli/setup/roles.ts';
+import { namesInVault } from '../../../src/cli/common/access/plan.ts';
+import { setupPolicies } from '../../../src/cli/common/access/policies.ts';
+import { roleIdLogin } from '../../../src/cli/common/access/roles.ts';
 import type { OpenBao } from '../real/openbao.ts';
 import { jwtMountOn, type TokenIssuer } from './service-accounts.ts';
 

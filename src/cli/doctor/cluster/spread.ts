@@ -12,8 +12,8 @@ import type {
   PodSpec,
   StringMap,
 } from '../../../shared/wire/kubernetes.ts';
+import { selects } from '../../common/network/policy-rules.ts';
 import { about, type Finding } from '../finding.ts';
-import { selects } from '../pod/network/policy-rules.ts';
 import { listFew } from './api-server.ts';
 import type { OwnService } from './election.ts';
 

@@ -8,7 +8,7 @@ import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-e
 import { allows, lookupSelf, readCapabilities } from '../../../shared/vault/token.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { ownFolderPaths } from '../../setup/policies.ts';
+import { ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
 import { covers, example } from './policy-matching.ts';

@@ -8,7 +8,7 @@ import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-e
 import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../setup/policies.ts';
+import { grantedNamespaces, grantedPaths, ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   describeEngine,

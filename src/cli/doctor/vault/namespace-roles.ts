@@ -12,7 +12,7 @@ import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { NAMESPACE_CLAIM } from '../../setup/roles.ts';
+import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { examineRights } from './controllers-rights.ts';
 import { type Engines, readEngines } from './engines.ts';

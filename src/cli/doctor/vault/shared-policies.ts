@@ -3,8 +3,8 @@
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
-import { EARLIER_MARK, EARLIER_RULES } from '../../setup/marks.ts';
-import { ownFolderPaths } from '../../setup/policies.ts';
+import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
+import { ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   describeEngine,

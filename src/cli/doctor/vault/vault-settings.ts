@@ -8,8 +8,8 @@ import {
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
-import { COMMAND_MARK } from '../../setup/marks.ts';
-import { namesInVault } from '../../setup/plan.ts';
+import { COMMAND_MARK } from '../../common/access/marks.ts';
+import { namesInVault } from '../../common/access/plan.ts';
 import { parsePolicy, type Rule } from './policy-parser.ts';
 
 export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']> &

@@ -1,8 +1,8 @@
 /** Puts a script together: its data, and then the code from the .sh files of this folder. */
 import { readFileSync } from 'node:fs';
 import { quoted } from '../../../shared/base/shell-quote.ts';
-import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../marks.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
+import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 
 /** The texts of the .sh files, by their names. tools/build.ts defines it in the bundle. */
 declare const SHELL_FILES: string | undefined;

@@ -1,11 +1,10 @@
 /** The data of the script that `setup --remove` prints. Its code begins in script/remove.sh. */
-import { clusterMark, SETUP_MARK } from '../marks.ts';
-import type { SetupPlan } from '../plan.ts';
-import { setupRoles } from '../roles.ts';
-import { assemble, variables } from './assemble.ts';
 
-/** Vault and OpenBao limit the size of a request's JSON, and logins wait while a batch is deleted. */
-export const ENTITIES_PER_REQUEST = 500;
+import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
+import type { SetupPlan } from '../../common/access/plan.ts';
+import { ENTITIES_PER_REQUEST } from '../../common/access/plan.ts';
+import { setupRoles } from '../../common/access/roles.ts';
+import { assemble, variables } from './assemble.ts';
 
 export function removalScript(plan: SetupPlan): string {
   const logins = setupRoles(plan).filter(({ kind }) => kind === 'login');

@@ -3,7 +3,6 @@ import { stringify } from 'yaml';
 import { quoted } from '../../../shared/base/shell-quote.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
 import {
   COMMAND_MARK,
   connectionVariables,
@@ -11,11 +10,12 @@ import {
   EARLIER_RULES,
   mountMark,
   VARIABLES_MARK,
-} from '../marks.ts';
+} from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { setupPolicies, splitKvPath } from '../../common/access/policies.ts';
+import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
+import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
 import { deployAdvice } from '../next-steps.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
-import { setupPolicies, splitKvPath } from '../policies.ts';
-import { type SetupRole, setupRoles } from '../roles.ts';
 import { overridingValues } from '../values.ts';
 import { assemble, variables } from './assemble.ts';
 

@@ -1,7 +1,7 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
-import { clusterMark } from '../marks.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
-import { splitKvPath } from '../policies.ts';
+import { clusterMark } from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { splitKvPath } from '../../common/access/policies.ts';
 import { terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';
 

@@ -2,10 +2,10 @@
  * The part of the Terraform file that takes over what the script has created. The generic endpoints and the grants'
  * policies need no import, because creating them overwrites what is there, and a new grant has nothing to import.
  */
-import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../marks.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
-import { grantedNamespaces } from '../policies.ts';
-import { setupRoles } from '../roles.ts';
+import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { grantedNamespaces } from '../../common/access/policies.ts';
+import { setupRoles } from '../../common/access/roles.ts';
 import { type Check, checkPath, DATA, dataOf, descriptionIn } from './checks.ts';
 import { loginRoleAddress, mountAddress, policyName, terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';

@@ -1,6 +1,6 @@
 /** The names in the Terraform file. They are addresses in people's state: after a rename, Terraform would destroy the object. */
-import type { SetupPlan } from '../plan.ts';
-import type { SetupRole } from '../roles.ts';
+import type { SetupPlan } from '../../common/access/plan.ts';
+import type { SetupRole } from '../../common/access/roles.ts';
 
 /** The cluster's name is a part of each name, so that one configuration can have the files of several clusters. */
 export function terraformName({ cluster }: SetupPlan, name: string): string {

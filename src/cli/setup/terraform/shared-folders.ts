@@ -6,8 +6,8 @@
  * block would tolerate the denial, but a data source in one makes every plan report changes.
  */
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { SETUP_MARK, TERRAFORM_SUFFIX } from '../marks.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
+import { SETUP_MARK, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { dataOf, sameCluster } from './checks.ts';
 import { policyName, terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';

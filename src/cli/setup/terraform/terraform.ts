@@ -2,12 +2,13 @@
  * The file that `setup --output terraform` prints: resources of the provider hashicorp/vault. It is meant to join an
  * existing configuration, so it configures no provider, and all its names begin with the same prefix.
  */
+
+import { mountMark, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
+import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { setupPolicies } from '../../common/access/policies.ts';
+import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
 import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
-import { mountMark, TERRAFORM_SUFFIX } from '../marks.ts';
 import { deployAdvice } from '../next-steps.ts';
-import { namesInVault, type SetupPlan } from '../plan.ts';
-import { setupPolicies } from '../policies.ts';
-import { type SetupRole, setupRoles } from '../roles.ts';
 import { setupValues } from '../values.ts';
 import { vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';

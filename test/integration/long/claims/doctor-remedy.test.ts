@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { COMMAND_MARK } from '../../../../src/cli/setup/marks.ts';
+import { COMMAND_MARK } from '../../../../src/cli/common/access/marks.ts';
 import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';

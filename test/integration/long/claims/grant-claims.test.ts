@@ -1,7 +1,7 @@
 /** What docs/explanation/security.md promises for layouts and grants, in a Vault that the real script has set up. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { AdminClient, RequestFailed } from '../../../support/real/admin-client.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';

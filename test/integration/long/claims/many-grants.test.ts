@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { loadOptions } from '../../../../src/cli/setup/options/load-options.ts';
+import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import { atTheEnd } from '../../../support/config/config-text.ts';
 import { settingsOf } from '../../../support/config/load.ts';
 import { converted, externalSecret, store, teams } from '../../../support/convert.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, statSync } from 'node:fs';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { type Answer, clusterFor, logIn } from '../../../support/cleanup.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
 import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';

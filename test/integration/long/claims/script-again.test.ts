@@ -2,8 +2,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../../../src/cli/setup/marks.ts';
-import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import {
+  mountMark,
+  POLICY_MARKER,
+  TERRAFORM_SUFFIX,
+} from '../../../../src/cli/common/access/marks.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { isRefused } from '../../../support/real/admin-client.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor, publishingIssuer } from '../../../support/setup.ts';

@@ -1,7 +1,7 @@
 /** Two clusters on one Vault: each run warns of a shared folder, and the printed advice ends the sharing. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../../../src/cli/setup/terraform/terraform.ts';
 import { doctorComplaints } from '../../../support/doctor/after-setup.ts';
 import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';

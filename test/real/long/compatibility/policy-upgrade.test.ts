@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { AGENT_LABEL } from '../../../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../../../src/cli/common/admission/policy.ts';
 import { helmOn } from '../../../support/chart/chart-cluster.ts';
 import { CHART } from '../../../support/chart/helm.ts';
 import {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { AGENT_LABEL } from '../../../../src/cli/inject/policy.ts';
+import { AGENT_LABEL } from '../../../../src/cli/common/admission/policy.ts';
 import { helmOn } from '../../../support/chart/chart-cluster.ts';
 import { execute } from '../../../support/execute.ts';
 import { injected } from '../../../support/inject/inject.ts';

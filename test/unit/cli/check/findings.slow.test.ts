@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { mistake } from '../../../../src/cli/check/finding.ts';
 import { type ReportOptions, report } from '../../../../src/cli/check/report.ts';
-import { checkWorkloads } from '../../../../src/cli/check/workloads.ts';
-import { parseManifest } from '../../../../src/cli/manifests/manifests.ts';
+import { mistake } from '../../../../src/cli/common/lint/finding.ts';
+import { checkWorkloads } from '../../../../src/cli/common/lint/workloads.ts';
+import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { webWith, withTemplates } from '../../../support/check.ts';
 

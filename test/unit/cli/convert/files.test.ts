@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { loadOptions } from '../../../../src/cli/setup/options/load-options.ts';
+import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import { converted, externalSecret, staticSecret, store } from '../../../support/convert.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { evaluate } from '../../../../src/cli/inject/cel.ts';
-import { evaluatePolicy, policiesIn } from '../../../../src/cli/inject/policy.ts';
+import { evaluate } from '../../../../src/cli/common/admission/cel.ts';
+import { evaluatePolicy, policiesIn } from '../../../../src/cli/common/admission/policy.ts';
 import { parseSecrets } from '../../../../src/pod/secrets/plan/grammar.ts';
 import {
   functions,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { evaluate } from '../../../../src/cli/inject/cel.ts';
+import { evaluate } from '../../../../src/cli/common/admission/cel.ts';
 import { injected, policyWith } from '../../../support/inject/inject.ts';
 import { APP, agentPod, ourPod, withApp } from '../../../support/inject/pods.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { listApps } from '../../../../src/cli/model/workloads.ts';
+import { listApps } from '../../../../src/cli/common/model/workloads.ts';
 import type { KubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import { APP, SERVED, workload } from '../../../support/inject/pods.ts';

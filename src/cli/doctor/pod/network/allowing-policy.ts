@@ -1,4 +1,5 @@
 /** Writes the NetworkPolicy that allows a blocked connection. */
+
 import { isIPv4 } from 'node:net';
 import { text } from '../../../../shared/base/json.ts';
 import type {
@@ -6,9 +7,8 @@ import type {
   NetworkPolicyPeer,
   StringMap,
 } from '../../../../shared/wire/kubernetes.ts';
-import type { Connection, Direction, Endpoint } from './policy-rules.ts';
-
-export const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';
+import { NAMESPACE_LABEL } from '../../../common/network/endpoints.ts';
+import type { Connection, Direction, Endpoint } from '../../../common/network/policy-rules.ts';
 
 /** A connection that a pod needs for its secrets. */
 export interface NeededConnection extends Connection {

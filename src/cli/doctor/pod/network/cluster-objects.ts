@@ -11,9 +11,9 @@ import type {
   Service,
   StringMap,
 } from '../../../../shared/wire/kubernetes.ts';
-import { objectsOfKind } from '../../../manifests/shapes.ts';
+import { objectsOfKind } from '../../../common/manifests/shapes.ts';
+import { selects } from '../../../common/network/policy-rules.ts';
 import { listFew } from '../../cluster/api-server.ts';
-import { selects } from './policy-rules.ts';
 
 /** A method returns undefined if the object doesn't exist or cannot be read. */
 export interface ClusterObjects {

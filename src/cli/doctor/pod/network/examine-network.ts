@@ -7,6 +7,7 @@ import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
 import type { NetworkPolicy } from '../../../../shared/wire/kubernetes.ts';
+import { judge } from '../../../common/network/policy-rules.ts';
 import type { DoctorDeps } from '../../deps.ts';
 import { about, type Finding } from '../../finding.ts';
 import type { FoundPod } from '../pod-steps.ts';
@@ -18,7 +19,6 @@ import {
   readList,
 } from './cluster-objects.ts';
 import { findNeeds, type Need } from './needed-connections.ts';
-import { judge } from './policy-rules.ts';
 
 /** What the doctor saw when it connected to the pod's port from a controller's pod. */
 export type PortSeen = 'answers' | 'silent' | 'unknown';

@@ -3,10 +3,11 @@
 import { isIP } from 'node:net';
 import { count, text } from '../../../../shared/base/json.ts';
 import { fixedVaultUrl } from '../../../../shared/kube/init-facts.ts';
-import type { Namespace, Pod, Service, StringMap } from '../../../../shared/wire/kubernetes.ts';
-import { NAMESPACE_LABEL, type NeededConnection } from './allowing-policy.ts';
+import type { Pod, Service, StringMap } from '../../../../shared/wire/kubernetes.ts';
+import { CONTROLLER_LABELS, endpointOf } from '../../../common/network/endpoints.ts';
+import { type Connection, type Endpoint, portNamed } from '../../../common/network/policy-rules.ts';
+import type { NeededConnection } from './allowing-policy.ts';
 import type { ClusterObjects } from './cluster-objects.ts';
-import { type Connection, type Endpoint, portNamed } from './policy-rules.ts';
 
 /** One purpose, with a connection for each pair of pods that may serve it. */
 export interface Need {
@@ -35,8 +36,6 @@ export interface Installation {
 
 type Destination = Omit<NeededConnection, 'from' | 'fromLabels'>;
 
-/** The chart and the manifests give this label to the controllers. */
-export const CONTROLLER_LABELS = { app: 'kubernetes-vault' };
 const DNS_SERVICES = [
   ['kube-system', 'kube-dns'],
   ['openshift-dns', 'dns-default'],
@@ -175,27 +174,4 @@ async function podsWith(
   );
   if (running.length === 0) return [endpointOf(undefined, namespace, home, labels)];
   return running.map((pod) => endpointOf(pod, namespace, home));
-}
-
-export function endpointOf(
-  pod: Pod | undefined,
-  namespace: string,
-  home: Namespace | undefined,
-  knownLabels: StringMap = {},
-): Endpoint {
-  const labelsOf = (object: Pod | Namespace | undefined, known: StringMap) => ({
-    known: { ...known, ...object?.metadata?.labels },
-    isComplete: object !== undefined,
-  });
-  return {
-    ip: text(pod?.status?.podIP),
-    pod: {
-      namespace,
-      namespaceLabels: labelsOf(home, { [NAMESPACE_LABEL]: namespace }),
-      labels: labelsOf(pod, knownLabels),
-      hostNetwork: pod?.spec?.hostNetwork === true,
-      // Not all plugins resolve the names of an init container's ports, so those don't count.
-      ports: pod && (pod.spec?.containers ?? []).flatMap(({ ports }) => ports ?? []),
-    },
-  };
 }

@@ -1,7 +1,7 @@
 /** The text of the Terraform file. test/terraform applies it with OpenTofu. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { SetupPlan } from '../../../../../src/cli/setup/plan.ts';
+import type { SetupPlan } from '../../../../../src/cli/common/access/plan.ts';
 import {
   block,
   heredoc,

@@ -1,0 +1,14 @@
+/** The format of the file that `setup -f` reads. */
+import * as z from 'zod/mini';
+import { fileFormat } from '../../../../shared/config/schema/file-format.ts';
+import { group } from '../../../../shared/config/schema/value-types.ts';
+import { ALL_OPTIONS } from './options.ts';
+
+const KEYS = ALL_OPTIONS.flatMap(({ name, type, key }) =>
+  key ? [[name, z.optional(type.schema).check(z.meta({ example: key.example }))] as const] : [],
+);
+
+export const ACCESS_FILE = fileFormat(
+  group('What `kubernetes-vault setup -f` prepares in Vault.', Object.fromEntries(KEYS)),
+  ([first]) => ALL_OPTIONS.some(({ name, key }) => name === first && key?.limitsAccess),
+);

@@ -1,0 +1,222 @@
+/** The rules that concern several options at once. Each value but the registry is already valid by itself. */
+import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
+import { type ConfigPath, type Flaw, safeToQuote } from '../../../../shared/config/problem.ts';
+import { prefixCovers } from '../../../../shared/wire/grant.ts';
+import { hasPlaceholder, namespaceFolder } from '../../../../shared/wire/namespace-folder.ts';
+import { splitKvPath } from '../policies.ts';
+import { FORMS, isVaultsOwn } from './names.ts';
+import type { SetupOptions } from './options.ts';
+import type { Grant } from './types.ts';
+
+/** A broken rule, with the path of the value in the access file. */
+export interface Contradiction extends Flaw {
+  readonly path: ConfigPath;
+}
+
+/** Only grants may add more names and paths than this, as long as all fit into `MAX_KILOBYTES`. */
+const MAX_ENTRIES = 2_000;
+/** Names and paths are copied into the controllers' ConfigMap and policy. Kubernetes and Vault's Raft storage take 1 MiB. */
+const MAX_KILOBYTES = 900;
+/** The rest of a path's rule in that policy. */
+const BYTES_AROUND_ENTRY = 55;
+/** A grant becomes one rule for each of its namespaces and paths. */
+const MAX_RULES = 10_000;
+
+export function contradictions(options: SetupOptions): Contradiction[] {
+  const tooMany = sizeProblem(options);
+  if (tooMany !== undefined) return [tooMany];
+  return [
+    ...registryProblems(options),
+    ...folderProblems(options),
+    ...engineProblems(options),
+    ...(options.grants ?? []).flatMap((grant, index) => [
+      ...grantProblems(options, grant, ['grants', index]),
+    ]),
+  ];
+}
+
+function sizeProblem(options: SetupOptions): Contradiction | undefined {
+  const { namespaces = [], engines = {}, grants = [] } = options;
+  let entries = namespaces.length + Object.keys(engines).length;
+  let bytes = bytesOf(namespaces);
+  let rules = 0;
+  const tooLarge = (path: ConfigPath, message: string) => ({
+    path,
+    message,
+    remedy:
+      'use patterns in `namespaces`, and grant a folder with /* if its namespaces may read all of it',
+  });
+  const tooManyEntries = `brings the names and paths to more than ${MAX_ENTRIES}`;
+  if (entries > MAX_ENTRIES) {
+    return tooLarge(
+      [namespaces.length > MAX_ENTRIES / 2 ? 'namespaces' : 'engines'],
+      tooManyEntries,
+    );
+  }
+  for (const [index, grant] of grants.entries()) {
+    const paths = grant.read.length + grant.write.length;
+    entries += grant.namespaces.length + paths;
+    rules += grant.namespaces.length * paths;
+    bytes += bytesOf([...grant.namespaces, ...grant.read, ...grant.write]);
+    if (entries > MAX_ENTRIES && bytes > MAX_KILOBYTES * 1_000) {
+      return tooLarge(['grants', index], `brings the grants to more than ${MAX_KILOBYTES} kB`);
+    }
+    if (rules > MAX_RULES) {
+      return tooLarge(['grants', index], `brings the policies to more than ${MAX_RULES} rules`);
+    }
+  }
+  return undefined;
+}
+
+function bytesOf(entries: readonly string[]): number {
+  return entries.reduce((sum, entry) => sum + entry.length + BYTES_AROUND_ENTRY, 0);
+}
+
+function* registryProblems({ registry }: SetupOptions): Iterable<Contradiction> {
+  if (!registry || FORMS.registry.test(registry)) return;
+  // The password of a login can look like a placeholder.
+  if (PLACEHOLDER.test(registry) && !registry.includes('@')) return;
+  yield {
+    path: ['registry'],
+    message: "cannot begin an image's name",
+    remedy:
+      'write a host and a lower-case path, without a login or a tag, such as registry.example/team',
+  };
+}
+
+function* folderProblems({ kv, folder, namespaces }: SetupOptions): Iterable<Contradiction> {
+  if (!hasPlaceholder(folder) || namespaces !== undefined) return;
+  yield {
+    path: ['folder'],
+    message: `has a placeholder, so anyone who creates a namespace "prod" could read ${kv}/${namespaceFolder(folder, 'prod')}`,
+    remedy:
+      'list the namespaces that get a role, with --namespaces shop,billing or, in the file, `namespaces: [shop, billing]`',
+  };
+}
+
+function* engineProblems({ kv, engines = {} }: SetupOptions): Iterable<Contradiction> {
+  const earlier = [kv];
+  for (const mount of Object.keys(engines)) {
+    const path = ['engines', mount];
+    const other = earlier.find((one) => isBelow(mount, one) || isBelow(one, mount));
+    if (!FORMS.mount.test(mount) || isVaultsOwn(mount)) {
+      const remedy = 'write the mount without slashes at its ends, as in `teams/kv: 2`';
+      yield { path, message: 'is not the mount of a KV engine', remedy };
+    } else if (other !== undefined) {
+      const message = `overlaps the engine ${other}, and Vault has no mount inside another`;
+      yield {
+        path,
+        message,
+        remedy: 'write the mounts as `vault secrets list` shows them, also in `kv`',
+      };
+    } else earlier.push(mount);
+  }
+}
+
+function isBelow(path: string, folder: string): boolean {
+  return path.startsWith(`${folder}/`);
+}
+
+function* grantProblems(
+  options: SetupOptions,
+  grant: Grant,
+  at: ConfigPath,
+): Iterable<Contradiction> {
+  if (grant.read.length + grant.write.length === 0) {
+    const remedy = 'add `read: [secret/shared/mail]`, or remove the grant';
+    yield { path: at, message: 'grants no path', remedy };
+  }
+  for (const [index, name] of grant.namespaces.entries()) {
+    const flaw = namespaceFlaw(options, name);
+    if (flaw !== undefined) yield { path: [...at, 'namespaces', index], ...flaw };
+  }
+  for (const access of ['read', 'write'] as const) {
+    for (const [index, path] of grant[access].entries()) {
+      const flaw = pathFlaw(options, path, access);
+      if (flaw === undefined) continue;
+      const message = `"${safeToQuote(path)}" ${flaw.message}`;
+      yield { path: [...at, access, index], message, remedy: flaw.remedy };
+    }
+  }
+}
+
+export function namespaceFlaw(
+  { namespace, namespaces = ['*'] }: SetupOptions,
+  name: string,
+): Flaw | undefined {
+  if (name === namespace) {
+    return {
+      message: `"${name}" is the controllers' namespace, which gets no role`,
+      remedy: 'run the app in another namespace',
+    };
+  }
+  if (namespaces.some((one) => prefixCovers(one, name))) return undefined;
+  return {
+    message: `"${name}" is not among the namespaces that get a role`,
+    remedy:
+      'add it to `namespaces` at the top of the file, or to --namespaces if you pass that flag',
+  };
+}
+
+function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write'): Flaw | undefined {
+  const { kv, engines = {} } = options;
+  const covered = [kv, ...Object.keys(engines)].find(
+    (mount) => mount === path || (path.endsWith('/*') && isBelow(mount, path.slice(0, -2))),
+  );
+  if (covered !== undefined) {
+    const message =
+      covered === path ? 'is a KV engine, not a secret' : `has a wildcard in the mount ${covered}`;
+    return { message, remedy: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
+  }
+  const inKv = splitKvPath(options, path);
+  // Only Vault knows the other engines. The script and the Terraform file stop if this one is a KV engine.
+  if (inKv === undefined) return undefined;
+  const { mount, name } = inKv;
+  if (access === 'write') {
+    return {
+      message: `is in the KV engine ${mount}, where pods may only read`,
+      remedy: 'move it to `read`',
+    };
+  }
+  const [, prefix, rest] = /^(data|metadata)\/(.+)/.exec(name) ?? [];
+  // In version 1, these are ordinary folders.
+  if (prefix === undefined || engines[mount] === 1) return undefined;
+  if (FULL_NAME.test(name) || isInListedFolder(options, path)) return undefined;
+  return {
+    message: `has ${prefix}/ after the mount, which setup adds by itself`,
+    remedy: `write \`${safeToQuote(`${mount}/${rest}`)}\`, or \`${safeToQuote(`${mount}/data/${name}`)}\` if the folder is really called ${prefix}`,
+  };
+}
+
+function isInListedFolder({ kv, folder, namespaces = [] }: SetupOptions, path: string): boolean {
+  return namespaces.some((name) => isBelow(path, `${kv}/${namespaceFolder(folder, name)}`));
+}
+
+/** A folder that is called `data` or `metadata` can be written as a pod writes it, after the `data/` of KV version 2. */
+const FULL_NAME = /^data\/(?=(?:data|metadata)\/)/;
+
+/** Rewrites such paths into the form of all others, which is that of `vault kv get`. */
+export function withShortPaths(options: SetupOptions): SetupOptions {
+  const shorten = (path: string) => {
+    const inKv = splitKvPath(options, path);
+    if (inKv === undefined || options.engines?.[inKv.mount] === 1) return path;
+    return `${inKv.mount}/${inKv.name.replace(FULL_NAME, '')}`;
+  };
+  const grants = options.grants?.map((grant) => ({ ...grant, read: grant.read.map(shorten) }));
+  return { ...options, ...(grants && { grants }) };
+}
+
+/** Options that are valid, and probably not what was meant. */
+export function optionWarnings({ kv, folder, namespaces = [] }: SetupOptions): string[] {
+  const result = `so the namespace shop will read ${kv}/${namespaceFolder(folder, 'shop')}/, as vault kv get writes it`;
+  const prefix = [kv, 'data'].find((one) => isBelow(`${folder}/`, one));
+  const isOpen = hasPlaceholder(folder) && namespaces.includes('*');
+  return [
+    prefix !== undefined &&
+      `the folder begins with ${prefix}/, ${result}. If you don't mean that, leave ${prefix}/ out`,
+    folder.split('/').includes('NAMESPACE') &&
+      `NAMESPACE is not a placeholder, ${result}. If you don't mean that, write {namespace}`,
+    isOpen &&
+      `every namespace gets a role, so anyone who creates a namespace "prod" can read ${kv}/${namespaceFolder(folder, 'prod')}. List the namespaces instead of *`,
+  ].filter((warning) => warning !== false);
+}

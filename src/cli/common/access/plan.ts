@@ -1,0 +1,77 @@
+import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
+import type { PolicyApi } from '../../../shared/kube/versions.ts';
+import type { SetupOptions } from './options/options.ts';
+
+/** How `setup` was called. */
+export interface Invocation {
+  /** The command line, without the flags that choose the cluster or the output. */
+  readonly command: string;
+  /** The flags about which this run says nothing, not even in its access file. */
+  readonly omitted: readonly string[];
+}
+
+/** The plan has what follows from these options, in `cluster` and `vault`, or they only choose what is printed. */
+type Replaced =
+  | 'cluster'
+  | 'podVaultAddr'
+  | 'podVaultCacert'
+  | 'podVaultServerName'
+  | 'output'
+  | 'import'
+  | 'remove';
+
+/**
+ * Everything that the script and the Terraform file are made from: the options of options/table.ts, and what `setup` has found.
+ * Names and paths hold no character that is special to a shell or a policy.
+ */
+export interface SetupPlan extends Omit<SetupOptions, Replaced> {
+  readonly cluster: {
+    /** The prefix of the mounts' and policies' names. */
+    readonly name: string;
+    /** The UID of kube-system, which tells two clusters of the same name apart. Empty for the removal of a cluster that is gone. */
+    readonly id: string;
+    /** The issuer of its service account tokens. */
+    readonly issuer: string;
+    /** The keys that verify those tokens, as PEM. */
+    readonly keys: readonly string[];
+    /** The version in which it takes our MutatingAdmissionPolicies, if it does. */
+    readonly policyApi: PolicyApi | undefined;
+    /** How the user has named it, for the commands that the script prints. This alone can hold any character. */
+    readonly choice?: KubeconfigChoice;
+  };
+  readonly vault: {
+    /** Where the script reaches Vault. */
+    readonly address: string;
+    /** Where pods reach Vault. */
+    readonly addressForPods: string;
+    readonly namespace?: string | undefined;
+    /** The CA that the controllers and pods trust, as PEM. Without it, the roots in the images verify Vault. */
+    readonly ca?: string | undefined;
+    /** The name that the controllers and pods expect in Vault's certificate, if that is not the host of `addressForPods`. */
+    readonly serverName?: string | undefined;
+  };
+  readonly invocation?: Invocation;
+}
+
+/** The controllers' service account, whatever the release is called. */
+export const CONTROLLERS_ACCOUNT = 'kubernetes-vault';
+/** The controllers' role at the JWT mount. */
+export const CONTROLLERS_ROLE = 'controllers';
+/** Each token is good for one of the two roles only, and not for the API server. */
+export const AUDIENCES = { pods: 'kubernetes-vault', controllers: 'kubernetes-vault-controllers' };
+
+/** The mounts and policies of a cluster. */
+export function namesInVault(cluster: string) {
+  return {
+    accounts: `${cluster}-accounts`,
+    pods: `${cluster}-pods`,
+    ownRoleId: `${cluster}-own-role-id`,
+    ownFolder: `${cluster}-own-folder`,
+    controllers: `${cluster}-controllers`,
+    /** Followed by a namespace's name, this is the policy with that namespace's grants. */
+    grantsPrefix: `${cluster}-grants.`,
+  };
+}
+
+/** Vault and OpenBao limit the size of a request's JSON, and logins wait while a batch is deleted. */
+export const ENTITIES_PER_REQUEST = 500;

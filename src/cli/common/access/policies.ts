@@ -1,0 +1,212 @@
+import { namespaceRoleParameters } from '../../../controller/delivery/namespace-roles.ts';
+import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
+import { ROLE_SETTING_PATHS } from '../../../shared/vault/role-settings.ts';
+import { prefixCovers } from '../../../shared/wire/grant.ts';
+import {
+  hasPlaceholder,
+  NAMESPACE_PLACEHOLDER,
+  namespaceFolder,
+} from '../../../shared/wire/namespace-folder.ts';
+import { leaseListPath } from '../../../shared/wire/versions.ts';
+import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
+import type { Grant } from './options/types.ts';
+import { namesInVault, type SetupPlan } from './plan.ts';
+
+/** What only Vault knows. The script passes references to its own variables, and Terraform to its resources. */
+export interface KnownToVault {
+  readonly accountsAccessor: string;
+  readonly podsAccessor: string;
+  /** How a policy's paths to the secrets of the engine `kv` begin: `secret/data` in KV 2, and `secret` in KV 1. */
+  readonly dataPrefix: string;
+  /** `read` in KV 2. `deny` in KV 1, where a path with `metadata/` would be an ordinary secret. */
+  readonly onMetadata: string;
+  /** Whether a granted path may begin with a child Vault namespace. The script refuses such a path, but Terraform can't tell. */
+  readonly mayHaveChildNamespaces?: boolean;
+}
+
+export type PolicyPlan = Pick<
+  SetupPlan,
+  'kv' | 'folder' | 'namespace' | 'namespaces' | 'engines' | 'grants' | 'invocation'
+> & {
+  readonly cluster: { readonly name: string };
+  readonly vault?: SetupPlan['vault'];
+};
+
+/** The texts of all policies, by their names. */
+export function setupPolicies(plan: PolicyPlan, known: KnownToVault): Record<string, string> {
+  const { pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(plan.cluster.name);
+  const namespace = namespacePlaceholder(known.accountsAccessor);
+  const folderRules = ownFolderPaths(plan.folder, rolePlaceholder(known.podsAccessor)).map((path) =>
+    rule(`${known.dataPrefix}/${path}`, 'read'),
+  );
+  const grantPolicies = grantedNamespaces(plan).map((name) => [
+    grantsPrefix + name,
+    grantsPolicy(plan, known, name),
+  ]);
+  return {
+    [ownRoleId]: `# A service account token gets the role_ids of its namespace (shop, shop.ledger), and nothing else.
+path "auth/${pods}/role/${namespace}/role-id" { capabilities = ["read"] }
+path "auth/${pods}/role/${namespace}.*" { capabilities = ["read"] }
+# The controllers' namespace gets none, or they would hold both keys.
+path "auth/${pods}/role/${plan.namespace}/role-id" { capabilities = ["deny"] }
+path "auth/${pods}/role/${plan.namespace}.*" { capabilities = ["deny"] }`,
+    [ownFolder]: `# A pod reads the folder that is named like its role.
+${folderRules.join('\n')}`,
+    [controllers]: controllersPolicy(plan, known),
+    ...Object.fromEntries(grantPolicies),
+  };
+}
+
+/** The namespaces that have a grant. */
+export function grantedNamespaces({ grants = [] }: Pick<SetupPlan, 'grants'>): string[] {
+  return [...new Set(grants.flatMap(({ namespaces }) => namespaces))].toSorted();
+}
+
+/**
+ * What a role may read in a layout. Only a layout with the placeholder grants the secret that is named like the folder.
+ * It requires a list of namespaces, so no one gets the secret apps/grafana merely by creating a namespace of that name.
+ */
+export function ownFolderPaths(layout: string, role: string): string[] {
+  const folder = namespaceFolder(layout, role);
+  return hasPlaceholder(layout) ? [`${folder}/*`, folder] : [`${folder}/*`];
+}
+
+/** What the grants give a namespace. The paths are written as in a grant, so without the `data/` of KV version 2. */
+export function grantedPaths(grants: readonly Grant[], namespace: string) {
+  const own = grants.filter(({ namespaces }) => namespaces.includes(namespace));
+  const writable = own.flatMap(({ write }) => write);
+  const paths = new Set([...own.flatMap(({ read }) => read), ...writable]);
+  return [...paths].toSorted().map((path) => {
+    // Only the most specific rule counts in Vault. So a rule for writing repeats "read", and a rule inside a writable
+    // folder repeats "update".
+    const isWritable = writable.some((one) => prefixCovers(one, path));
+    return { path, capabilities: isWritable ? ['read', 'update'] : ['read'] };
+  });
+}
+
+function rule(path: string, ...capabilities: string[]): string {
+  return `path "${path}" { capabilities = [${capabilities.map((name) => `"${name}"`).join(', ')}] }`;
+}
+
+/** Splits a path at the end of its KV engine's mount. Returns undefined for a path of another kind of engine. */
+export function splitKvPath({ kv, engines = {} }: Pick<SetupPlan, 'kv' | 'engines'>, path: string) {
+  const mount = [kv, ...Object.keys(engines)].find((name) => path.startsWith(`${name}/`));
+  return mount === undefined ? undefined : { mount, name: path.slice(mount.length + 1) };
+}
+
+function grantsPolicy(plan: PolicyPlan, known: KnownToVault, namespace: string): string {
+  const rules = grantedPaths(plan.grants ?? [], namespace).map(({ path, capabilities }) => {
+    const inKv = splitKvPath(plan, path);
+    if (inKv === undefined) return rule(path, ...capabilities);
+    const { mount, name } = inKv;
+    if (mount === plan.kv) return rule(`${known.dataPrefix}/${name}`, 'read');
+    return rule(plan.engines?.[mount] === 2 ? `${mount}/data/${name}` : path, 'read');
+  });
+  return `# What the namespace ${namespace} may use besides its own folder.\n${rules.join('\n')}`;
+}
+
+/** The rules with which the controllers see the versions of the secrets that pods can read. */
+function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
+  const { kv, folder, namespaces = ['*'], engines = {}, grants = [] } = plan;
+  const ownFolders = hasPlaceholder(folder)
+    ? namespaces.flatMap((name) => folderPatterns(folder, name))
+    : [`${folder}/*`];
+  const granted = grants
+    .flatMap(({ read }) => read)
+    .flatMap((path) => splitKvPath(plan, path) ?? []);
+  const rules = [...ownFolders.map((name) => ({ mount: kv, name })), ...granted]
+    .filter(({ mount }) => mount === kv || engines[mount] === 2)
+    .map(({ mount, name }) =>
+      rule(`${mount}/metadata/${name}`, mount === kv ? known.onMetadata : 'read'),
+    );
+  return [...new Set(rules)];
+}
+
+/** The rules with which the controllers see that a pod's lease was revoked. Vault demands `sudo` for these lists. */
+function leaseRules(plan: PolicyPlan, known: KnownToVault): string[] {
+  const paths = (plan.grants ?? [])
+    .flatMap(({ read, write }) => [...read, ...write])
+    .filter((path) => splitKvPath(plan, path) === undefined);
+  if (paths.length === 0) return [];
+  const lists = paths.flatMap((path) => [
+    leaseListPath(path),
+    ...(known.mayHaveChildNamespaces ? leaseListsInChildNamespaces(path) : []),
+  ]);
+  return [
+    '# See that a lease was revoked, for rollouts. A list of leases holds no values.',
+    ...new Set(lists.map((path) => rule(path, 'list', 'sudo'))),
+  ];
+}
+
+/**
+ * A child namespace lists its own leases, as in `team/sys/leases/lookup/ssh/creds/shop/`. Whatever precedes the last three
+ * segments, `MOUNT/creds/ROLE`, could be a namespace. If it is part of a mount's name instead, the rule opens nothing.
+ */
+function leaseListsInChildNamespaces(path: string): string[] {
+  const segments = path.split('/');
+  return segments.slice(0, -3).map((_, at) => {
+    const [namespace, rest] = [segments.slice(0, at + 1), segments.slice(at + 1)];
+    return `${namespace.join('/')}/${leaseListPath(rest.join('/'))}`;
+  });
+}
+
+/**
+ * The paths in a policy that cover the folders of a namespace, or of a pattern such as `team-*`. Vault allows a `*` only
+ * at the end of a path. Elsewhere, the pattern has to become `+`, which matches any name.
+ */
+function folderPatterns(layout: string, namespace: string): string[] {
+  const isPattern = namespace.endsWith('*');
+  if (isPattern && layout.endsWith(NAMESPACE_PLACEHOLDER))
+    return [namespaceFolder(layout, namespace)];
+  return ownFolderPaths(layout, isPattern ? '+' : namespace);
+}
+
+/** The comments by which the next run of the script notices a forgotten flag or variable. */
+function rememberedInput({ invocation, vault }: PolicyPlan): string {
+  if (!invocation || !vault) return '';
+  const { given } = connectionVariables({ invocation, vault });
+  return `${COMMAND_MARK}${invocation.command}\n${VARIABLES_MARK}${given.join(' ')}\n`;
+}
+
+function controllersPolicy(plan: PolicyPlan, known: KnownToVault): string {
+  const { accounts, pods, ownRoleId, ownFolder, controllers, grantsPrefix } = namesInVault(
+    plan.cluster.name,
+  );
+  const shape = Object.entries(namespaceRoleParameters(ownFolder));
+  const settings = Object.values(ROLE_SETTING_PATHS).map((path) =>
+    rule(`auth/${pods}/role/+/${path}`, 'read'),
+  );
+  return `${rememberedInput(plan)}# Create roles of exactly this shape. The controllers can neither change a role nor learn its role_id.
+path "auth/${pods}/role/+" {
+  capabilities        = ["create"]
+  required_parameters = [${shape.map(([name]) => `"${name}"`).join(', ')}]
+  allowed_parameters  = { ${shape.map(([name, value]) => `${name} = ["${value}"]`).join(', ')} }
+  # Vault 1.21 and later take an empty value for a list with nothing forbidden in it, and would store "no limit".
+  denied_parameters   = { ${shape.map(([name]) => `${name} = ["", []]`).join(', ')} }
+}
+# Mint wrapped secret_ids, and destroy unused ones.
+path "auth/${pods}/role/+/secret-id" {
+  capabilities     = ["update"]
+  min_wrapping_ttl = "1s"
+}
+path "auth/${pods}/role/+/secret-id-accessor/destroy" { capabilities = ["update"] }
+# Renew each pod's token while the pod lives, and revoke it afterwards.
+path "auth/token/lookup-accessor" { capabilities = ["update"] }
+path "auth/token/renew-accessor" { capabilities = ["update"] }
+path "auth/token/revoke-accessor" { capabilities = ["update"] }
+# See that a secret has a new version, for rollouts. Metadata holds no values.
+${[...metadataRules(plan, known), ...leaseRules(plan, known)].join('\n')}
+# Let the doctor check what setup has created. The list of engines tells it which rules can match.
+path "sys/mounts" { capabilities = ["read"] }
+path "sys/mounts/auth/${accounts}" { capabilities = ["read"] }
+path "sys/mounts/auth/${pods}" { capabilities = ["read"] }
+path "auth/${accounts}/config" { capabilities = ["read"] }
+path "auth/${accounts}/role/role-id" { capabilities = ["read"] }
+path "sys/policies/acl/${ownRoleId}" { capabilities = ["read"] }
+path "sys/policies/acl/${ownFolder}" { capabilities = ["read"] }
+path "sys/policies/acl/${controllers}" { capabilities = ["read"] }
+path "sys/policies/acl/${grantsPrefix}*" { capabilities = ["read"] }
+# Let the doctor check the shape of each role. None of these paths shows a role_id.
+path "auth/${pods}/role" { capabilities = ["list"] }
+${settings.join('\n')}`;
+}

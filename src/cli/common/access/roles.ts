@@ -1,0 +1,68 @@
+/** The roles that Vault should have. The script and the Terraform file both write exactly these. */
+import { NAMESPACE_ROLE_LIMITS } from '../../../controller/delivery/namespace-roles.ts';
+import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
+import { grantedNamespaces, type PolicyPlan } from './policies.ts';
+
+export interface SetupRole {
+  /** A `login` role is at the JWT mount. A `namespace` role is the AppRole of a namespace with grants. */
+  readonly kind: 'login' | 'namespace';
+  readonly name: string;
+  readonly path: string;
+  /** In the form in which Vault returns them, so that they can be compared: durations in seconds, and lists as lists. */
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
+/** The claim of a service account token that names its namespace, as a JSON pointer. */
+export const NAMESPACE_CLAIM = '/kubernetes.io/namespace';
+
+/** The settings of the role `role-id`, with which a pod fetches the role_id of its namespace. */
+export function roleIdLogin(cluster: string) {
+  return {
+    role_type: 'jwt',
+    bound_audiences: [AUDIENCES.pods],
+    user_claim: NAMESPACE_CLAIM,
+    user_claim_json_pointer: true,
+    token_policies: [namesInVault(cluster).ownRoleId],
+    token_no_default_policy: true,
+    token_type: 'batch',
+    token_ttl: 30,
+  };
+}
+
+export function setupRoles(plan: PolicyPlan): SetupRole[] {
+  const names = namesInVault(plan.cluster.name);
+  const login = (name: string, settings: SetupRole['settings']): SetupRole => ({
+    kind: 'login',
+    name,
+    path: `auth/${names.accounts}/role/${name}`,
+    settings: { role_type: 'jwt', ...settings },
+  });
+  return [
+    login('role-id', {
+      ...roleIdLogin(plan.cluster.name),
+      ...(plan.namespaces && {
+        bound_claims_type: 'glob',
+        bound_claims: { [NAMESPACE_CLAIM]: plan.namespaces },
+      }),
+    }),
+    login(CONTROLLERS_ROLE, {
+      bound_audiences: [AUDIENCES.controllers],
+      user_claim: 'sub',
+      bound_subject: `system:serviceaccount:${plan.namespace}:${CONTROLLERS_ACCOUNT}`,
+      token_policies: [names.controllers],
+      token_period: 60 * 60,
+    }),
+    // The controllers may create only roles without a second policy. Apart from that policy, these are the same as theirs.
+    ...grantedNamespaces(plan).map(
+      (name): SetupRole => ({
+        kind: 'namespace',
+        name,
+        path: `auth/${names.pods}/role/${name}`,
+        settings: {
+          token_policies: [names.grantsPrefix + name, names.ownFolder],
+          ...NAMESPACE_ROLE_LIMITS,
+        },
+      }),
+    ),
+  ];
+}

@@ -1,0 +1,80 @@
+/** Evaluates this version's own admission policies, as if the installation had every feature switched on. */
+import { readFileSync } from 'node:fs';
+import { text } from '../../../shared/base/json.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { parseManifest } from '../manifests/manifests.ts';
+import type { ContainerInputs } from '../model/pod-model.ts';
+import { annotationsOf, type Workload } from '../model/workloads.ts';
+import {
+  evaluatePolicy,
+  type Policies,
+  type Policy,
+  type PolicyVariables,
+  policiesIn,
+  possibleAdditions,
+} from './policy.ts';
+import { dropEmptyProbes, uninject } from './uninject.ts';
+
+/** The text of the two policies. tools/build.ts defines it in the bundle. */
+declare const POLICY_FILES: string | undefined;
+
+function policyFiles(): string {
+  if (typeof POLICY_FILES === 'string') return POLICY_FILES;
+  const folder = new URL(
+    '../../../../deploy/helm/kubernetes-vault/files/injection/',
+    import.meta.url,
+  );
+  return ['policy.yaml', 'warnings.yaml']
+    .map((name) => readFileSync(new URL(name, folder), 'utf8'))
+    .join('\n---\n');
+}
+
+let policies: Policies | undefined;
+
+/** Stands for what only a running pod knows, such as its name. */
+export const UNKNOWN = 'UNKNOWN-UNTIL-THE-POD-RUNS';
+
+export interface Admission {
+  readonly policy: PolicyVariables['ownNative'];
+  readonly warnings: PolicyVariables['ownWarning'];
+  readonly inputs: ContainerInputs;
+}
+
+/**
+ * Removes what `inject` has added to the pod.
+ * @param env the installation's `injection.env`
+ * @throws InputError, also when the caller reads a policy's variable
+ */
+export function admit(workload: Workload, layout: string, env: Environment = {}): Admission {
+  const { pod, namespace } = workload;
+  policies ??= policiesIn(parseManifest(policyFiles(), 'the policies').objects);
+  if (uninject(pod, possibleAdditions(policies))) dropEmptyProbes(pod);
+  const login = { mount: 'any', audience: 'any' };
+  const settings = {
+    login: JSON.stringify(login),
+    namespaceRoles: JSON.stringify({ ...login, loginMount: 'any', folder: layout }),
+    fromVault: JSON.stringify(namespaceFolder(layout, namespace)),
+    roleId: "'any'",
+  };
+  const configured = ([own]: readonly Policy[]): Policy => ({
+    watched: 'true',
+    variables: { ...own?.variables, ...settings },
+  });
+  const app = { ...workload, hasAgentLabel: false };
+  const policy = evaluatePolicy<'ownNative'>(configured(policies.native), app);
+  const warnings = evaluatePolicy<'ownWarning'>(configured(policies.warning), app);
+  const environment = {
+    ...Object.fromEntries(Object.keys(policy.podFields).map((name) => [name, UNKNOWN])),
+    POD_NAMESPACE: namespace,
+    POD_SERVICE_ACCOUNT: text(pod.spec?.serviceAccountName) ?? 'default',
+    ...env,
+    ...Object.fromEntries(
+      Object.entries(policy.asksUs ? policy.initEnv : {}).filter(([, value]) => value),
+    ),
+  };
+  const annotations = policy.projectedAnnotations;
+  const templates = text(annotationsOf(pod)[ANNOTATION.templates])?.trim();
+  return { policy, warnings, inputs: { environment, annotations, templates } };
+}

@@ -1,0 +1,177 @@
+/** Renders files and variables with the pod's own code and the caller's token. No message has a secret's value. */
+import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
+import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
+import type { SecretAnswer } from '../../../pod/secrets/read/answer.ts';
+import type { Engine } from '../../../pod/secrets/read/engine.ts';
+import { SecretReader } from '../../../pod/secrets/read/reader.ts';
+import {
+  looksLikeAction,
+  type RequestedSecret,
+  requestKey,
+  type SecretRequest,
+} from '../../../pod/secrets/read/request.ts';
+import { type Output, renderOutputs } from '../../../pod/secrets/write/outputs.ts';
+import { systemRandom } from '../../../shared/base/clock.ts';
+import { fields } from '../../../shared/base/json.ts';
+import { nearestName } from '../../../shared/base/nearest-name.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { ask } from '../../../shared/vault/client/vault-client.ts';
+import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { InitError } from '../../../shared/wire/termination.ts';
+import { InputError } from '../manifests/input-error.ts';
+import type { Caller } from './login.ts';
+
+export class DeniedError extends InitError {
+  constructor(message: string) {
+    super('secret-denied', message);
+  }
+}
+
+export class NoEngineError extends InitError {}
+
+/** Without an engine, this is a guess from the path, which must not decide whether a request is sent. */
+export function isKvRead({ path, args }: SecretRequest, engine: Engine | undefined): boolean {
+  if (args !== undefined || path.startsWith('auth/')) return false;
+  if (engine !== undefined) return ['kv', 'generic'].includes(engine.type);
+  return !looksLikeAction(path) && !/\/static-creds?\//.test(path);
+}
+
+/** Serves one workload, and holds its secrets until it is dropped. */
+export class CallerRenderer {
+  /** What the pod would log about outputs that render, but probably not as intended. */
+  readonly warnings: string[] = [];
+  readonly #caller: Caller;
+  readonly #files: readonly PlannedFile[];
+  readonly #environment: Environment;
+  readonly #reader: SecretReader;
+  /** The keys of the requests that the manifest always makes. Any other one may be computed from a secret. */
+  readonly #literal: ReadonlySet<string>;
+
+  /** @param environment the variables that templates see */
+  constructor(caller: Caller, files: readonly PlannedFile[], environment: Environment) {
+    this.#caller = caller;
+    this.#files = files;
+    this.#environment = environment;
+    const requests = files.flatMap(secretsRequestedBy);
+    this.#literal = new Set(requests.map(({ request }) => requestKey(request)));
+    const silent = () => {};
+    const warn = (_: unknown, message: string) => void this.warnings.push(message);
+    const log = { debug: silent, info: silent, warn, error: silent };
+    const deps = { clock: caller.clock, random: systemRandom, log };
+    this.#reader = new SecretReader(deps, caller.access);
+  }
+
+  /** @param guard gets every request, also those that a template computes. It calls `read`, or throws. */
+  render(
+    guard: (requested: RequestedSecret) => Promise<void>,
+    files = this.#files,
+  ): Promise<Output[]> {
+    const deps = { plan: { files }, reader: this.#reader, environment: this.#environment };
+    return renderOutputs(deps, guard);
+  }
+
+  /** Whether the path may be printed, because the manifest spells it out. */
+  isPublic(request: SecretRequest): boolean {
+    return this.#isLiteral(request) || this.#files.some((file) => quotes(file, request.path));
+  }
+
+  nameOf(request: SecretRequest): string {
+    return this.isPublic(request) ? request.path : 'a path that the template chooses';
+  }
+
+  /** Undefined if there is no such engine, or if the token has no right in it. */
+  async engineOf(request: SecretRequest): Promise<Engine | undefined> {
+    const { mounts } = this.#reader;
+    try {
+      return mounts.cached(request.path) ?? (await mounts.lookUp(request.path));
+    } catch (error) {
+      throw this.#explain(error, request);
+    }
+  }
+
+  /** @throws InitError, which can be a DeniedError, or InputError if Vault is unavailable */
+  async read(requested: RequestedSecret): Promise<SecretAnswer | undefined> {
+    try {
+      const answer = await this.#reader.read(requested);
+      this.#reader.answers.set(requestKey(requested.request), answer);
+      return answer;
+    } catch (error) {
+      throw this.#explain(error, requested.request);
+    }
+  }
+
+  /** Vault denies a missing engine as it does a forbidden one. Only a token that may list all engines can tell. */
+  async explainUnknownEngine(request: SecretRequest): Promise<InitError> {
+    const name = this.nameOf(request);
+    const meant = this.isPublic(request) && nearestPath(request.path, this.#caller.visibleMounts);
+    const hint = meant ? ` (did you mean ${meant}?)` : '';
+    return (await this.#lacksEngine(request.path))
+      ? new NoEngineError('secret-missing', `${name}: Vault has no such engine${hint}`)
+      : new DeniedError(`your token may not read ${name}, or Vault has no such engine${hint}`);
+  }
+
+  /** Says why an output has failed, if it has. */
+  problemOf({ name, error, sources }: Output): string | undefined {
+    if (error === undefined) return undefined;
+    const { field } = error.diagnosis.mistakes?.[0] ?? {};
+    const isKvV1 = sources.every((one) => one.inTemplate && one.answer?.engine?.kvVersion === 1);
+    if (field === 'data' && isKvV1)
+      return `${name}: in KV version 1, write .Data.NAME instead of .Data.data.NAME`;
+    if (field !== undefined && sources.some(({ request }) => !this.#isLiteral(request)))
+      return `${name}: a secret lacks the field ${field}: add it, or correct the template`;
+    const hasName = error.message.split(/[ ",:]/).includes(name);
+    return hasName ? error.message : `${name}: ${error.message}`;
+  }
+
+  #isLiteral(request: SecretRequest): boolean {
+    return this.#literal.has(requestKey(request));
+  }
+
+  async #lacksEngine(path: string): Promise<boolean> {
+    const { vault, login } = this.#caller.access;
+    const list = { name: 'list all engines', method: 'GET', path: 'sys/mounts' } as const;
+    const all = await ask(vault, { ...list, token: login.token }).catch(vaultFailure);
+    if (isVaultError(all)) return false;
+    const mounts = Object.keys(fields(all.values['data']));
+    if (mounts.some((mount) => `${path}/`.startsWith(mount))) return false;
+    // The list lacks the engines of child namespaces.
+    const inChild = await this.#reader.mounts.require(path).catch(vaultFailure);
+    return isVaultError(inChild) && inChild.kind === 'denied';
+  }
+
+  /** The messages of Vault and of the reader quote the request, so they are kept only for a literal one. */
+  #explain(error: unknown, request: SecretRequest): unknown {
+    const name = this.nameOf(request);
+    const isLiteral = this.#isLiteral(request);
+    if (isVaultError(error)) {
+      if (error.kind === 'denied')
+        return new DeniedError(`your token may not ${request.args ? 'write' : 'read'} ${name}`);
+      if (error.retryable)
+        return new InputError(
+          `Vault did not deliver ${name}: ${isLiteral ? error.detail : error.kind}`,
+        );
+      if (isLiteral) return this.#reader.explain(error, request);
+    } else if (isLiteral || !(error instanceof InitError)) return error;
+    return new InitError('secret-missing', `Vault has no usable secret at ${name}`);
+  }
+}
+
+/** Whether a template has the path as a string, such as in a branch. */
+function quotes({ source }: PlannedFile, path: string): boolean {
+  if (source.kind === 'secret') return false;
+  if (source.kind === 'volume') return source.files.some((file) => quotes(file, path));
+  if (source.kind === 'variables') return source.variables.some((file) => quotes(file, path));
+  const { source: text, folder } = source.template;
+  const relative = folder && path.startsWith(`${folder}/`) ? `.${path.slice(folder.length)}` : path;
+  return [path, relative].some((one) => text.includes(`secret "${one}"`));
+}
+
+/** Corrects a misspelt mount, or adds one that was left out. */
+function nearestPath(path: string, mounts: readonly string[]): string | undefined {
+  const [first = '', ...rest] = path.split('/');
+  const names = mounts.map((mount) => mount.slice(0, -1));
+  const meant = nearestName(first, names);
+  if (meant !== undefined) return meant === first ? undefined : [meant, ...rest].join('/');
+  const kv = names.find((name) => /^(secrets?|kv)\b/.test(name));
+  return kv && !looksLikeAction(path) ? `${kv}/${path}` : undefined;
+}

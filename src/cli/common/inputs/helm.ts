@@ -1,0 +1,60 @@
+/** Runs the user's Helm so that it can't reach the user's cluster. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { parseManifest } from '../manifests/manifests.ts';
+import type { ManifestObject } from '../manifests/shapes.ts';
+
+/** YAML as it was written, or as a program has printed it. */
+export interface Source {
+  readonly file: string;
+  readonly text: string;
+}
+
+export interface Output {
+  readonly source?: Source;
+  readonly objects: readonly ManifestObject[];
+  /** Helm's message, if it has failed. There are no objects then. */
+  readonly failure: string | undefined;
+}
+
+/** Runs `helm template` with further arguments. */
+export type Template = (...args: string[]) => Promise<Output>;
+
+/** @param folder a private folder, for Helm's caches */
+export function helmTemplate(
+  { name, namespace }: { readonly name: string; readonly namespace: string },
+  variables: Environment,
+  folder: string,
+): Template {
+  const env = {
+    // With HELM_DEBUG, Helm's errors would quote the manifests.
+    ...Object.fromEntries(
+      Object.entries(variables).filter(
+        ([key]) => !/^(HELM_KUBE|HELM_DRIVER|HELM_DEBUG|KUBERNETES_)/.test(key),
+      ),
+    ),
+    KUBECONFIG: join(folder, 'none'),
+    KUBECACHEDIR: folder,
+    // Discovery takes a request for each API, which Helm would otherwise slow down.
+    HELM_BURST_LIMIT: '1000',
+  };
+  return async (...args) => {
+    const all = ['template', name, ...args, `--namespace=${namespace}`];
+    const { promise, resolve } = Promise.withResolvers<[output: string, failure?: string]>();
+    execFile('helm', all, { env, maxBuffer: Number.POSITIVE_INFINITY }, (error, stdout, stderr) => {
+      // The error's own message is not used, because it has the values of --set.
+      if (error === null) resolve([stdout]);
+      else
+        resolve([
+          '',
+          // Helm's advice to use --debug would change nothing here.
+          stderr.replace(/^Use --debug flag.*/m, '').trim() ||
+            `cannot run helm (${error.code ?? error.signal}): put Helm 3.13 or later on the PATH`,
+        ]);
+    }).stdin?.end();
+    const [output, failure] = await promise;
+    const source = { file: "Helm's output", text: output };
+    return { source, objects: parseManifest(output, source.file).objects, failure };
+  };
+}

@@ -1,0 +1,32 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { fields } from '../../../shared/base/json.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { InputError } from '../manifests/input-error.ts';
+import type { Source } from './helm.ts';
+
+export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+
+const BUILDERS = [
+  ['kubectl', 'kustomize'],
+  ['kustomize', 'build'],
+] as const;
+
+/** @throws InputError */
+export async function buildKustomization(folder: string, env: Environment): Promise<Source> {
+  for (const [program, verb] of BUILDERS) {
+    try {
+      const { stdout } = await promisify(execFile)(program, [verb, '--', folder], {
+        env,
+        maxBuffer: Infinity,
+      });
+      return { file: `kustomize's output for ${folder}`, text: stdout };
+    } catch (error) {
+      if (fields(error)['code'] === 'ENOENT') continue;
+      throw new InputError(
+        `${program} ${verb} ${folder} failed. Run it to see why, because its message may quote a Secret. If it needs flags, pipe its output in, and name - as the input`,
+      );
+    }
+  }
+  throw new InputError(`${folder} is a kustomization: put kubectl or kustomize on the PATH`);
+}

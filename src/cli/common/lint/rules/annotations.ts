@@ -1,0 +1,156 @@
+/** The rules for the names, places and values of annotations. */
+import { isPresent, text } from '../../../../shared/base/json.ts';
+import {
+  ANNOTATION,
+  ANNOTATION_PREFIX,
+  annotationsAskingFor,
+} from '../../../../shared/wire/annotations.ts';
+import { isMapping, type ManifestObject } from '../../manifests/shapes.ts';
+import { APP_KINDS, isCustomResource, podPathOf } from '../../model/kinds.ts';
+import { annotationsOf } from '../../model/workloads.ts';
+import { placesIn } from '../../references/places.ts';
+import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
+import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
+
+const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
+const LOGINS = annotationsAskingFor('login');
+
+export function notStrings({ pod }: WrittenPod): Finding[] {
+  return Object.entries<unknown>(annotationsOf(pod)).flatMap(([key, value]) => {
+    if (!key.startsWith(ANNOTATION_PREFIX) || !isPresent(value) || typeof value === 'string')
+      return [];
+    // Another tool may still turn a number or a boolean into a string.
+    if (!(isMapping(value) || Array.isArray(value)))
+      return warning('not-a-string', `${key} must be a string: put its value in quotes`);
+    const shape = Array.isArray(value) ? 'list' : 'map';
+    return mistake(
+      'not-a-string',
+      `${key} is a ${shape}, but must be a string: write | after the colon, and below it lines such as NAME = ./db#password`,
+    );
+  });
+}
+
+/** Finds the annotations that ask for something, wherever they are in the object. A selector asks for nothing. */
+function requestsIn(object: unknown): { key: string; path: string; value: string }[] {
+  return placesIn(object, (_, step) => typeof step === 'string' && REQUESTS.includes(step))
+    .map(({ path, value }) => {
+      const start = path.lastIndexOf(ANNOTATION_PREFIX);
+      return { key: path.slice(start), path: path.slice(0, start).replace(/\.$/, ''), value };
+    })
+    .filter(({ path }) => !/^status\b|selector/i.test(path));
+}
+
+export function misplacedAnnotations(planned: PlannedPod): Finding[] {
+  const { original, pod, warnings } = planned;
+  const podPath = podPathOf(original);
+  // In a custom resource, they may belong to another of its pods.
+  if (podPath === undefined) return [];
+  const rightPath = [...podPath, 'metadata.annotations'].join('.');
+  // A copy of the pod's own annotation is harmless, as from kustomize's commonAnnotations.
+  const misplaced = requestsIn(original).filter(
+    ({ key, path, value }) => path !== rightPath && value !== annotationsOf(pod)[key],
+  );
+  // The policy also knows the annotations that ask for nothing, but looks only at those of the workload itself.
+  if (misplaced.length === 0)
+    return warnings.misplacedAnnotations.map((one) => warning('misplaced-annotation', one));
+  return misplaced.map(({ key, path }) => {
+    const mayBeMeant =
+      isServed(planned) ||
+      key in annotationsOf(pod) ||
+      (LOGINS.includes(key) && path.endsWith('labels'));
+    return (mayBeMeant ? warning : mistake)(
+      'misplaced-annotation',
+      `${key} is misplaced, and has no effect ${path ? `in ${path}` : 'beside metadata'}: move it to the map ${rightPath}`,
+    );
+  });
+}
+
+/** For an object in which no pod was found, such as Flux's HelmRelease. */
+export function annotationsWithoutPod(object: ManifestObject): Finding[] {
+  const isApp = APP_KINDS.includes(text(object.kind) ?? '');
+  if (!(isApp || isCustomResource(object))) return [];
+  // kustomize's commonAnnotations end up on every object.
+  const requests = requestsIn(object).filter(
+    ({ path }) => isApp || path !== 'metadata.annotations',
+  );
+  return requests.map(({ key, path }) =>
+    warning(
+      'not-checked',
+      `${key} is ${path ? `in ${path}` : 'beside metadata'}, and not in the annotations of a pod with containers: move it there, or check the chart or kustomization that makes the pod`,
+    ),
+  );
+}
+
+/** Helm silently ignores a value that the chart doesn't have. */
+export function unusedValues(values: unknown, objects: readonly ManifestObject[]): Finding[] {
+  const written = requestsIn(values);
+  if (written.length === 0) return [];
+  const rendered = requestsIn(objects);
+  // The chart may have evaluated a template, so only the text before it is compared.
+  const isRendered = (key: string, value: string) => {
+    const start = value.replace(/\{\{.*/s, '').trim();
+    return rendered.some((one) => one.key === key && one.value.includes(start));
+  };
+  return written
+    .filter(({ key, value }) => !isRendered(key, value))
+    .map(({ key, path }) =>
+      warning(
+        'unused-value',
+        `${key} ${path ? `in ${path}` : 'at the top level'} reaches no pod: check the value's key, and that the part of the chart that uses it is switched on`,
+      ),
+    );
+}
+
+/** A prefix that doesn't resemble ours, as in `example.com/vault-env`. */
+const FOREIGN_KEY = /^(?!.*b[ost]{2,5}p).*\//i;
+/** A name that resembles one of ours, unlike `app` or `owner`. */
+const SIMILAR_KEY = /v[aul]+t|\/(env|secrets?|templates?|(app)?role)$/i;
+
+export function unknownAnnotations(planned: PlannedPod): Finding[] {
+  return planned.warnings.unknownAnnotations.map((message) => {
+    const [key = ''] = message.split(' ', 1);
+    if (FOREIGN_KEY.test(key)) return note(message);
+    const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
+    const hasLines = /=.*[/{]/.test(text(annotationsOf(planned.pod)[key]) ?? '');
+    const losesRequest = nearest && REQUESTS.includes(nearest) && !isServed(planned);
+    if (hasLines || losesRequest) return mistake('unknown-annotation', message);
+    return nearest ? warning('unknown-annotation', message) : note(message);
+  });
+}
+
+export function invalidAnnotations({ policy, folder }: PlannedPod): Finding[] {
+  if (!policy.asksUs) return [];
+  // The verdict on a virtual Secret explains what is wrong with a reference.
+  return policy.problems
+    .filter((one) => !policy.referenceProblems.includes(one))
+    .map((one) => mistake('invalid-annotation', withOwnExample(one, folder)));
+}
+
+export function ignoredAnnotations({ warnings }: PlannedPod): Finding[] {
+  if (warnings.unknownAnnotations.length > 0) return [];
+  return warnings.ignoredRequest.map((one) => warning('ignored-annotation', one));
+}
+
+export function injectorAnnotations(planned: PlannedPod): Finding[] {
+  const value = text(annotationsOf(planned.pod)['vault.hashicorp.com/agent-inject']) ?? '';
+  if (!/^(1|t|true)$/i.test(value) || isServed(planned)) return [];
+  return [
+    warning(
+      'injector-annotations',
+      "the Vault Agent Injector's annotations were not checked: use kubernetes-vault inject --report",
+    ),
+  ];
+}
+
+/** A remark is a warning if the app may not get a value. */
+export function policyRemarks({ warnings }: PlannedPod): Finding[] {
+  return warnings.remarks.map((one) => {
+    if (warnings.shadowedVariables.includes(one)) return warning('shadowed-variable', one);
+    return warnings.unreadableFiles.includes(one) ? warning('unreadable-file', one) : note(one);
+  });
+}
+
+export function ownInitContainer({ pod }: PlannedPod): Finding[] {
+  if (!(ANNOTATION.initContainer in annotationsOf(pod))) return [];
+  return [unchecked("the settings of the pod's own init container were not checked")];
+}

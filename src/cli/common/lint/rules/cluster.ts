@@ -1,0 +1,164 @@
+/** The rules for what a pod needs around it. They only warn, because the cluster may have what the input lacks. */
+import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
+import { text } from '../../../../shared/base/json.ts';
+import { nearestName } from '../../../../shared/base/nearest-name.ts';
+import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
+import { namedSecrets } from '../../../../shared/kube/named-secrets.ts';
+import { ANNOTATION } from '../../../../shared/wire/annotations.ts';
+import { FROM_VAULT_PREFIX } from '../../../../shared/wire/from-vault.ts';
+import { formatGrant, isGrantable, mergeGrants } from '../../../../shared/wire/grant.ts';
+import type { KubeObject } from '../../../../shared/wire/kubernetes.ts';
+import { UNKNOWN } from '../../admission/admit.ts';
+import { isLeftAlone } from '../../model/target.ts';
+import { annotationsOf } from '../../model/workloads.ts';
+import { NEARLY_PREFIX } from '../../references/places.ts';
+import { type Finding, warning } from '../finding.ts';
+import { lackedConnections } from '../network.ts';
+import { asInGrant, isInFolder } from '../own-folder.ts';
+import { configMapOf, type PlannedPod } from './rule.ts';
+
+export function missingConfigMap({ inputs, configMaps, namespace }: PlannedPod): Finding[] {
+  const name = inputs.templates;
+  if (!name || configMaps.has(name) || PLACEHOLDER.test(name)) return [];
+  const renamed = [...configMaps.keys()].filter((one) => text(one)?.includes(name));
+  const advice =
+    renamed.length > 0
+      ? `The input has ${renamed.join(' and ')}: if kustomize or Helm has renamed it, vault-templates needs the new name (docs/how-to/config-file.md#use-kustomizes-configmapgenerator)`
+      : `The pod starts only if the namespace ${namespace} has it`;
+  return [
+    warning(
+      'missing-configmap',
+      `the ConfigMap ${name} is not in the input, so its templates were not checked. ${advice}`,
+    ),
+  ];
+}
+
+const HELM = { hook: 'helm.sh/hook', weight: 'helm.sh/hook-weight', main: '' };
+/** Each tool creates objects phase by phase, and within a phase by weight. An object that is no hook is in `main`. */
+const ORDERS = [
+  { ...HELM, tool: 'helm install', phases: ['pre-install', '', 'post-install'] },
+  { ...HELM, tool: 'helm upgrade', phases: ['pre-upgrade', '', 'post-upgrade'] },
+  {
+    tool: 'Argo CD',
+    hook: 'argocd.argoproj.io/hook',
+    weight: 'argocd.argoproj.io/sync-wave',
+    main: 'Sync',
+    phases: ['PreSync', 'Sync', 'PostSync'],
+  },
+];
+
+function isCreatedLater(
+  configMap: KubeObject,
+  workload: KubeObject,
+  order: (typeof ORDERS)[number],
+): boolean {
+  const positionOf = ({ metadata }: KubeObject) => {
+    const hooks = (text(metadata?.annotations?.[order.hook]) ?? order.main).trim().split(/\s*,\s*/);
+    return {
+      phase: order.phases.findIndex((phase) => hooks.includes(phase)),
+      weight: Number(text(metadata?.annotations?.[order.weight])) || 0,
+      name: text(metadata?.name) ?? '',
+    };
+  };
+  const [needed, user] = [positionOf(configMap), positionOf(workload)];
+  if (user.phase === -1) return false;
+  // Only a first installation can't have the ConfigMap from an earlier run.
+  if (needed.phase === -1) return order.tool === 'helm install';
+  if (needed.phase !== user.phase) return needed.phase > user.phase;
+  if (order.phases[user.phase] === HELM.main) return false;
+  if (needed.weight !== user.weight) return needed.weight > user.weight;
+  // Helm sorts hooks of the same weight by name, and Argo CD by kind.
+  return order.hook === HELM.hook && needed.name > user.name;
+}
+
+export function lateConfigMap(pod: PlannedPod): Finding[] {
+  const configMap = configMapOf(pod);
+  const order = configMap && ORDERS.find((one) => isCreatedLater(configMap, pod.original, one));
+  if (order === undefined) return [];
+  return [
+    warning(
+      'late-configmap',
+      `${order.tool} starts this pod before it applies the ConfigMap ${pod.inputs.templates}: give the ConfigMap the same ${order.hook}, and a lower ${order.weight}`,
+    ),
+  ];
+}
+
+/** For a pod with a virtual Secret, the verdict on that Secret already covers the namespace and the network. */
+function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
+  return policy.asksUs && !inputs.environment['SECRET_REFERENCES'];
+}
+
+export function unservedNamespace(pod: PlannedPod): Finding[] {
+  const { namespace, target } = pod;
+  if (!(asksOnlyByAnnotation(pod) && isLeftAlone({ ...target, namespace }))) return [];
+  return [
+    warning(
+      'unserved-namespace',
+      `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`,
+    ),
+  ];
+}
+
+export function blockedConnections(planned: PlannedPod): Finding[] {
+  if (!asksOnlyByAnnotation(planned)) return [];
+  const { pod, namespace, objects, target } = planned;
+  return lackedConnections(pod, namespace, objects, target).map(({ connection, isCertain }) =>
+    warning(
+      'network-policy',
+      isCertain
+        ? `the NetworkPolicies in the input allow no ${connection} (docs/how-to/network-policies.md#what-a-pod-needs)`
+        : `the pod needs ${connection}. Make sure that the NetworkPolicies allow it in your cluster`,
+    ),
+  );
+}
+
+export function neededGrant({ policy, files, namespace, folder, layout }: PlannedPod): Finding[] {
+  if (policy.loginMethod !== 'namespace') return [];
+  const needed = files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
+    if (isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)) return [];
+    const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
+    return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
+  });
+  const grant = mergeGrants(needed);
+  if (!grant) return [];
+  const countIn = (access: 'read' | 'write') =>
+    new Set(needed.flatMap((one) => one[access]).filter(isGrantable)).size;
+  const [shown, total] = [
+    grant.read.length + grant.write.length,
+    countIn('read') + countIn('write'),
+  ];
+  const part = shown < total ? ` all ${total} paths, which begin with` : '';
+  return [
+    warning(
+      'needs-grant',
+      `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
+    ),
+  ];
+}
+
+/** Only the namespace role exists without anyone's help, and has rights that the check knows. */
+export function neededRole({ policy, pod }: PlannedPod): Finding[] {
+  if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
+  const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
+  return [
+    warning(
+      'needs-role',
+      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod may use it, and what it may read`,
+    ),
+  ];
+}
+
+/** Such as `from-valut.db`. The verdicts already cover a prefix that only has the wrong case or punctuation. */
+export function misspeltSecrets({ pod, objects }: PlannedPod): Finding[] {
+  return namedSecrets(pod.spec).flatMap((name) => {
+    const prefix = /^f[^.]{8,10}\./.exec(text(name) ?? '')?.[0];
+    if (!prefix || prefix === FROM_VAULT_PREFIX || NEARLY_PREFIX.test(name)) return [];
+    if (!nearestName(prefix, [FROM_VAULT_PREFIX])) return [];
+    if (objects.some(({ kind, metadata }) => kind === 'Secret' && metadata?.name === name))
+      return [];
+    return warning(
+      'misspelt-secret',
+      `${name} names a real Secret, which is not in the input. For a virtual Secret, write ${name.replace(prefix, FROM_VAULT_PREFIX)}`,
+    );
+  });
+}

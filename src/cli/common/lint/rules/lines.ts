@@ -1,0 +1,144 @@
+/** The rules for lines and templates that may be valid, but don't do what their author meant. */
+
+import { join } from 'node:path/posix';
+import { ANNOTATED_FOLDER } from '../../../../pod/secrets/plan/annotations.ts';
+import { overlap } from '../../../../pod/secrets/plan/grammar.ts';
+import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
+import { text } from '../../../../shared/base/json.ts';
+import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
+import { allContainers } from '../../../../shared/kube/containers.ts';
+import { findTemplateError } from '../../model/template-check.ts';
+import { type Finding, mistake, warning } from '../finding.ts';
+import { configMapOf, linesOf, type PlannedPod, settingsOf, templatesOf } from './rule.ts';
+
+const HELM_EXPRESSION =
+  /\{\{(?:[^{}]*(?<![\w)])\.(?:Release|Values|Chart|Capabilities|Files)\.|-?\s*(?:include|tpl) )[^{}]*\}\}/;
+export const PATH_IN_TEMPLATE = /\b(?:secret|pkiCert) +"[^"]*"/g;
+
+function helmExpressionIn(template: string): string | undefined {
+  const expression = HELM_EXPRESSION.exec(template)?.[0];
+  if (expression === undefined) return undefined;
+  // A template that works may print such an expression, or read a field that is named Values.
+  const isInPath = template.match(PATH_IN_TEMPLATE)?.some((path) => HELM_EXPRESSION.test(path));
+  return isInPath || findTemplateError(template) ? expression : undefined;
+}
+
+export function helmExpressions(pod: PlannedPod): Finding[] {
+  return [...linesOf(pod), ...settingsOf(pod), ...templatesOf(pod)].flatMap(
+    ({ where, content }) => {
+      const expression = helmExpressionIn(content);
+      if (expression === undefined) return [];
+      return mistake(
+        'helm-expression',
+        `${where} has ${expression}, which Helm has not evaluated: write the value itself. For the namespace's folder, begin the path with ./`,
+      );
+    },
+  );
+}
+
+/** A template that is quoted to get it past Helm, in a chart that doesn't evaluate it. */
+const HELM_ESCAPE = /\{\{-?\s*`[^`]*\b(?:secret|pkiCert) +"/;
+
+export function helmEscapes(pod: PlannedPod): Finding[] {
+  return [...linesOf(pod), ...templatesOf(pod)]
+    .filter(({ content }) => HELM_ESCAPE.test(content))
+    .map(({ where }) =>
+      warning(
+        'helm-escape',
+        `${where} is still escaped for Helm, so the app gets the template's text: remove {{\` and \`}}`,
+      ),
+    );
+}
+
+export function trailingComments(pod: PlannedPod): Finding[] {
+  return linesOf(pod)
+    .filter(({ content }) => /\}\}[^{}]*\s#[^{}]*$/.test(content))
+    .map(({ where }) =>
+      warning(
+        'comment-in-value',
+        `${where} ends with a comment, which becomes part of the value: give the comment its own line`,
+      ),
+    );
+}
+
+/** Matches `${NAME}`, `$(NAME)` and `$NAME`. */
+const VARIABLE = /\$[{(]?([A-Z][A-Z\d_]*)\b[})]?/g;
+
+export function misspeltVariables(pod: PlannedPod): Finding[] {
+  const { podFields } = pod.policy;
+  return linesOf(pod).flatMap(({ where, content }) =>
+    [...content.matchAll(VARIABLE)].flatMap(([written, name = '']) => {
+      const isExpanded = written.startsWith('$(');
+      const isDefined = isExpanded
+        ? name in pod.inputs.environment
+        : content.includes(`$${name} :=`);
+      const meant = isExpanded ? `POD_${name}` : name;
+      if (isDefined || !(meant in podFields)) return [];
+      return warning(
+        'pod-variable',
+        `${where} has ${written}, which the pod doesn't fill in: write $(${meant})`,
+      );
+    }),
+  );
+}
+
+/** Such an error may be in a branch that never runs. */
+export function templateErrors({ files }: Pick<PlannedPod, 'files'>): Finding[] {
+  return files.flatMap(({ path, source }) => {
+    if (source.kind === 'variables') return templateErrors({ files: source.variables });
+    if (source.kind === 'volume') return templateErrors(source);
+    if (source.kind !== 'template' || helmExpressionIn(source.template.source)) return [];
+    const error = findTemplateError(source.template.source);
+    return error
+      ? warning('template-error', `the template for ${path} fails if it reaches ${error}`)
+      : [];
+  });
+}
+
+const OUR_VOLUME = '/kubernetes-vault';
+
+/** Each path begins with the name of its volume. */
+function deliveredPaths({ path, source }: PlannedFile): string[] {
+  if (source.kind === 'volume') return source.files.flatMap(deliveredPaths);
+  return [withVolume(path)];
+}
+
+function withVolume(path: string): string {
+  return path.startsWith('/') ? path : join(`${OUR_VOLUME}/`, path);
+}
+
+export function emptySubPaths(planned: PlannedPod): Finding[] {
+  const { pod, files, mistakes, inputs } = planned;
+  const isPlanComplete = mistakes.length === 0 && (!inputs.templates || configMapOf(planned));
+  if (files.length === 0 || !isPlanComplete) return [];
+  return subPathsOutside(pod, files.flatMap(deliveredPaths));
+}
+
+/** A folder has a file for each field, so only Vault knows their names. */
+export function subPathsWithoutField(
+  pod: PlannedPod['pod'],
+  files: readonly PlannedFile[],
+  rendered: readonly string[],
+): Finding[] {
+  const planned = files.flatMap(deliveredPaths);
+  const named = planned.filter((path) => !path.endsWith('/'));
+  return named.length < planned.length ? subPathsOutside(pod, [...named, ...rendered]) : [];
+}
+
+function subPathsOutside(pod: PlannedPod['pod'], delivered: readonly string[]): Finding[] {
+  const paths = [...delivered, ...ANNOTATED_FOLDER.reserved].map(withVolume);
+  const isDelivered = (path: string) => paths.some((one) => overlap(one, path));
+  return allContainers(pod.spec).flatMap((container) =>
+    (container.volumeMounts ?? []).flatMap((mount) => {
+      const volume = `/${text(mount.name)}`;
+      // The folders ..files and ..data have all files too.
+      const subPath = text(mount.subPath)?.replace(/^\.\.\w+\/?/, '');
+      if (!subPath || PLACEHOLDER.test(subPath)) return [];
+      if (!isDelivered(volume) || isDelivered(join(volume, subPath))) return [];
+      return warning(
+        'empty-subpath',
+        `the container ${text(container.name)} mounts the subPath ${subPath}, but no such file is delivered, so it gets an empty folder: correct the name`,
+      );
+    }),
+  );
+}

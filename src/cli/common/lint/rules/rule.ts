@@ -1,0 +1,98 @@
+/** What a rule is given, and the parts of it that several rules read. */
+import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
+import { fields, text } from '../../../../shared/base/json.ts';
+import {
+  ANNOTATION,
+  ANNOTATION_PREFIX,
+  AUTHORS_ANNOTATIONS,
+} from '../../../../shared/wire/annotations.ts';
+import type { ConfigMap } from '../../../../shared/wire/kubernetes.ts';
+import { EXAMPLE_FOLDER } from '../../../../shared/wire/namespace-folder.ts';
+import { LIST_KEY } from '../../../../writer/list.ts';
+import type { Admission } from '../../admission/admit.ts';
+import type { ManifestObject } from '../../manifests/shapes.ts';
+import type { PodModel } from '../../model/pod-model.ts';
+import type { Target } from '../../model/target.ts';
+import { annotationsOf, type Workload } from '../../model/workloads.ts';
+import type { Finding } from '../finding.ts';
+import type { OwnFolder } from '../own-folder.ts';
+
+export interface WrittenPod extends Workload, PodModel, OwnFolder {
+  /** The object that has the pod, as it is in the input. */
+  readonly original: ManifestObject;
+  readonly objects: readonly ManifestObject[];
+  readonly target: Target;
+}
+
+export interface Plan {
+  readonly files: readonly PlannedFile[];
+  /** What the init container would refuse. */
+  readonly mistakes: readonly Finding[];
+}
+
+export interface PlannedPod extends WrittenPod, Admission, Plan {}
+
+export type Rule = (pod: PlannedPod) => readonly Finding[];
+
+interface Excerpt {
+  /** Such as `the annotation vault-env line 2`. */
+  readonly where: string;
+  readonly content: string;
+}
+
+export const ANNOTATIONS_WITH_LINES: readonly string[] = [
+  ANNOTATION.env,
+  ANNOTATION.secrets,
+  ANNOTATION.asSecret,
+];
+
+/** Without the comments. The lines are numbered as in the init container's messages. */
+export function linesOf({ pod }: WrittenPod): Excerpt[] {
+  return ANNOTATIONS_WITH_LINES.flatMap((key) =>
+    (text(annotationsOf(pod)[key]) ?? '')
+      .trimStart()
+      .split('\n')
+      .map((line, index) => ({
+        where: `the annotation ${key.slice(ANNOTATION_PREFIX.length)} line ${index + 1}`,
+        content: line.trim(),
+      }))
+      .filter(({ content }) => content !== '' && !content.startsWith('#')),
+  );
+}
+
+/** The annotations that have a single value, such as vault-refresh. */
+export function settingsOf({ pod }: WrittenPod): Excerpt[] {
+  return AUTHORS_ANNOTATIONS.flatMap(({ name }) => {
+    const key = ANNOTATION_PREFIX + name;
+    const content = text(annotationsOf(pod)[key])?.trim();
+    return content && !ANNOTATIONS_WITH_LINES.includes(key)
+      ? { where: `the annotation ${name}`, content }
+      : [];
+  });
+}
+
+/** The ConfigMap that vault-templates names, if the input has it. */
+export function configMapOf({ pod, configMaps }: WrittenPod): ConfigMap | undefined {
+  const name = text(annotationsOf(pod)[ANNOTATION.templates])?.trim();
+  return name ? configMaps.get(name) : undefined;
+}
+
+export function templatesOf(pod: WrittenPod): Excerpt[] {
+  const { metadata, data } = configMapOf(pod) ?? {};
+  return Object.entries(fields(data))
+    .filter(([key]) => key !== LIST_KEY)
+    .map(([key, value]) => ({
+      where: `${key} in the ConfigMap ${metadata?.name}`,
+      content: text(value) ?? '',
+    }));
+}
+
+/** Puts the namespace's own folder into a message's example. */
+export function withOwnExample(message: string, folder: string): string {
+  return message.replace(EXAMPLE_FOLDER, () => `${folder}/`);
+}
+
+/** Whether the pod has an init container, from the policy or of its own. */
+export function isServed({ policy, pod }: PlannedPod): boolean {
+  return policy.asksUs || ANNOTATION.initContainer in annotationsOf(pod);
+}

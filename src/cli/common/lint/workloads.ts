@@ -1,0 +1,199 @@
+/** Plans each workload's secrets as its pod would, and applies the rules to it. */
+import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
+import { text } from '../../../shared/base/json.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { annotationsAskingFor } from '../../../shared/wire/annotations.ts';
+import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { type Entry, LIST_KEY } from '../../../writer/list.ts';
+import { parseSources } from '../../../writer/sources.ts';
+import { type Admission, admit } from '../admission/admit.ts';
+import { InputError } from '../manifests/input-error.ts';
+import type { ManifestObject } from '../manifests/shapes.ts';
+import { type ContainerInputs, configMapsIn, type PodModel, planPod } from '../model/pod-model.ts';
+import { DEFAULT_LAYOUT, type Target } from '../model/target.ts';
+import {
+  annotationsOf,
+  namesSecretFromVault,
+  type Workload,
+  workloadsIn,
+} from '../model/workloads.ts';
+import { type Excuse, excusesFor } from './excuses.ts';
+import { type Finding, mistake, warning } from './finding.ts';
+import type { OwnFolder } from './own-folder.ts';
+import {
+  ignoredAnnotations,
+  injectorAnnotations,
+  invalidAnnotations,
+  misplacedAnnotations,
+  notStrings,
+  ownInitContainer,
+  policyRemarks,
+  unknownAnnotations,
+} from './rules/annotations.ts';
+import {
+  blockedConnections,
+  lateConfigMap,
+  missingConfigMap,
+  misspeltSecrets,
+  neededGrant,
+  neededRole,
+  unservedNamespace,
+} from './rules/cluster.ts';
+import {
+  emptySubPaths,
+  helmEscapes,
+  helmExpressions,
+  misspeltVariables,
+  templateErrors,
+  trailingComments,
+} from './rules/lines.ts';
+import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
+import { outageByWrongValue } from './rules/wrong-value.ts';
+
+export interface CheckedWorkload extends OwnFolder {
+  readonly workload: Workload;
+  readonly title: string;
+  /** Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. */
+  readonly admission?: Admission;
+  /** The variables of our container. */
+  readonly environment: Environment;
+  readonly files: readonly PlannedFile[];
+  /** As they were found. The report applies the excuses and `--accept`. */
+  readonly findings: readonly Finding[];
+  readonly excuses: readonly Excuse[];
+  /** Whether the report names the workload even without findings. The verdicts already cover a pod with only references. */
+  readonly isListed: boolean;
+  readonly isServed: boolean;
+}
+
+/** In the order of the report, which has a cause before its effects. */
+const RULES: readonly Rule[] = [
+  misplacedAnnotations,
+  unknownAnnotations,
+  helmExpressions,
+  invalidAnnotations,
+  ({ mistakes }) => mistakes,
+  ignoredAnnotations,
+  injectorAnnotations,
+  ownInitContainer,
+  helmEscapes,
+  trailingComments,
+  misspeltVariables,
+  templateErrors,
+  emptySubPaths,
+  missingConfigMap,
+  lateConfigMap,
+  unservedNamespace,
+  blockedConnections,
+  neededGrant,
+  neededRole,
+  misspeltSecrets,
+  policyRemarks,
+  outageByWrongValue,
+];
+
+export function checkWorkloads(
+  given: readonly ManifestObject[],
+  target: Target,
+): CheckedWorkload[] {
+  // The search changes the objects, so it gets copies. A chart's objects are there once for each rendering.
+  const distinct = new Map(given.map((object) => [JSON.stringify(object), object]));
+  const copies = [...distinct].map(([json, original]) => ({
+    original,
+    copy: JSON.parse(json) as ManifestObject,
+  }));
+  const objects = copies.map(({ copy }) => copy);
+  return copies.flatMap(({ original, copy }) =>
+    workloadsIn(copy, () => target.namespace).map((workload) => {
+      const { title, namespace, pod } = workload;
+      const layout = target.folder ?? DEFAULT_LAYOUT;
+      const folder = namespaceFolder(layout, namespace);
+      const configMaps = configMapsIn(objects, namespace);
+      const written = { ...workload, original, objects, configMaps, target, folder, layout };
+      const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
+      const result = applyRules(written, isListed);
+      const excuses = excusesFor(written, result.environment);
+      return { workload, title, folder, layout, isListed, excuses, ...result };
+    }),
+  );
+}
+
+function applyRules(
+  written: WrittenPod,
+  isListed: boolean,
+): Pick<CheckedWorkload, 'admission' | 'environment' | 'files' | 'findings' | 'isServed'> {
+  const { target, folder, layout } = written;
+  const findings = notStrings(written);
+  const unplanned = { environment: {}, files: [], findings, isServed: false };
+  // The API server refuses such a pod before any policy sees it.
+  if (findings.some(({ severity }) => severity === 'mistake')) return unplanned;
+  try {
+    const admission = admit(written, layout, target.env);
+    const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
+    // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
+    findings.push(...RULES.flatMap((rule) => rule(planned)));
+    const { environment } = admission.inputs;
+    return { admission, environment, files: planned.files, findings, isServed: isServed(planned) };
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    if (isListed || namesSecretFromVault(written.pod))
+      findings.push(warning('not-checked', `not checked, because ${error.message}`));
+    return unplanned;
+  }
+}
+
+/** The name of the finding for a problem in this part of the init container's settings. */
+function findingNameFor(origin: string): string {
+  if (/^(TEMPLATES_PATH|the template)/.test(origin)) return 'invalid-template';
+  if (/^[A-Z_]+$/.test(origin)) return 'invalid-annotation';
+  return origin.startsWith('a reference') ? 'invalid-reference' : 'invalid-line';
+}
+
+/** @param folder the namespace's folder in Vault */
+function checkPlan(model: PodModel, inputs: ContainerInputs, folder: string): Plan {
+  const { ANNOTATIONS_PATH, TEMPLATES_PATH } = inputs.environment;
+  if (!ANNOTATIONS_PATH) return { files: [], mistakes: [] };
+  const name = inputs.templates;
+  const configMap = model.configMaps.get(name);
+  const list = text(configMap?.data?.[LIST_KEY]);
+  if (list !== undefined) return checkWriter(list, folder);
+
+  // The probes are left out, because a placeholder may still stand for a port.
+  const environment = {
+    ...inputs.environment,
+    TEMPLATES_PATH: configMap && TEMPLATES_PATH,
+    RESTART_CONTAINERS: undefined,
+    RESTART_PROBES: undefined,
+  };
+  const { files, problems } = planPod(model, { ...inputs, environment });
+  return {
+    files,
+    // The annotations' folder is empty if the policy has refused the pod's references, which is reported already.
+    mistakes: problems
+      .filter(({ variable }) => variable !== 'ANNOTATIONS_PATH')
+      .map(({ variable, problem }) => {
+        const origin = variable.replace(/^TEMPLATES_PATH.*/, `the ConfigMap ${name}:`);
+        return mistake(findingNameFor(variable), withOwnExample(`${origin} ${problem}`, folder));
+      }),
+  };
+}
+
+/** Each key of a real Secret is planned as the file `ENTRY/KEY`, because Secrets in different namespaces can share a name. */
+function checkWriter(list: string, folder: string): Plan {
+  const files: PlannedFile[] = [];
+  const mistakes: string[] = [];
+  try {
+    for (const entry of JSON.parse(list) as Entry[]) {
+      const { key = entry.name } = entry;
+      const sources = parseSources(entry, folder);
+      if (sources instanceof Error) mistakes.push(`the entry ${key}, ${sources.message}`);
+      else files.push(...sources.map(({ file }) => ({ ...file, path: `${key}/${file.path}` })));
+    }
+  } catch {
+    mistakes.push(`${LIST_KEY} is not a list of entries: let the chart vault-secrets write it`);
+  }
+  return {
+    files,
+    mistakes: mistakes.map((one) => mistake('invalid-entry', withOwnExample(one, folder))),
+  };
+}

@@ -1,0 +1,27 @@
+import { sanitize } from '../../../shared/base/sanitize.ts';
+
+/** An error in the arguments or files that `inject`, `check` or `convert` was given. The message tells the user what to do. */
+export class InputError extends Error {
+  override readonly name = 'InputError';
+}
+
+/** Nothing is cut off, because a chart's message often ends with the remedy. */
+export function formatInputError(outcome: string, { message }: InputError): string {
+  const lines = message
+    .split(/\n+/)
+    .map((line) => `  ${sanitize(line, [], Number.POSITIVE_INFINITY)}\n`);
+  return `error: ${outcome}\n${lines.join('')}`;
+}
+
+/** A file that would fill Node's heap. */
+export class TooLargeError extends InputError {
+  readonly bytes: number;
+
+  constructor(file: string, bytes: number) {
+    const mebibytes = Math.ceil(bytes / 2 ** 20);
+    super(
+      `${file} needs about ${mebibytes} MiB of memory, which is more than Node may use. Pass fewer objects at a time, or set NODE_OPTIONS=--max-old-space-size=${2 * mebibytes} on a machine with that many MiB`,
+    );
+    this.bytes = bytes;
+  }
+}

@@ -1,0 +1,98 @@
+import { isDeepStrictEqual } from 'node:util';
+import { getHeapStatistics } from 'node:v8';
+import type { Document } from 'yaml';
+import { fields, fieldsIn, text } from '../../../shared/base/json.ts';
+import { BYTES_PER_PART, estimateParts } from '../../../shared/config/yaml/size.ts';
+import { TooLargeError } from './input-error.ts';
+import type { ManifestObject } from './shapes.ts';
+import { editDocument } from './yaml/edit.ts';
+import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
+import { jsonAsYaml } from './yaml/write.ts';
+
+/** A YAML or JSON file. */
+export interface Manifest {
+  /** The file's objects, with each List replaced by its items. Callers change their nested fields in place. */
+  readonly objects: readonly ManifestObject[];
+  /**
+   * Returns the file's original text with the changes applied. It begins with `---`, so that files can be concatenated.
+   */
+  print(): string;
+}
+
+/**
+ * Reads a file as kubectl does.
+ * @throws InputError
+ */
+export function parseManifest(content: string, file: string): Manifest {
+  // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
+  const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
+  const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
+  const documents = parseWithinMemory(source, file).map(({ document, values }) => {
+    const readValue = () => new DocumentValues(document, file).toJson(document.contents);
+    return { document, readValue, root: values.toJson(document.contents) };
+  });
+  return {
+    objects: documents.flatMap(({ root }) => flattenLists(fields(root))),
+    print() {
+      let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
+      let copiedUpTo = 0;
+      for (const { document, readValue, root } of documents) {
+        if (isDeepStrictEqual(root, readValue())) continue;
+        printed +=
+          source.slice(copiedUpTo, document.range[0]) + editDocument(source, document, root);
+        copiedUpTo = document.range[2];
+      }
+      return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
+    },
+  };
+}
+
+/** @throws InputError */
+function parseWithinMemory(
+  source: string,
+  file: string,
+): { document: Document.Parsed; values: DocumentValues }[] {
+  const limit = getHeapStatistics().heap_size_limit;
+  const treeBytes = estimateParts(source, limit / BYTES_PER_PART) * BYTES_PER_PART;
+  if (treeBytes > limit) throw new TooLargeError(file, treeBytes);
+  const parsed = parseDocuments(source).map((document) => ({
+    document,
+    values: new DocumentValues(document, file),
+  }));
+  const bytes = parsed.reduce((sum, { values }) => sum + values.aliasedBytes(), treeBytes);
+  if (bytes > limit) throw new TooLargeError(file, bytes);
+  return parsed;
+}
+
+/**
+ * A JSON file can hold several objects in a row, as `jq` prints them. This turns each into a YAML document. Any other
+ * text is returned unchanged.
+ */
+function toYamlDocuments(source: string): string {
+  if (!/^\s*\{/.test(source)) return source;
+  const objects: string[] = [];
+  let depth = 0;
+  let start = 0;
+  // Strings are matched as whole tokens, so that braces inside them are not counted.
+  for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
+    if (token === '{') depth += 1;
+    if (token !== '}' || --depth > 0) continue;
+    objects.push(source.slice(start, index + 1).trim());
+    start = index + 1;
+  }
+  const isJson = objects.every((json) => Object.keys(fieldsIn(json)).length > 0);
+  if (!isJson || source.slice(start).trim() !== '') return source;
+  return objects.map((json) => `---\n${jsonAsYaml(json)}\n`).join('');
+}
+
+/**
+ * kubectl treats any object with `items` as a list. The items of a typed list, such as a PodList, may omit their kind.
+ */
+function flattenLists(object: ManifestObject): ManifestObject[] {
+  const { items, apiVersion } = object;
+  if (!Array.isArray(items)) return [object];
+  const kind = text(object.kind)?.replace(/List$/, '');
+  return items
+    .map(fields)
+    .flatMap((item) => flattenLists('kind' in item ? item : { apiVersion, kind, ...item }));
+}

@@ -1,0 +1,91 @@
+/** Finds the texts in values and manifests, and the names of virtual Secrets in a text. */
+import { fields } from '../../../shared/base/json.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
+
+export interface Place {
+  /** Such as `spec.tls[].secretName`. */
+  readonly path: string;
+  /** The same path as Helm's --set takes it, such as `spec.tls[0].secretName`. */
+  readonly key: string;
+  readonly value: string;
+  /** The objects around the text, the outermost first. */
+  readonly parents: readonly unknown[];
+}
+
+type Step = string | number;
+
+/**
+ * Lists the texts in a value.
+ * @param isWanted saves memory, since aliases can make millions of texts. It also gets the text's own key or index.
+ */
+export function placesIn(
+  root: unknown,
+  isWanted: (text: string, step: Step | undefined) => boolean = () => true,
+): Place[] {
+  const places: Place[] = [];
+  const steps: Step[] = [];
+  const enter = (step: Step, value: unknown, parents: readonly unknown[]) => {
+    steps.push(step);
+    search(value, parents);
+    steps.pop();
+  };
+  const search = (value: unknown, parents: readonly unknown[]): void => {
+    if (typeof value === 'string') {
+      if (isWanted(value, steps.at(-1))) places.push({ ...spelled(steps), value, parents });
+    } else if (Array.isArray(value)) {
+      for (const [index, item] of value.entries()) enter(index, item, parents);
+    } else {
+      const around = [...parents, value];
+      for (const [name, inner] of Object.entries(fields(value))) enter(name, inner, around);
+    }
+  };
+  search(root, []);
+  return places;
+}
+
+function spelled(steps: readonly Step[]): Pick<Place, 'path' | 'key'> {
+  let [path, key] = ['', ''];
+  for (const step of steps) {
+    const dot = path ? '.' : '';
+    path += typeof step === 'number' ? '[]' : dot + step;
+    key += typeof step === 'number' ? `[${step}]` : dot + step.replace(/[.,=[\\]/g, '\\$&');
+  }
+  return { path, key };
+}
+
+/** Lists the texts that may define or name a virtual Secret, even with a typo in its prefix. */
+export function vaultPlacesIn(root: unknown, defined: readonly string[] = []): Place[] {
+  return placesIn(
+    root,
+    (text, step) =>
+      /vault/i.test(text) ||
+      defined.includes(text) ||
+      (typeof step === 'string' && step.endsWith(ANNOTATION.asSecret)),
+  );
+}
+
+/** Finds the names also in a flag or a configuration file. A mount's path that is named after the Secret is harmless. */
+export function namesIn(content: string): string[] {
+  // A sentence can end with the name.
+  const words = (/\s/.test(content) ? content.replace(/\.(?!\w)/g, '') : content).match(
+    /[\w./-]+/g,
+  );
+  return (words ?? [])
+    .flatMap((word) => (word.startsWith('/') ? [] : word.split('/')))
+    .filter((word) => word.startsWith(FROM_VAULT_PREFIX));
+}
+
+/** The names that a text defines, if it is the annotation vault-as-secret. */
+export function definedIn({ path, value }: Place): string[] {
+  return path.endsWith(ANNOTATION.asSecret)
+    ? (value.match(/(?<=^[ \t]*)[a-z0-9][a-z0-9.-]*(?=\/)/gm) ?? [])
+    : [];
+}
+
+/** Whether a field is one that names a Secret, such as `secretName`, `secretRef.name` or `existingSecret`. */
+export function namesSecret({ path }: Place): boolean {
+  return /secret(name|\w*(\[\])?\.name)?$/i.test(path);
+}
+
+export const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;

@@ -1,0 +1,158 @@
+/**
+ * Finds the virtual Secrets in manifests. Only a pod's variables and volumes are served. So a name in any other
+ * place counts as a need for a real Secret, which covers every operator without knowing any.
+ */
+
+import { fields, text } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import { namedSecrets } from '../../../shared/kube/named-secrets.ts';
+import { sandboxProblem } from '../../../shared/kube/sandbox.ts';
+import { FIRST_MINOR, isTooOldFor } from '../../../shared/kube/versions.ts';
+import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
+import type { PodTemplate, Volume } from '../../../shared/wire/kubernetes.ts';
+import type { ManifestObject } from '../manifests/shapes.ts';
+import { isLeftAlone, type Target } from '../model/target.ts';
+import { annotationsOf, workloadsIn } from '../model/workloads.ts';
+import { exceededLimit } from './limits.ts';
+import { isMention, isTestHook } from './mentions.ts';
+import { doubtsAboutOwner } from './owners.ts';
+import { definedIn, namesIn, namesSecret, type Place, placesIn, vaultPlacesIn } from './places.ts';
+
+export interface Use {
+  readonly secret: string;
+  readonly namespace: string;
+  /** Such as `Deployment web`. */
+  readonly user: string;
+  /** Such as `spec.tls[].secretName`. */
+  readonly path: string;
+  /** Why a virtual Secret doesn't work here, if it doesn't. */
+  readonly obstacle: string | undefined;
+  /** The limit that its pod exceeds, if any. */
+  readonly excess?: string | undefined;
+  /** Why a program may refuse the files that it gets here. */
+  readonly doubts?: readonly string[];
+  /** The pod that gets the Secret here, if any. */
+  readonly pod?: PodTemplate;
+  /** The app works the same whether or not the Secret is found here. */
+  readonly isMention?: boolean;
+}
+
+const VARIABLE = /\.env\[\]\.valueFrom\.secretKeyRef\.name$/;
+const VOLUME = /\.volumes\[\]\.(secret\.secretName|projected\.sources\[\]\.secret\.name)$/;
+const EXPLANATIONS = [
+  [/\.envFrom\[\]/, 'it is in envFrom, but variables from Vault must be named'],
+  [/imagePullSecrets/, 'it is a pull secret, which the kubelet needs before any container runs'],
+  [/\.volumes\[\]\.name$/, "a volume is named after it, and a volume's name cannot have a dot"],
+] as const;
+
+export function findUses(objects: readonly ManifestObject[], target: Target): Use[] {
+  const places = vaultPlacesIn(objects);
+  const defined = places.flatMap(definedIn);
+  const fromVault = places.flatMap(({ path, value }) => (VOLUME.test(path) ? namesIn(value) : []));
+  const secretsAt = (place: Place) => {
+    const { path, value } = place;
+    if (path.endsWith(ANNOTATION.asSecret) || path.includes('.volumeMounts[]')) return [];
+    // A name such as `db` can also mean many other things.
+    if (defined.includes(value) && namesSecret(place)) return [value];
+    // Charts also build names from a Secret's name, such as `secret-NAME-volume`.
+    if (path.endsWith('.volumes[].name')) return fromVault.filter((name) => value.includes(name));
+    return namesIn(value);
+  };
+  return objects.flatMap((object) => {
+    const { kind, metadata } = object;
+    const namespace = text(metadata?.namespace) ?? target.namespace;
+    const user = sanitize(`${text(kind)} ${text(metadata?.name ?? metadata?.generateName)}`);
+    // This comes first, so that a name is also found in a part that `workloadsIn` sets aside.
+    const ownPlaces = vaultPlacesIn(decoded(object), defined);
+    const pods = workloadsIn(object, () => namespace).map(({ pod }) => pod);
+    const excesses = new Map(pods.map((pod) => [pod, exceededLimit(pod, fromVaultIn(pod))]));
+    const context = { ...target, namespace, watchers: kindsThatTarget(object, objects) };
+    const uses = ownPlaces.flatMap((place) =>
+      secretsAt(place).flatMap((secret): Use[] => {
+        const { path, parents } = place;
+        const use = { secret, namespace, user, path };
+        const pod = pods.find((one) => parents.includes(one));
+        if (pod === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
+          return [
+            isMention(object, place, secret) ? asMention(use) : { ...use, obstacle: explain(path) },
+          ];
+        }
+        const reachesContainer = namedSecrets(pod.spec).includes(secret);
+        if (!reachesContainer) return [];
+        const obstacle = obstacleInPod(pod, place, context);
+        const volume = volumeAt(pod, place);
+        const doubts = volume ? doubtsAboutOwner(fields(pod.spec), fields(volume)) : [];
+        return [{ ...use, pod, obstacle, excess: excesses.get(pod), doubts }];
+      }),
+    );
+    return uses.map((use) => (use.obstacle && isTestHook(object) ? asMention(use) : use));
+  });
+}
+
+function asMention({ secret, namespace, user, path }: Omit<Use, 'obstacle'>): Use {
+  return { secret, namespace, user, path, obstacle: undefined, isMention: true };
+}
+
+function explain(path: string): string {
+  const known = EXPLANATIONS.find(([pattern]) => pattern.test(path));
+  return known?.[1] ?? `it is named in ${sanitize(path)}, so something may read it through the API`;
+}
+
+/** A chart can keep its app's configuration in a Secret of its own. */
+function decoded(object: ManifestObject): ManifestObject {
+  if (object.kind !== 'Secret') return object;
+  const data = placesIn(object['data']).map(({ value }) => Buffer.from(value, 'base64').toString());
+  return { ...object, data };
+}
+
+/** The object's own kind, and those of the objects that point to it, as an autoscaler does. */
+function kindsThatTarget(object: ManifestObject, objects: readonly ManifestObject[]): unknown[] {
+  const pointing = objects.filter(({ spec }) => {
+    const { targetRef, scaleTargetRef } = fields(spec);
+    const { kind = 'Deployment', name } = fields(targetRef ?? scaleTargetRef);
+    return kind === object.kind && name === object.metadata?.name;
+  });
+  return [object, ...pointing].map(({ kind }) => kind);
+}
+
+interface Context extends Target {
+  readonly watchers: readonly unknown[];
+}
+
+/** Returns a test for the names that mean a virtual Secret in this pod. */
+function fromVaultIn(pod: PodTemplate): (name?: string) => boolean {
+  const defined = placesIn(annotationsOf(pod)).flatMap(definedIn);
+  return (name = '') => text(name)?.startsWith(FROM_VAULT_PREFIX) || defined.includes(name);
+}
+
+function volumeAt({ spec }: PodTemplate, { path, parents }: Place): Volume | undefined {
+  return VOLUME.test(path) ? spec?.volumes?.find((one) => parents.includes(one)) : undefined;
+}
+
+function obstacleInPod(pod: PodTemplate, place: Place, context: Context): string | undefined {
+  const { path, value } = place;
+  const { spec } = pod;
+  const isFromVault = fromVaultIn(pod);
+  if (!isFromVault(value)) return 'the pod has no line for it in vault-as-secret';
+  if (isLeftAlone(context)) return `pods in ${sanitize(context.namespace)} are not served`;
+  const systems = [spec?.os?.name, spec?.nodeSelector?.['kubernetes.io/os']];
+  if (systems.includes('windows')) return 'Windows pods are not served';
+  if (context.watchers.includes('Canary')) return "Flagger reads the pod's Secrets through the API";
+  if (VARIABLE.test(path)) return obstacleToVariables(pod, context);
+  const volume = volumeAt(pod, place);
+  const isMixed = volume?.projected?.sources?.some(({ secret }) => !isFromVault(secret?.name));
+  return isMixed ? 'a projected volume mixes it with other sources' : undefined;
+}
+
+function obstacleToVariables(
+  { spec }: PodTemplate,
+  { watchers, kubeVersion }: Context,
+): string | undefined {
+  if (watchers.includes('ScaledObject') || watchers.includes('ScaledJob')) {
+    return "KEDA reads the Secrets of the pod's variables through the API";
+  }
+  return isTooOldFor('variables', kubeVersion)
+    ? `variables from Vault need Kubernetes 1.${FIRST_MINOR.variables}`
+    : spec && sandboxProblem(spec);
+}

@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parse } from 'yaml';
+import { parseManifest } from '../../../../../src/cli/common/manifests/manifests.ts';
+import type { KubeObject } from '../../../../support/chart/rendered-chart.ts';
+import { inject, policyWith } from '../../../../support/inject/inject.ts';
+import { ourPod, SERVED } from '../../../../support/inject/pods.ts';
+
+const policy = policyWith({ roleIds: [{ approle: 'web', namespaces: '^shop$', roleId: 'id' }] });
+const POD = `kind: Pod
+metadata:
+  name: web
+  annotations: {pod.boostport.com/vault-approle: web, since: 2026-01-02, at: 12:30, answer: 'no'}
+spec:
+  initContainers:
+  hostPID: no
+  volumes: [{name: key, secret: {defaultMode: 0400}}]
+  containers:
+    - &app {name: a, volumeMounts: [{name: key, mountPath: /key}]}
+    - {<<: *app, name: b}
+`;
+
+const objectIn = (yaml: string): KubeObject => parseManifest(yaml, 'the output').objects[0] ?? {};
+const printed = async (yaml: string) => (await inject(policy, yaml, { namespace: 'shop' })).stdout;
+
+/** The text after a change to the object. */
+function changed(yaml: string, change: (object: KubeObject) => unknown): string {
+  const manifest = parseManifest(yaml, 'the input');
+  change(manifest.objects[0] ?? {});
+  return manifest.print();
+}
+
+test('YAML means what it means to kubectl', async () => {
+  const { stdout } = await inject(policy, POD, { namespace: 'shop' });
+  assert.ok(stdout.includes("since: 2026-01-02, at: 12:30, answer: 'no'"));
+  const { metadata, spec } = objectIn(stdout);
+  assert.partialDeepStrictEqual(metadata.annotations, {
+    since: '2026-01-02',
+    at: '12:30',
+    answer: 'no',
+  });
+  assert.deepEqual([spec.hostPID, spec.volumes[0].secret.defaultMode], [false, 0o400]);
+  assert.deepEqual(
+    spec.containers.map(({ volumeMounts }: { volumeMounts: [] }) => volumeMounts.length),
+    [2, 2],
+  );
+});
+
+test('text that only looks like a number stays text, also where an alias is written out', async () => {
+  const args = '[., E3, =, 1.2.3, "1493e89", "off", 0X1F, 9007199254740993]';
+  const stdout = await printed(POD.replace('name: a,', `name: a, args: ${args},`));
+  assert.ok(stdout.includes(args));
+  const exact = JSON.rawJSON('9007199254740993');
+  for (const container of objectIn(stdout).spec.containers) {
+    assert.deepEqual(container.args, ['.', 'E3', '=', '1.2.3', '1493e89', 'off', 31, exact]);
+  }
+});
+
+test('a change leaves quotes, comments and layout around it as they are', () => {
+  const before = `# the head
+env: # of the app
+# first
+- name: OLD
+  value: a
+# why B
+- name: B # trailing
+  value: '\${B}'
+
+script: |
+    two
+     lines
+ports: [ 80,  443 ] # web
+gone: {a: 1}
+# the end
+`;
+  const after = `---
+# the head
+env: # of the app
+# first
+- name: NEW
+  value: "on"
+# why B
+- name: B # trailing
+  value: '\${B}'
+  more:
+    - "."
+- last
+
+script: |
+    two
+     lines
+ports: [ 80,  443, "8080" ] # web
+# the end
+`;
+  const change = (object: KubeObject) => {
+    object.env[0] = { name: 'NEW', value: 'on' };
+    object.env[1].more = ['.'];
+    object.env.push('last');
+    object.ports.push('8080');
+    Reflect.deleteProperty(object, 'gone');
+  };
+  assert.equal(changed(before, change), after);
+  assert.equal(changed(before.replaceAll('\n', '\r\n'), change), after.replaceAll('\n', '\r\n'));
+});
+
+test('a change does not reach the aliases of what has changed, or a text before what is removed', () => {
+  const shared = changed('a: &x [1]\nb: *x\nc: &y [1]\nd: *y\n', ({ a }) => a.push(2));
+  assert.equal(shared, '---\na: &x [1, 2]\nb:\n  - 1\nc: &y [1]\nd: *y\n');
+  const kept = changed('a: |+\n  x\nb: 1\n\nc: 2\n', (all) => Reflect.deleteProperty(all, 'b'));
+  assert.deepEqual(objectIn(kept), { a: 'x\n', c: 2 });
+});
+
+test('JSON stays JSON, also one object after the other, without the escapes that YAML lacks', async () => {
+  const other = String.raw`{"kind": "Thing", "text": "} \ud83d\ude00 \\ud83d"}`;
+  const stdout = await printed(`${other}\n${JSON.stringify(SERVED.token, null, '\t')}`);
+  const [, first, second = ''] = stdout.split('---\n');
+  assert.equal(first, `${other.replace(String.raw`\ud83d\ude00`, '😀')}\n`);
+  assert.equal(JSON.parse(second).spec.initContainers.length, 1);
+});
+
+test('other documents pass as they were written, and the items of a List are changed', async () => {
+  const other =
+    '---\n# Source: a chart\nkind: Thing\nid: 12345678901234567890 # exact\n---\n# empty\n';
+  const list = JSON.stringify({ kind: 'List', items: [SERVED.token] });
+  const { stdout } = await inject(policy, `${other}---\n${list}`);
+  assert.equal(stdout.slice(0, other.length), other);
+  assert.equal(parse(stdout.slice(other.length)).items[0].spec.initContainers.length, 1);
+});
+
+test('after a mistake, nothing is printed that kubectl could apply', async () => {
+  const laughs = Array.from(
+    { length: 40 },
+    (_, at) => `a${at + 1}: &a${at + 1} [*a${at}, *a${at}]`,
+  );
+  const good = `${JSON.stringify(SERVED.token)}\n---\n`;
+  for (const [by, manifest, error] of [
+    [
+      policy,
+      good + JSON.stringify(ourPod({ env: 'A' })),
+      /^error: Pod shop\/web: vault-env has the line "A"/,
+    ],
+    [
+      policy,
+      `${good}password: "hunter2`,
+      /^error: the input is not valid YAML on line 3: close the quote[a-z, ]*\n$/,
+    ],
+    [policy, 'a:\n\tb: 1', /line 2: indent with spaces/],
+    [policy, 'a: [\nb\n]', /line 2: close the bracket/],
+    [policy, 'a: "b"#c', /line 1: put a space before the #/],
+    [policy, `${good}a: *missing`, /^error: the input .*missing/],
+    [policy, `${good}a: &loop [*loop]`, /^error: the input .*loop/],
+    [policy, `a0: &a0 x\n${laughs.join('\n')}`, /^error: the input has too many aliases/],
+    [
+      policy,
+      ourPod({}, { containers: 'app' }),
+      /^error: Pod shop\/web: spec.containers must be a list/,
+    ],
+    [
+      policy,
+      ourPod({}, { containers: [{ name: 1 }] }),
+      /^error: the policy cannot read Pod shop\/web .*dry-run/,
+    ],
+    [policyWith({ watched: false }), POD, /Pod default\/web: no controller watches its namespace/],
+    [{}, POD, /policy.json has no kubernetes-vault policy. .*helm template/],
+  ] as const) {
+    const { code, stdout, stderr } = await inject(by, manifest);
+    assert.deepEqual([code, stdout], [2, '']);
+    assert.match(stderr, error);
+  }
+});
+
+test('a manifest can be nested 500 levels deep, and one that is too deep is told so', () => {
+  const nested = (levels: number) => `a: ${'['.repeat(levels)}${']'.repeat(levels)}`;
+  parseManifest(nested(500), 'a.yaml').print();
+  assert.throws(() => parseManifest(nested(5_000), 'a.yaml'), /nested too deeply/);
+});
+
+test('what comes along when a manifest is copied from a web page is named', () => {
+  assert.throws(() => parseManifest(`\`\`\`yaml\n${POD}\`\`\``, 'a'), /Markdown fence/);
+  assert.throws(() => parseManifest(POD.replace(' ', '\u00a0'), 'a'), /non-breaking spaces/);
+});
