@@ -1,0 +1,12 @@
+/** A file or directory that was not checked. It never fails the check. */
+export interface Skipped {
+  readonly path: string;
+  /**
+   * - `not-a-manifest`: a file of another tool. A repository has many of them.
+   * - `not-rendered`: a chart or kustomization that can't be rendered alone, or not safely.
+   * - `not-read`: a directory, link or template that may have manifests.
+   */
+  readonly kind: 'not-a-manifest' | 'not-rendered' | 'not-read';
+  /** Continues "PATH was not checked: ", and includes the remedy. It is not sanitized. */
+  readonly reason: string;
+}
