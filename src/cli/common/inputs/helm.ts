@@ -3,12 +3,15 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { parseManifest } from '../manifests/manifests.ts';
+import type { RenderedInput } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 
 /** YAML as it was written, or as a program has printed it. */
 export interface Source {
   readonly file: string;
   readonly text: string;
+  /** The kustomization or chart whose output this is. */
+  readonly input?: RenderedInput;
 }
 
 export interface Output {
@@ -23,7 +26,7 @@ export type Template = (...args: string[]) => Promise<Output>;
 
 /** @param folder a private folder, for Helm's caches */
 export function helmTemplate(
-  { name, namespace }: { readonly name: string; readonly namespace: string },
+  { name, chart, namespace }: Readonly<Record<'name' | 'chart' | 'namespace', string>>,
   variables: Environment,
   folder: string,
 ): Template {
@@ -54,7 +57,8 @@ export function helmTemplate(
         ]);
     }).stdin?.end();
     const [output, failure] = await promise;
-    const source = { file: "Helm's output", text: output };
-    return { source, objects: parseManifest(output, source.file).objects, failure };
+    const input = { kind: 'chart', path: chart } as const;
+    const source = { file: "Helm's output", text: output, input };
+    return { source, objects: parseManifest(output, source.file, input).objects, failure };
   };
 }

@@ -113,7 +113,9 @@ async function sourcesAt(
 }
 
 function objectsIn(name: string, sources: readonly Source[]): Rendering['objects'] {
-  const objects = sources.flatMap(({ file, text }) => parseManifest(text, file).objects);
+  const objects = sources.flatMap(
+    ({ file, text, input }) => parseManifest(text, file, input).objects,
+  );
   if (objects.some((object) => 'kind' in object)) return objects;
   throw new InputError(`${name} has no objects: ${remedyForEmpty(name)}`);
 }

@@ -20,7 +20,8 @@ export async function buildKustomization(folder: string, env: Environment): Prom
         env,
         maxBuffer: Infinity,
       });
-      return { file: `kustomize's output for ${folder}`, text: stdout };
+      const input = { kind: 'kustomization', path: folder } as const;
+      return { file: `kustomize's output for ${folder}`, text: stdout, input };
     } catch (error) {
       if (fields(error)['code'] === 'ENOENT') continue;
       throw new InputError(

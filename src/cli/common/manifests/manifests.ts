@@ -4,6 +4,7 @@ import type { Document } from 'yaml';
 import { fields, fieldsIn, text } from '../../../shared/base/json.ts';
 import { BYTES_PER_PART, estimateParts } from '../../../shared/config/yaml/size.ts';
 import { TooLargeError } from './input-error.ts';
+import { type RenderedInput, recordOrigin } from './origins.ts';
 import type { ManifestObject } from './shapes.ts';
 import { editDocument } from './yaml/edit.ts';
 import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
@@ -20,10 +21,11 @@ export interface Manifest {
 }
 
 /**
- * Reads a file as kubectl does.
+ * Reads a file as kubectl does, and records each object's origin.
+ * @param input the kustomization or chart whose output this is
  * @throws InputError
  */
-export function parseManifest(content: string, file: string): Manifest {
+export function parseManifest(content: string, file: string, input?: RenderedInput): Manifest {
   // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
   const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
@@ -31,8 +33,10 @@ export function parseManifest(content: string, file: string): Manifest {
     const readValue = () => new DocumentValues(document, file).toJson(document.contents);
     return { document, readValue, root: values.toJson(document.contents) };
   });
+  const objects = documents.flatMap(({ root }) => flattenLists(fields(root)));
+  for (const object of objects) recordOrigin(object, input ? { input } : { file });
   return {
-    objects: documents.flatMap(({ root }) => flattenLists(fields(root))),
+    objects,
     print() {
       let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
       let copiedUpTo = 0;
