@@ -6,8 +6,8 @@ import { dirname } from 'node:path';
 import { test } from 'node:test';
 import { Command } from 'commander';
 import { addInput } from '../../src/bin/command-line/input-flags.ts';
-import { report } from '../../src/cli/check/report.ts';
 import { namespaceOf, readInput } from '../../src/cli/common/inputs/inputs.ts';
+import { reportOn } from '../support/check-report.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 import { findBinary } from '../support/real/process/binaries.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
@@ -107,6 +107,6 @@ test('a kustomization needs kubectl or kustomize', () =>
 
 for (const words of ['cut', 'web chart -f cut/values.yaml']) {
   test(`check ${words} finds a field that YAML drops before the rendering`, async () => {
-    assert.match(report(await read(words), { namespace: 'shop' }).text, /yaml-comment/);
+    assert.match(reportOn(await read(words), { namespace: 'shop' }).text, /yaml-comment/);
   });
 }

@@ -33,7 +33,10 @@ for (const [what, command] of [
   ['the workflow’s last step', parse(workflow).jobs.check.steps.at(-1).run],
 ]) {
   test(`${what} passes the manifest, and fails it without the field`, async () => {
-    assert.equal(await runOn(manifest, command), 'Pod shop/web: no mistake found\nexit 0\n');
+    assert.match(
+      await runOn(manifest, command),
+      /^Pod shop\/web: no mistake found \(.+\)\nexit 0\n$/,
+    );
     assert.match(await runOn(manifest.replace('#password', ''), command), /PATH#FIELD.*exit 1\n$/s);
   });
 }

@@ -1,8 +1,14 @@
 import { type Command, Option } from 'commander';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import { CONTROLLER_NAMESPACE } from '../../cli/common/model/target.ts';
-import { collect, parseNamespace } from './common-flags.ts';
+import { collect, outputOption, parseNamespace, withKubeconfigFlags } from './common-flags.ts';
 import { addInput } from './input-flags.ts';
+
+const KUBECONFIG_FLAGS = {
+  kubeconfig: 'kubeconfig',
+  context: 'context',
+  'kube-context': 'context',
+};
 
 export function addCheck(program: Command, choose: (options: CheckCommand) => void): void {
   const check = program
@@ -13,7 +19,13 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
       'files, folders, kustomizations, - for standard input, or a release and its chart',
     );
   const inputOf = addInput(check);
-  check
+  // The program doesn't parse its own flags after `check`, so these are passed up to it.
+  for (const [flag, key] of Object.entries(KUBECONFIG_FLAGS))
+    check.on(`option:${flag}`, (value: string) => program.setOptionValue(key, value));
+  withKubeconfigFlags(check)
+    .addOption(new Option('--kube-context <name>', "Helm's name for --context").hideHelp())
+    // Helm has further formats, which must not be rejected.
+    .addOption(outputOption().argParser((format) => format.replace(/^=/, '')))
     .option('--strict', 'also fail on warnings')
     .option(
       '--accept <name>',
@@ -36,8 +48,8 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     )
     .addHelpText('after', NOTES)
     .action((operands: string[], options: CheckCommand) => {
-      const { strict, accept, controllerNamespace, vault, show } = options;
-      choose({ ...inputOf(operands), strict, accept, controllerNamespace, vault, show });
+      const { strict, accept, controllerNamespace, vault, show, output } = options;
+      choose({ ...inputOf(operands), strict, accept, controllerNamespace, vault, show, output });
     });
 }
 

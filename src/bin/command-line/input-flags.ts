@@ -70,7 +70,7 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
   const chartFlags = addHelmFlags(command, CHART_FLAGS);
   // Commander can't parse Helm's switches, which take a value only after an equals sign, as in --wait=legacy.
   const parseOptions = command.parseOptions.bind(command);
-  command.parseOptions = (words) => parseOptions(withoutFurtherFlags(words, chartFlags));
+  command.parseOptions = (words) => parseOptions(withoutFurtherFlags(words, command, chartFlags));
   return (operands) => {
     const { namespace, kustomize, recursive, kubeVersion, folder, env } = command.opts<Input>();
     return {
@@ -107,14 +107,21 @@ function addHelmFlags(command: Command, descriptions: Record<string, string>): s
   return given;
 }
 
-/** Takes Helm's further flags out of the words, and adds to `passed` those that Helm needs. */
-function withoutFurtherFlags(words: readonly string[], passed: string[]): string[] {
+/** Takes Helm's further flags out of the words, unless the command has them too, and adds to `passed` those that Helm needs. */
+function withoutFurtherFlags(
+  words: readonly string[],
+  { options }: Command,
+  passed: string[],
+): string[] {
   const rest: string[] = [];
   const queue = [...words];
   for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
     if (word === '--') return [...rest, word, ...queue];
     const [flag = ''] = word.split('=', 1);
-    const list = [PASSED, IGNORED].find((one) => Object.values(one).flat().includes(flag));
+    const isOwn = options.some(({ short, long }) => flag === short || flag === long);
+    const list = isOwn
+      ? undefined
+      : [PASSED, IGNORED].find((one) => Object.values(one).flat().includes(flag));
     const isSplit = list?.withValue.includes(word);
     const whole = isSplit ? `${word}=${queue.shift() ?? ''}` : word;
     if (list === PASSED) passed.push(whole);

@@ -37,6 +37,8 @@ import { runCleanup } from '../../cli/cleanup/run-cleanup.ts';
 /** Says what is wrong with `--context` or `--kubeconfig`, if anything is. */
 export function choiceProblem(command: CommandLine, variables: Environment): string | undefined {
   const { kind } = command;
+  // A check needs no cluster, and only notes the problem.
+  if (kind === 'check') return undefined;
   if (kind === 'status' && command.options.url) return undefined;
   // The context of a deleted cluster is often gone too. The removal reports that by itself.
   if (kind === 'setup' && command.options.remove) return undefined;

@@ -45,7 +45,7 @@ export function parseCommandLine(
   const { chosen, program } = parse(args, inputs.version, addSubcommands);
   const { kind } = chosen;
   if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
-  if (kind === 'check' || kind === 'run-app' || kind === 'convert') return chosen;
+  if (kind === 'run-app' || kind === 'convert') return chosen;
   const { config, context, kubeconfig } = program.opts<ProgramFlags>();
   // Shells leave the tilde of --kubeconfig=~/file as it is.
   const path = kubeconfig?.replace(/^~(?=\/)/, (tilde) => inputs.environment['HOME'] ?? tilde);
@@ -53,6 +53,7 @@ export function parseCommandLine(
   const choice = { context, kubeconfig: path && resolve(path) };
   const cluster = context || kubeconfig ? { choice } : {};
   if (
+    kind === 'check' ||
     kind === 'inject' ||
     kind === 'setup' ||
     kind === 'status' ||

@@ -20,15 +20,19 @@ export function adviceFor(
   const { namespace, folder = DEFAULT_LAYOUT } = target;
   // The chart vault-secrets can't run where pods are not served, and reads the folder of its own namespace.
   const home = isLeftAlone(target) ? 'platform' : namespace;
+  // Several inputs can have a verdict on the same name.
+  const byName = Map.groupBy(secrets, ({ name }) => name);
   const named = objects
     .flatMap((object) =>
       placesIn(object, (_, step) => typeof step === 'string').filter(namesSecret),
     )
-    .filter((place) => !secrets.some(({ name }) => name === place.value))
+    .filter((place) => !byName.has(place.value))
     .map(({ value }) => value);
   const own = objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata?.name);
   const taken = new Set([...named, ...own]);
-  const entries = secrets.map(({ name, uses, isDefined }) => {
+  const entries = [...byName].map(([name, verdicts]) => {
+    const uses = verdicts.flatMap((one) => one.uses);
+    const isDefined = verdicts.some((one) => one.isDefined);
     const inVault = name.replace(FROM_VAULT_PREFIX, '');
     let realName = inVault;
     while (taken.has(realName)) realName += '-vault';

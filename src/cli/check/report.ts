@@ -1,12 +1,16 @@
-/** Writes the verdicts, what the check could not see, and the advice. */
+/** Combines the verdicts, the findings, what the check could not see, and the advice. */
+
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import type { Rendering } from '../common/inputs/render.ts';
-import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
+import type { Skipped } from '../common/inputs/skipped.ts';
+import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';
+import { distinct, locationOf, printable, type Report, type SecretResult } from './model.ts';
+import { withScopes, workloadsOf } from './scoped-inputs.ts';
 import { sectionsFor } from './sections.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
 
@@ -16,51 +20,93 @@ export interface ReportOptions extends Target {
   readonly accept?: readonly string[] | undefined;
 }
 
-const NOTHING =
-  'Nothing to check: no pod asks for secrets. Add an annotation such as vault-env, or give the chart a name such as from-vault.db.';
+interface Inputs {
+  readonly renderings: readonly Rendering[];
+  readonly skipped: readonly Skipped[];
+}
 
 /** @throws InputError */
 export function report(
-  rendering: Rendering,
+  { renderings, skipped }: Inputs,
   options: ReportOptions,
-  workloads: readonly CheckedWorkload[] = checkWorkloads(rendering.objects, options),
-): { text: string; isServed: boolean } {
+  checked: readonly CheckedWorkload[] = workloadsOf(renderings, options),
+): Report {
   const { accept = [] } = options;
-  const verdicts = judgeNames(rendering, options);
-  const alarms = verdicts.filter(
-    ({ name, result }) => result !== 'served' && !accept.includes(name),
-  );
-  const real = alarms.filter(callsForRealSecret);
-  // A lookup that finds nothing can explain a failure. Without such a cause, a verdict would rest on missing objects.
-  const isExplained =
-    rendering.lookups?.some(({ effect }) => effect === 'unknown') &&
-    real.some(({ uses }) => uses.length > 0);
-  if (rendering.failure && !isExplained) throw new InputError(rendering.failure);
-  const lines = verdicts.flatMap((verdict) => {
-    const { name, result, reasons } = verdict;
-    const isAccepted = result !== 'served' && !alarms.includes(verdict);
-    const title = `${sanitize(name)}: ${isAccepted ? `accepted (${result})` : result}`;
-    return [title, ...reasons.map((reason) => `  ${reason}`)];
+  const inputs = withScopes(renderings, options);
+  const verdicts = judgeNames(inputs, options);
+  const needsAdvice = (one: Verdict) => callsForRealSecret(one) && !accept.includes(one.name);
+  const notes = inputs.flatMap((input, index) => {
+    const own = verdicts[index] ?? [];
+    assertRendered(input, own.filter(needsAdvice));
+    return notesOn(input, own, options);
   });
+  const secrets = distinct(verdicts.flat().map((verdict) => resultOf(verdict, accept)));
+
   // A Secret may have the name of a finding. Accepting it must not accept more.
-  const acceptedFindings = accept.filter((one) => !verdicts.some(({ name }) => name === one));
-  const sections = sectionsFor(rendering, workloads, { ...options, accept: acceptedFindings });
-  const otherAccepts = accept.filter(
-    (one) => !sections.some(({ accepted }) => accepted.includes(one)),
-  );
-  const paragraphs = [
-    [...lines, ...new Set(sections.map(({ text }) => text))].join('\n') || NOTHING,
-    ...notesOn(rendering, verdicts, { ...options, accept: otherAccepts }),
-    ...(real.length > 0 ? [adviceFor(real, rendering.objects, options)] : []),
-  ];
-  const isServed = alarms.length === 0 && !sections.some(({ fails }) => fails);
-  return { text: `${paragraphs.join('\n\n')}\n`, isServed };
+  const acceptedFindings = accept.filter((one) => !secrets.some(({ name }) => name === one));
+  const byObject = Map.groupBy(checked, ({ original }) => original);
+  const sections = inputs.flatMap((input) => {
+    const own = input.objects.flatMap((object) => byObject.get(object) ?? []);
+    return sectionsFor(input, own, { ...options, accept: acceptedFindings });
+  });
+  const workloads = distinct(sections.map(({ workload }) => workload));
+
+  const usedAccepts = new Set([
+    ...secrets.flatMap(({ name, accepted }) => (accepted ? name : [])),
+    ...sections.flatMap(({ accepted }) => accepted),
+  ]);
+  for (const name of accept.filter((one) => !usedAccepts.has(one)))
+    notes.push(`Note: there is no alarm for ${sanitize(name)}. Remove its --accept.`);
+  const real = verdicts.flat().filter(needsAdvice);
+  const objects = inputs.flatMap((input) => input.objects);
+  if (real.length > 0) notes.push(adviceFor(real, objects, options));
+  return {
+    ok: [...secrets, ...workloads].every(({ ok }) => ok),
+    secrets,
+    workloads,
+    skipped: skipped.map(({ path, kind, reason }) => ({
+      path: printable(path),
+      kind,
+      reason: printable(reason),
+    })),
+    notes: distinct(notes),
+  };
+}
+
+/**
+ * A lookup that finds nothing can explain a failure. Without such a cause, a verdict would rest on missing objects.
+ * @param real the alarms that call for a real Secret
+ * @throws InputError
+ */
+function assertRendered({ failure, lookups }: Rendering, real: readonly Verdict[]): void {
+  const isExplained =
+    lookups?.some(({ effect }) => effect === 'unknown') && real.some(({ uses }) => uses.length > 0);
+  if (failure && !isExplained) throw new InputError(failure);
+}
+
+function resultOf(
+  { name, result, origin, reasons }: Verdict,
+  accept: readonly string[],
+): SecretResult {
+  const accepted = result !== 'served' && accept.includes(name);
+  // A pod can use a Secret on many lines of its file. The first one is enough.
+  const repeats = Map.groupBy(reasons, (one) => `${one.message}\n${one.origin?.file}`);
+  return {
+    name: sanitize(name),
+    result,
+    ok: result === 'served' || accepted,
+    accepted,
+    location: locationOf(origin),
+    reasons: [...repeats.values()].flatMap(([first]) =>
+      first ? { message: first.message, location: locationOf(first.origin ?? origin) } : [],
+    ),
+  };
 }
 
 function notesOn(
   { lookups }: Rendering,
   verdicts: readonly Verdict[],
-  { accept = [], kubeVersion }: ReportOptions,
+  { kubeVersion }: ReportOptions,
 ): string[] {
   const notes: string[] = [];
   if (lookups === undefined && verdicts.length > 0) {
@@ -80,10 +126,6 @@ Install this chart with Helm or Flux, or choose values with which it doesn't loo
     notes.push(
       `Note: this Kubernetes needs its beta API for admission policies, or kubernetes-vault inject (${OLDER_CLUSTERS_GUIDE}).`,
     );
-  }
-  for (const name of accept) {
-    if (verdicts.some((one) => one.name === name && one.result !== 'served')) continue;
-    notes.push(`Note: there is no alarm for ${sanitize(name)}. Remove its --accept.`);
   }
   return notes;
 }

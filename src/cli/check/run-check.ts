@@ -1,13 +1,20 @@
 /** Implements `kubernetes-vault check`: says whether the pods of a chart or of manifests will get their secrets. */
 
+import { messageOf } from '../../shared/base/errors.ts';
+import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
+import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { VaultDeps } from '../common/caller/login.ts';
 import { type Input, isChart, namespaceOf, readInput } from '../common/inputs/inputs.ts';
-import { checkWorkloads } from '../common/lint/workloads.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
+import { formatReport } from './format.ts';
+import { printable } from './model.ts';
 import { type ReportOptions, report } from './report.ts';
+import { workloadsOf } from './scoped-inputs.ts';
 import { type Trial, tryVault } from './try-vault.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
+  /** Any format other than `json` gives text. */
+  readonly output?: string | undefined;
   readonly vault?: boolean | undefined;
   /** The files and variables to print. */
   readonly show?: readonly string[] | undefined;
@@ -21,12 +28,15 @@ interface CheckDeps extends VaultDeps {
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
 export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
-  const command = { ...given, namespace: namespaceOrDefault(given, deps) };
+  const command = { ...given, namespace: namespaceFor(given, deps) };
   try {
-    const rendering = await readInput(command, deps.variables);
-    const workloads = checkWorkloads(rendering.objects, command);
+    const inputs = { renderings: [await readInput(command, deps.variables)], skipped: [] };
+    const workloads = workloadsOf(inputs.renderings, command);
     const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
-    const { text, isServed } = report(rendering, command, tried?.workloads ?? workloads);
+    const result = report(inputs, command, tried?.workloads ?? workloads);
+    const text = formatReport(result, command.output);
+    const hasChart = inputs.renderings.some(({ lookups }) => lookups !== undefined);
+    for (const note of notesOnFlags(command, hasChart)) deps.complain(`Note: ${note}\n`);
     if (command.show === undefined) deps.print(text);
     else {
       deps.complain(text);
@@ -36,7 +46,7 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
         if (contents.length > 1 && content.toString().at(-1) !== '\n') deps.print('\n');
       }
     }
-    return isServed ? EXIT.served : EXIT.notServed;
+    return result.ok ? EXIT.served : EXIT.notServed;
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     const subject = isChart(command) ? 'the chart was' : 'the manifests were';
@@ -45,8 +55,39 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   }
 }
 
-/** A check needs no cluster, so a broken kubeconfig must not fail it. */
-function namespaceOrDefault(input: Input, { variables }: CheckDeps): string {
+/** The check accepts any command line of `helm install`, so a flag without an effect is no error. */
+function notesOnFlags(
+  { output = 'table', chartFlags, valueFlags }: CheckCommand,
+  hasChart: boolean,
+): string[] {
+  const forHelm = [
+    ...chartFlags,
+    ...valueFlags.filter((flag) => flag.startsWith('--api-versions=')),
+  ];
+  const unused = new Set(hasChart ? [] : forHelm.map((flag) => flag.replace(/=.*/s, '')));
+  const notes = [...unused].map((flag) => `${flag} has no effect, because no chart was checked.`);
+  if (!['table', 'json'].includes(output))
+    notes.push(`--output ${printable(output)} has no effect. The formats are table and json.`);
+  return notes;
+}
+
+/** A check needs no cluster, so a missing or broken kubeconfig must not fail it. */
+function namespaceFor(input: Input, { variables, complain }: CheckDeps): string {
+  const choice = choiceIn(variables);
+  if (input.namespace || !(choice.kubeconfig || choice.context))
+    return namespaceOrDefault(input, variables);
+  try {
+    checkChoice(choice, variables, false);
+    return namespaceOf(input, variables);
+  } catch (error) {
+    const namespace = namespaceOrDefault(input, withChoice(variables, {}));
+    const reason = messageOf(error).replace(/\s+/g, ' ');
+    complain(`${printable(`Note: the check assumes the namespace ${namespace}: ${reason}`)}\n`);
+    return namespace;
+  }
+}
+
+function namespaceOrDefault(input: Input, variables: CheckDeps['variables']): string {
   try {
     return namespaceOf(input, variables);
   } catch {

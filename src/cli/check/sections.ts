@@ -1,14 +1,16 @@
-/** Writes the report's section for each workload, and decides which findings fail the check. */
-import { sanitize } from '../../shared/base/sanitize.ts';
+/** Collects the findings of each workload, and decides which findings fail the check. */
+
 import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
-import type { Rendering } from '../common/inputs/render.ts';
 import { excused } from '../common/lint/excuses.ts';
 import type { Finding } from '../common/lint/finding.ts';
 import { annotationsWithoutPod, unusedValues } from '../common/lint/rules/annotations.ts';
 import { lossesInYaml } from '../common/lint/rules/yaml.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { fileOf, type Origin, originOf } from '../common/manifests/origins.ts';
 import { titleOf } from '../common/model/workloads.ts';
+import { distinct, locationOf, printable, type WorkloadResult } from './model.ts';
+import type { ScopedInput } from './scoped-inputs.ts';
 
 interface SectionOptions {
   readonly namespace: string;
@@ -18,40 +20,54 @@ interface SectionOptions {
 }
 
 interface Section {
-  readonly text: string;
-  readonly fails: boolean;
+  readonly workload: WorkloadResult;
   /** The values of `--accept` that match one of its findings. */
   readonly accepted: readonly string[];
 }
 
-type Subject = Pick<CheckedWorkload, 'title' | 'findings' | 'excuses' | 'isListed' | 'isServed'>;
-
-const MAX_FINDING_LENGTH = 1_000;
+interface Subject
+  extends Pick<CheckedWorkload, 'title' | 'findings' | 'excuses' | 'isListed' | 'isServed'> {
+  readonly origin: Origin;
+}
 
 export function sectionsFor(
-  { values, objects, sources = [] }: Rendering,
+  { values, objects, sources = [], origin }: ScopedInput,
   workloads: readonly CheckedWorkload[],
   options: SectionOptions,
 ): Section[] {
   const { namespace } = options;
+  // Plain files can each have an object with the same title.
+  const keyOf = (title: string, file?: string) => (origin.input ? title : `${title}\n${file}`);
   // The title of one of a custom resource's several pods ends with its path.
   const withPods = new Set(workloads.map(({ title }) => title.replace(/ \(.*\)$/, '')));
   const withoutPods = objects.flatMap((object) => {
     const title = titleOf(object, namespace);
-    return withPods.has(title) ? [] : { title, findings: annotationsWithoutPod(object) };
+    const findings = withPods.has(title) ? [] : annotationsWithoutPod(object);
+    return findings.length > 0 ? { title, origin: originOf(object), findings } : [];
   });
-  const losses = sources.flatMap(({ file, text }) => lossesInYaml(file, text, namespace));
-  const inValues = { title: 'The release', findings: unusedValues(values, objects) };
-  const further = Map.groupBy([...losses, ...withoutPods, inValues], ({ title }) => title);
-  const others = [...further.keys()]
-    .filter((title) => !workloads.some((one) => one.title === title))
-    .map(
-      (title): Subject => ({ title, findings: [], excuses: [], isListed: false, isServed: false }),
-    );
+  const losses = sources.flatMap((source) => lossesInYaml(source, namespace));
+  const inValues = { title: 'The release', origin, findings: unusedValues(values, objects) };
+  const further = Map.groupBy([...losses, ...withoutPods, inValues], (one) =>
+    keyOf(one.title, one.origin.file),
+  );
+  const known = new Set(workloads.map(({ title, original }) => keyOf(title, fileOf(original))));
+  const others = [...further].flatMap(([key, [first]]): Subject[] =>
+    first && !known.has(key)
+      ? [
+          {
+            ...first,
+            origin: { ...origin, ...first.origin },
+            findings: [],
+            excuses: [],
+            isListed: false,
+            isServed: false,
+          },
+        ]
+      : [],
+  );
   return [...workloads.map(subjectOf), ...others].flatMap((subject) => {
-    const findings = [subject, ...(further.get(subject.title) ?? [])].flatMap(
-      (one) => one.findings,
-    );
+    const more = further.get(keyOf(subject.title, subject.origin.file)) ?? [];
+    const findings = [subject, ...more].flatMap((one) => one.findings);
     if (findings.length === 0 && !subject.isListed) return [];
     return sectionFor({ ...subject, findings: excused(findings, subject.excuses) }, options);
   });
@@ -61,24 +77,34 @@ export function sectionsFor(
 function subjectOf(checked: CheckedWorkload): Subject {
   const { metadata, spec } = checked.workload.pod;
   const followsRealSecret = asksForRollouts(metadata ?? {}) && namedSecrets(spec).length > 0;
-  return { ...checked, isServed: checked.isServed || followsRealSecret };
+  return {
+    ...checked,
+    origin: originOf(checked.original),
+    isServed: checked.isServed || followsRealSecret,
+  };
 }
 
 function sectionFor(subject: Subject, { accept, strict }: SectionOptions): Section {
-  const { title, findings } = subject;
+  const { title, origin, findings } = subject;
   const accepting = (finding: Finding) => accept.filter((one) => matches(one, finding, title));
   const open = findings.filter((one) => accepting(one).length === 0);
-  const lines = findings.map((finding) => {
-    const { severity, message, name } = finding;
-    const label = open.includes(finding) ? severity : 'accepted';
-    const prefix = label === 'mistake' ? '' : `${label}: `;
-    return sanitize(`${prefix}${message}${name ? ` [${name}]` : ''}`, [], MAX_FINDING_LENGTH);
-  });
+  const reported = findings.map((finding) => ({
+    severity: finding.severity,
+    name: finding.name,
+    message: printable(finding.message),
+    accepted: !open.includes(finding),
+    location: locationOf({ input: origin.input, ...(finding.origin ?? origin) }),
+  }));
   return {
-    text: [`${title}: ${headingFor(subject, open)}`, ...new Set(lines)].join('\n  '),
-    fails: open.some(
-      ({ severity }) => severity === 'mistake' || (strict && severity === 'warning'),
-    ),
+    workload: {
+      name: title,
+      result: headingFor(subject, open),
+      ok: !open.some(
+        ({ severity }) => severity === 'mistake' || (strict && severity === 'warning'),
+      ),
+      location: locationOf(origin),
+      findings: distinct(reported),
+    },
     accepted: findings.flatMap(accepting),
   };
 }

@@ -58,7 +58,7 @@ export async function tryVault(
 }
 
 async function tryWorkload(
-  { workload, files, environment, folder, layout }: CheckedWorkload,
+  { workload, files, environment, folder, layout, locate }: CheckedWorkload,
   caller: Caller,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
   const renderer = new CallerRenderer(caller, files, environment);
@@ -68,7 +68,10 @@ async function tryWorkload(
     ...renderer.warnings.map((one) =>
       one.endsWith(KV_V1_WARNING) ? mistake('vault', one) : note(one),
     ),
-    ...outputs.flatMap((output) => findingFor(output, renderer) ?? []),
+    ...outputs.flatMap((output) => {
+      const finding = findingFor(output, renderer);
+      return finding ? { ...finding, origin: locate.output(output.name, finding.message) } : [];
+    }),
   ];
   if (outputs.every(({ error }) => error === undefined)) {
     const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);
@@ -79,7 +82,7 @@ async function tryWorkload(
     const first = findOutput(outputs, second);
     if (first === undefined || hasSameContent(first, second)) continue;
     const message = `${first.name} has <no value> in place of a field: correct the field's name`;
-    findings.push(mistake('vault', message));
+    findings.push(mistake('vault', message, locate.output(first.name)));
   }
   return { findings, outputs };
 }

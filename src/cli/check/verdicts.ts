@@ -1,11 +1,13 @@
 /** Decides for each name whether it is served. The first problem in the list below is its verdict. */
 
+import { fields } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { FIRST_MINOR, isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
-import type { Rendering } from '../common/inputs/render.ts';
 import { lackedConnections } from '../common/lint/network.ts';
+import { type Origin, originOf } from '../common/manifests/origins.ts';
+import { byName } from '../common/model/scope.ts';
 import type { Target } from '../common/model/target.ts';
 import {
   definedIn,
@@ -14,12 +16,20 @@ import {
   namesSecret,
   vaultPlacesIn,
 } from '../common/references/places.ts';
-import { findUses, type Use } from '../common/references/uses.ts';
+import { findUses, isDefinedIn, type Use } from '../common/references/uses.ts';
+import type { ScopedInput } from './scoped-inputs.ts';
+
+interface Reason {
+  readonly message: string;
+  /** Undefined if the reason is not about one use. */
+  readonly origin?: Origin;
+}
 
 export interface Verdict {
   readonly name: string;
   readonly result: string;
-  readonly reasons: readonly string[];
+  readonly origin: Origin;
+  readonly reasons: readonly Reason[];
   /** Without the mentions. */
   readonly uses: readonly Use[];
   /** Whether the annotation vault-as-secret defines the name. */
@@ -33,49 +43,95 @@ export function callsForRealSecret({ result }: Verdict): boolean {
   return result === NEEDS_REAL_SECRET || result === MAY_NEED_REAL_SECRET;
 }
 
-export function judgeNames(rendering: Rendering, target: Target): Verdict[] {
-  const { values, objects } = rendering;
-  const places = [...vaultPlacesIn(values), ...vaultPlacesIn(objects)];
-  const defined = places.flatMap(definedIn);
-  const found = [...usesByLookup(rendering, defined, target), ...findUses(objects, target)];
-  const real = objects.flatMap(({ kind, metadata }) => (kind === 'Secret' ? [metadata?.name] : []));
-  const typos = places
-    .filter((place) => namesSecret(place) && NEARLY_PREFIX.test(place.value))
-    .flatMap(({ value }) => (real.includes(value) ? [] : value));
-  const meant = [
-    ...vaultPlacesIn(values).flatMap(({ value }) => namesIn(value)),
-    ...defined,
-    ...typos,
-    ...found.flatMap(({ secret, isMention }) => (isMention ? [] : secret)),
+/** Returns the verdicts of each input. */
+export function judgeNames(inputs: readonly ScopedInput[], target: Target): Verdict[][] {
+  const found = inputs.map((input) => ({ input, names: namesOf(input, target) }));
+  const used = new Set(
+    found.flatMap(({ names }) => names.flatMap(({ name, uses }) => (uses.length > 0 ? name : []))),
+  );
+  return found.map(({ input, names }) =>
+    names
+      // The input that uses a name has the verdict on it.
+      .filter(
+        ({ name, isOnlyMentioned }) => !isOnlyMentioned || beginningOf(name, used) === undefined,
+      )
+      .map((named) => {
+        const { result, reasons } = judge(named, input, target);
+        const notes = named.mentions.map(({ user, path, origin }) => ({
+          message: `note: ${user} has the name in ${sanitize(path)}, where no Secret will be found`,
+          origin,
+        }));
+        const origin = reasons[0]?.origin ?? named.origin;
+        return { ...named, origin, result, reasons: [...reasons, ...notes] };
+      }),
+  );
+}
+
+interface Named extends Omit<Verdict, 'result' | 'reasons'> {
+  readonly mentions: readonly Use[];
+  readonly isOnlyMentioned: boolean;
+}
+
+function namesOf(input: ScopedInput, target: Target): Named[] {
+  const { values, objects, scope } = input;
+  const places = [fields(values), ...objects].flatMap((object) =>
+    vaultPlacesIn(object).map((place) => ({ ...place, object })),
+  );
+  const defined = new Map(
+    places.flatMap((place) => definedIn(place).map((name) => [name, place] as const)),
+  );
+  const typos = new Map(
+    places
+      .filter((place) => namesSecret(place) && NEARLY_PREFIX.test(place.value))
+      .filter(({ value }) => !scope.has(byName, `Secret/${value}`))
+      .map((place) => [place.value, place]),
+  );
+  const found = [
+    ...usesByLookup(input, new Set(defined.keys()), target),
+    ...findUses(objects, target, scope),
   ];
-  // Charts also build names from a Secret's name, such as NAME-test.
-  const origin = (secret: string) =>
-    meant.includes(secret) ? secret : (meant.find((name) => secret.startsWith(name)) ?? secret);
-  const byName = Map.groupBy(found, ({ secret }) => origin(secret));
-  return [...new Set([...meant, ...byName.keys()])].sort().map((name) => {
-    const all = byName.get(name) ?? [];
-    const uses = all.filter(({ isMention }) => !isMention);
-    const isDefined = defined.includes(name);
-    const { result, reasons } = judge({ name, uses, isDefined }, rendering, target);
-    const mentions = all
-      .filter(({ isMention }) => isMention)
-      .map(
-        ({ user, path }) =>
-          `note: ${user} has the name in ${sanitize(path)}, where no Secret will be found`,
-      );
-    return { name, uses, isDefined, result, reasons: [...new Set([...reasons, ...mentions])] };
+  const declared = new Set([
+    ...vaultPlacesIn(values).flatMap(({ value }) => namesIn(value)),
+    ...defined.keys(),
+  ]);
+  const meant = new Set([
+    ...declared,
+    ...typos.keys(),
+    ...found.flatMap(({ secret, isMention }) => (isMention ? [] : secret)),
+  ]);
+  const usesByName = Map.groupBy(found, ({ secret }) => beginningOf(secret, meant) ?? secret);
+  return [...new Set([...meant, ...usesByName.keys()])].sort().map((name) => {
+    const all = usesByName.get(name) ?? [];
+    const place = defined.get(name) ?? typos.get(name);
+    const written = place ? originOf(place.object, place.steps) : all[0]?.origin;
+    return {
+      name,
+      origin: written?.file ? written : input.origin,
+      uses: all.filter(({ isMention }) => !isMention),
+      mentions: all.filter(({ isMention }) => isMention),
+      isDefined:
+        defined.has(name) || all.some(({ namespace }) => isDefinedIn(scope, namespace, name)),
+      isOnlyMentioned:
+        !declared.has(name) && all.length > 0 && all.every(({ isMention }) => isMention),
+    };
   });
 }
 
+/** The longest of the names with which this one begins. Charts build names from a Secret's name, such as NAME-test. */
+function beginningOf(secret: string, names: ReadonlySet<string>): string | undefined {
+  for (let name = secret; name !== ''; name = name.slice(0, -1)) if (names.has(name)) return name;
+  return undefined;
+}
+
 function usesByLookup(
-  { lookups = [] }: Rendering,
-  defined: readonly string[],
+  { lookups = [], origin }: ScopedInput,
+  defined: ReadonlySet<string>,
   target: Target,
 ): Use[] {
   const uses = lookups.flatMap(({ path, step, effect }): Use[] => {
     const { name = '', namespace = target.namespace } = secretAt(path) ?? {};
-    if (!(name.startsWith(FROM_VAULT_PREFIX) || defined.includes(name))) return [];
-    const use = { secret: name, namespace, user: `helm ${step}`, path: 'a lookup' };
+    if (!(name.startsWith(FROM_VAULT_PREFIX) || defined.has(name))) return [];
+    const use = { secret: name, namespace, user: `helm ${step}`, path: 'a lookup', origin };
     return effect === 'none'
       ? [{ ...use, user: 'the chart', obstacle: undefined, isMention: true }]
       : [{ ...use, obstacle: 'the chart reads it with lookup, which finds nothing' }];
@@ -86,23 +142,30 @@ function usesByLookup(
 }
 
 function judge(
-  { name, uses, isDefined }: Pick<Verdict, 'name' | 'uses' | 'isDefined'>,
-  { objects, lookups = [], deadValues }: Rendering,
+  { name, uses, isDefined }: Named,
+  { scope, lookups = [], deadValues }: ScopedInput,
   target: Target,
 ): Pick<Verdict, 'result' | 'reasons'> {
-  const ifSo = (condition: boolean, reason: string) => (condition ? [reason] : []);
+  const ifSo = (condition: boolean, message: string): Reason[] => (condition ? [{ message }] : []);
   const each = (problem: 'obstacle' | 'excess') =>
-    uses.flatMap((use) => (use[problem] ? `${use.user}: ${use[problem]}` : []));
-  const lacks = uses.flatMap(({ pod, namespace, user }) =>
-    (pod ? lackedConnections(pod, namespace, objects, target) : []).map((lack) => ({
+    uses.flatMap((use) =>
+      use[problem] ? { message: `${use.user}: ${use[problem]}`, origin: use.origin } : [],
+    );
+  const lacks = uses.flatMap(({ pod, namespace, user, origin }) =>
+    (pod ? lackedConnections(pod, namespace, scope, target) : []).map((lack) => ({
       ...lack,
       user,
+      origin,
     })),
   );
-  const blocked = lacks.flatMap(({ user, connection, isCertain }) =>
-    ifSo(isCertain, `${user}: the chart's NetworkPolicies allow no ${connection}`),
+  const blocked = lacks.flatMap(({ user, origin, connection, isCertain }): Reason[] =>
+    isCertain
+      ? [{ message: `${user}: the chart's NetworkPolicies allow no ${connection}`, origin }]
+      : [],
   );
-  const unknown = new Set(lookups.flatMap(({ path, effect }) => ifSo(effect === 'unknown', path)));
+  const unknown = new Set(
+    lookups.flatMap(({ path, effect }) => (effect === 'unknown' ? path : [])),
+  );
   const switchOn =
     "check the value's key, and that the part of the chart that uses it is switched on";
   const problems = {
@@ -137,12 +200,13 @@ function judge(
   };
   const problem = Object.entries(problems).find(([, reasons]) => reasons.length > 0);
   if (problem) return { result: problem[0], reasons: problem[1] };
-  const doubts = lacks.map(
-    ({ user, connection }) =>
-      `note: ${user} needs ${connection}. Make sure that the chart's NetworkPolicies allow it in your cluster`,
-  );
+  const doubts = lacks.map(({ user, origin, connection }) => ({
+    message: `note: ${user} needs ${connection}. Make sure that the chart's NetworkPolicies allow it in your cluster`,
+    origin,
+  }));
   const owners = uses.flatMap((use) =>
-    (use.doubts ?? []).map((one) => `note: ${use.user}: ${one}`),
+    (use.doubts ?? []).map((one) => ({ message: `note: ${use.user}: ${one}`, origin: use.origin })),
   );
-  return { result: 'served', reasons: [...uses.map(({ user }) => user), ...doubts, ...owners] };
+  const users = uses.map(({ user, origin }) => ({ message: user, origin }));
+  return { result: 'served', reasons: [...users, ...doubts, ...owners] };
 }

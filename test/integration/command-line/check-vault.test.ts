@@ -71,7 +71,10 @@ test('it finds what only Vault can tell, and prints no value', async () => {
     ['I = database/creds/web#password', /I was not tried.*may not read/],
     ['J = secret/apps/bank/db#a', /J was not tried.*may not read/],
     ['K = ./$(POD_NAME)#a', /K was not tried.*running pod/],
-    [`L = ${withDb('{{ if .Data.password }}a{{ end }}')}`, /\n {2}L: a template finds no field/],
+    [
+      `L = ${withDb('{{ if .Data.password }}a{{ end }}')}`,
+      /\n {2}standard input:1: L: a template finds no field/,
+    ],
     ['M = {{ (secret "old/db").Data.data.a }}', /M: in KV version 1, write/],
     ['N = auth/token/lookup-self#id', /N was not tried.*not in a KV engine/],
   ] as const;
@@ -94,7 +97,10 @@ test('it finds what only Vault can tell, and prints no value', async () => {
 const web = webWith({ secrets: 'a = ./db#password\nb = ./db\nc [optional] = ./nothing' });
 
 test('--show prints only the file that it names', async () => {
-  assert.equal(await check([web], '--show=a'), '0 hunter2|Deployment shop/web: no mistake found\n');
+  assert.equal(
+    await check([web], '--show=a'),
+    '0 hunter2|Deployment shop/web: no mistake found (standard input:1)\n',
+  );
 });
 
 test('--show tells apart the entries whose Secrets have the same name', async () => {

@@ -148,11 +148,14 @@ test('inject --report', async (t) => {
 /** The inputs stand for what Helm has rendered. */
 test('check', async (t) => {
   const load: Command['load'] = async (checkout) => {
-    type Report = typeof import('../../../src/cli/check/report.ts');
+    type Support = typeof import('../../support/check-report.ts');
     type Manifests = typeof import('../../../src/cli/common/manifests/manifests.ts');
     const isFirst = checkout.version === FIRST_RELEASE.version;
     const file = `src/cli/check/${isFirst ? 'run-check' : 'report'}.ts`;
-    const { report } = await moduleOf<Report>(checkout, file);
+    const support = 'test/support/check-report.ts';
+    const report = existsSync(join(checkout.root, support))
+      ? (await moduleOf<Support>(checkout, support)).reportOn
+      : (await moduleOf<{ report: Support['reportOn'] }>(checkout, file)).report;
     const folder = ['common/manifests', 'manifests', 'inject'].find((one) =>
       existsSync(join(checkout.root, 'src/cli', one)),
     );

@@ -70,7 +70,7 @@ export function policyForNamespace(
 /** The label that switches on the annotations of the Vault Agent Injector in a namespace. */
 export const AGENT_LABEL = 'pod.boostport.com/vault-agent-annotations';
 
-export interface App extends Omit<Workload, 'setAside'> {
+export interface App extends Omit<Workload, 'setAside' | 'podPath'> {
   /** Whether the policies should see the app's namespace as labelled with AGENT_LABEL. */
   readonly hasAgentLabel: boolean;
 }

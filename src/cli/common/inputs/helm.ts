@@ -12,6 +12,8 @@ export interface Source {
   readonly text: string;
   /** The kustomization or chart whose output this is. */
   readonly input?: RenderedInput;
+  /** Whether the text is only a part of the file, such as an inline patch, so that its lines are not the file's. */
+  readonly isExcerpt?: boolean;
 }
 
 export interface Output {

@@ -29,7 +29,7 @@ export function excused(findings: readonly Finding[], excuses: readonly Excuse[]
   });
   return [
     ...findings.filter((one) => !excuseFor(one)),
-    ...findings.filter(excuseFor).map(({ message }) => unchecked(message)),
+    ...findings.filter(excuseFor).map(({ message, origin }) => ({ ...unchecked(message), origin })),
     ...reasons,
   ];
 }

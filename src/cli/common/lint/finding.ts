@@ -1,4 +1,5 @@
 /** What the check says about a workload. */
+import type { Origin } from '../manifests/origins.ts';
 
 export interface Finding {
   /** A mistake fails the check. A warning is for what the input alone doesn't prove, and fails only with `--strict`. */
@@ -7,14 +8,16 @@ export interface Finding {
   readonly name?: string;
   readonly message: string;
   readonly isUnchecked?: boolean;
+  /** Without it, the report names the object's origin. */
+  readonly origin?: Origin | undefined;
 }
 
-export function mistake(name: string, message: string): Finding {
-  return { severity: 'mistake', name, message };
+export function mistake(name: string, message: string, origin?: Origin): Finding {
+  return { severity: 'mistake', name, message, origin };
 }
 
-export function warning(name: string, message: string): Finding {
-  return { severity: 'warning', name, message };
+export function warning(name: string, message: string, origin?: Origin): Finding {
+  return { severity: 'warning', name, message, origin };
 }
 
 export function note(message: string): Finding {

@@ -1,11 +1,13 @@
 /** Asks the doctor's rules whether the chart's own NetworkPolicies let a pod get its secrets. */
-import { text } from '../../../shared/base/json.ts';
+
+import { fields, text } from '../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../shared/base/placeholder.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { KubeObject, PodTemplate } from '../../../shared/wire/kubernetes.ts';
 import { DEFAULT_INIT_PORT, DEFAULT_REVERSE_PORT } from '../../../shared/wire/push.ts';
 import { hasShape, objectsOfKind } from '../manifests/shapes.ts';
+import type { Index, Scope } from '../model/scope.ts';
 import { CONTROLLER_NAMESPACE, type Target } from '../model/target.ts';
 import { annotationsOf } from '../model/workloads.ts';
 import { CONTROLLER_LABELS, endpointOf } from '../network/endpoints.ts';
@@ -34,12 +36,12 @@ export interface Lack {
 export function lackedConnections(
   template: PodTemplate,
   namespace: string,
-  objects: readonly KubeObject[],
+  scope: Scope,
   target: Target,
 ): Lack[] {
-  const builtIn = objects.filter(({ apiVersion }) => apiVersion === 'networking.k8s.io/v1');
-  const isReadable = builtIn.every(isFinal);
-  const policies = objectsOfKind('NetworkPolicy', isReadable ? builtIn : []).map((one) => ({
+  const isReadable = !scope.has(bySelector, UNREADABLE);
+  const candidates = isReadable ? policiesFor(template, namespace, scope) : [];
+  const policies = objectsOfKind('NetworkPolicy', candidates).map((one) => ({
     ...one,
     metadata: { namespace: target.namespace, ...one.metadata },
   }));
@@ -73,9 +75,40 @@ export function lackedConnections(
     .map(([connection, answer]) => ({ connection, isCertain: answer === 'no' }));
 }
 
+const UNREADABLE = 'unreadable';
+
+/** As `KEY=VALUE`, sorted. */
+function labelsIn(labels: unknown): string[] {
+  return Object.entries(fields(labels))
+    .flatMap(([key, value]) => (typeof value === 'string' ? `${key}=${value}` : []))
+    .sort();
+}
+
+/**
+ * The key is a policy's namespace, followed by its `matchLabels`. Each beginning of that key is listed with a trailing
+ * comma, so that a search knows where to continue.
+ */
+const bySelector: Index = (object, namespace) => {
+  if (object.kind !== 'NetworkPolicy' || object.apiVersion !== 'networking.k8s.io/v1') return [];
+  if (!isFinal(object)) return [UNREADABLE];
+  const labels = labelsIn(fields(fields(object['spec'])['podSelector'])['matchLabels']);
+  const parts = [`${namespace}/`, ...labels];
+  return [parts.join(), ...labels.map((_, index) => `${parts.slice(0, index + 1).join()},`)];
+};
+
+/** The policies whose `matchLabels` the pod has. A namespace can have one for each of thousands of apps. */
+function policiesFor({ metadata }: PodTemplate, namespace: string, scope: Scope): KubeObject[] {
+  const search = (key: string, labels: readonly string[]): KubeObject[] => [
+    ...scope.all(bySelector, key),
+    ...(scope.has(bySelector, `${key},`)
+      ? labels.flatMap((label, index) => search(`${key},${label}`, labels.slice(index + 1)))
+      : []),
+  ];
+  return search(`${namespace}/`, labelsIn(metadata?.labels));
+}
+
 /** False for a NetworkPolicy that another tool must still complete, so that it may allow or deny anything. */
 function isFinal(object: KubeObject): boolean {
-  if (object.kind !== 'NetworkPolicy') return true;
   // In a selector, a placeholder is compared as a text, like the same one in the pod's labels.
   const inPorts = placesIn(object).filter(({ path }) => path.includes('.ports[].'));
   return hasShape('NetworkPolicy', object) && !inPorts.some(({ value }) => PLACEHOLDER.test(value));

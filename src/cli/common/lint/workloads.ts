@@ -1,15 +1,18 @@
 /** Plans each workload's secrets as its pod would, and applies the rules to it. */
+
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { annotationsAskingFor } from '../../../shared/wire/annotations.ts';
+import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../../writer/list.ts';
 import { parseSources } from '../../../writer/sources.ts';
 import { type Admission, admit } from '../admission/admit.ts';
 import { InputError } from '../manifests/input-error.ts';
+import type { Origin } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
-import { type ContainerInputs, configMapsIn, type PodModel, planPod } from '../model/pod-model.ts';
+import { type ContainerInputs, planPod } from '../model/pod-model.ts';
+import { Scope } from '../model/scope.ts';
 import { DEFAULT_LAYOUT, type Target } from '../model/target.ts';
 import {
   annotationsOf,
@@ -19,6 +22,7 @@ import {
 } from '../model/workloads.ts';
 import { type Excuse, excusesFor } from './excuses.ts';
 import { type Finding, mistake, warning } from './finding.ts';
+import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
 import {
   ignoredAnnotations,
@@ -49,8 +53,9 @@ import {
 } from './rules/lines.ts';
 import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
 import { outageByWrongValue } from './rules/wrong-value.ts';
+import { templateConfigMap } from './template-configmap.ts';
 
-export interface CheckedWorkload extends OwnFolder {
+export interface CheckedWorkload extends OwnFolder, Pick<WrittenPod, 'original' | 'locate'> {
   readonly workload: Workload;
   readonly title: string;
   /** Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. */
@@ -95,6 +100,7 @@ const RULES: readonly Rule[] = [
 export function checkWorkloads(
   given: readonly ManifestObject[],
   target: Target,
+  scope: Scope = Scope.of(given, target.namespace),
 ): CheckedWorkload[] {
   // The search changes the objects, so it gets copies. A chart's objects are there once for each rendering.
   const distinct = new Map(given.map((object) => [JSON.stringify(object), object]));
@@ -102,18 +108,33 @@ export function checkWorkloads(
     original,
     copy: JSON.parse(json) as ManifestObject,
   }));
-  const objects = copies.map(({ copy }) => copy);
   return copies.flatMap(({ original, copy }) =>
     workloadsIn(copy, () => target.namespace).map((workload) => {
       const { title, namespace, pod } = workload;
       const layout = target.folder ?? DEFAULT_LAYOUT;
       const folder = namespaceFolder(layout, namespace);
-      const configMaps = configMapsIn(objects, namespace);
-      const written = { ...workload, original, objects, configMaps, target, folder, layout };
+      const configMaps = templateConfigMap(workload, scope);
+      const locate = new Locator(original, workload, configMaps.values().next().value);
+      const written = { ...workload, original, scope, locate, configMaps, target, folder, layout };
       const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));
       const result = applyRules(written, isListed);
       const excuses = excusesFor(written, result.environment);
-      return { workload, title, folder, layout, isListed, excuses, ...result };
+      const findings = result.findings.map((one) => ({
+        ...one,
+        origin: one.origin ?? locate.annotationIn(one.message),
+      }));
+      return {
+        workload,
+        original,
+        locate,
+        title,
+        folder,
+        layout,
+        isListed,
+        excuses,
+        ...result,
+        findings,
+      };
     }),
   );
 }
@@ -149,14 +170,26 @@ function findingNameFor(origin: string): string {
   return origin.startsWith('a reference') ? 'invalid-reference' : 'invalid-line';
 }
 
+/** The init container begins a problem in a template or in a path with the name of its file or variable. */
+function originOfProblem(setting: string, problem: string, locate: Locator): Origin | undefined {
+  const [name = ''] = problem.replace(/^for /, '').split(/:? /, 1);
+  if (setting.startsWith('TEMPLATES_PATH'))
+    return locate.template(name, problem) ?? locate.annotation(ANNOTATION.templates);
+  return problem.startsWith('for ') ? locate.output(name) : undefined;
+}
+
 /** @param folder the namespace's folder in Vault */
-function checkPlan(model: PodModel, inputs: ContainerInputs, folder: string): Plan {
+function checkPlan(model: WrittenPod, inputs: ContainerInputs, folder: string): Plan {
   const { ANNOTATIONS_PATH, TEMPLATES_PATH } = inputs.environment;
   if (!ANNOTATIONS_PATH) return { files: [], mistakes: [] };
   const name = inputs.templates;
   const configMap = model.configMaps.get(name);
   const list = text(configMap?.data?.[LIST_KEY]);
-  if (list !== undefined) return checkWriter(list, folder);
+  if (list !== undefined) {
+    const { files, mistakes } = checkWriter(list, folder);
+    const origin = model.locate.template(LIST_KEY);
+    return { files, mistakes: mistakes.map((one) => ({ ...one, origin })) };
+  }
 
   // The probes are left out, because a placeholder may still stand for a port.
   const environment = {
@@ -172,8 +205,13 @@ function checkPlan(model: PodModel, inputs: ContainerInputs, folder: string): Pl
     mistakes: problems
       .filter(({ variable }) => variable !== 'ANNOTATIONS_PATH')
       .map(({ variable, problem }) => {
-        const origin = variable.replace(/^TEMPLATES_PATH.*/, `the ConfigMap ${name}:`);
-        return mistake(findingNameFor(variable), withOwnExample(`${origin} ${problem}`, folder));
+        const subject = variable.replace(/^TEMPLATES_PATH.*/, `the ConfigMap ${name}:`);
+        const message = withOwnExample(`${subject} ${problem}`, folder);
+        return mistake(
+          findingNameFor(variable),
+          message,
+          originOfProblem(variable, problem, model.locate),
+        );
       }),
   };
 }

@@ -8,6 +8,7 @@ import { type RenderedInput, recordOrigin } from './origins.ts';
 import type { ManifestObject } from './shapes.ts';
 import { editDocument } from './yaml/edit.ts';
 import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
+import { type LineTree, lineFinder, lineTreeOf, type Step } from './yaml/lines.ts';
 import { jsonAsYaml } from './yaml/write.ts';
 
 /** A YAML or JSON file. */
@@ -28,15 +29,21 @@ export interface Manifest {
 export function parseManifest(content: string, file: string, input?: RenderedInput): Manifest {
   // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
-  const source = toYamlDocuments(content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n'));
+  const written = content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n');
+  const source =
+    jsonObjectsIn(written)
+      ?.map(({ yaml }) => `---\n${yaml}\n`)
+      .join('') ?? written;
   const documents = parseWithinMemory(source, file).map(({ document, values }) => {
     const readValue = () => new DocumentValues(document, file).toJson(document.contents);
     return { document, readValue, root: values.toJson(document.contents) };
   });
-  const objects = documents.flatMap(({ root }) => flattenLists(fields(root)));
-  for (const object of objects) recordOrigin(object, input ? { input } : { file });
+  const found = documents.flatMap(({ root }, index) => flattenLists(fields(root), [index]));
+  const lines = linesOnDemand(written, file);
+  for (const { object, steps } of found)
+    recordOrigin(object, input ? { input } : { file, lines, steps });
   return {
-    objects,
+    objects: found.map(({ object }) => object),
     print() {
       let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
       let copiedUpTo = 0;
@@ -48,6 +55,28 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
       }
       return (printed + source.slice(copiedUpTo)).replaceAll('\n', lineEnd);
     },
+  };
+}
+
+/** Parses the file again when a line is needed, because the syntax trees of a whole repository would fill the memory. */
+function linesOnDemand(source: string, file: string): () => LineTree {
+  let tree: LineTree | undefined;
+  return () => {
+    if (tree) return tree;
+    const lineInFile = lineFinder(source);
+    const parts = jsonObjectsIn(source) ?? [{ yaml: source, offset: 0 }];
+    const documents = parts.flatMap(({ yaml, offset }) => {
+      const [linesBefore, lineInPart] = [lineInFile(offset) - 1, lineFinder(yaml)];
+      return parseDocuments(yaml).map((document) =>
+        lineTreeOf(
+          document,
+          new DocumentValues(document, file),
+          (at) => linesBefore + lineInPart(at),
+        ),
+      );
+    });
+    tree = { line: 1, children: new Map(documents.entries()) };
+    return tree;
   };
 }
 
@@ -69,34 +98,44 @@ function parseWithinMemory(
 }
 
 /**
- * A JSON file can hold several objects in a row, as `jq` prints them. This turns each into a YAML document. Any other
- * text is returned unchanged.
+ * A JSON file can hold several objects in a row, as `jq` prints them. This turns each into a YAML document. For any
+ * other text, it returns undefined.
  */
-function toYamlDocuments(source: string): string {
-  if (!/^\s*\{/.test(source)) return source;
-  const objects: string[] = [];
+function jsonObjectsIn(source: string): { yaml: string; offset: number }[] | undefined {
+  if (!/^\s*\{/.test(source)) return undefined;
+  const objects: { json: string; offset: number }[] = [];
   let depth = 0;
   let start = 0;
   // Strings are matched as whole tokens, so that braces inside them are not counted.
   for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
     if (token === '{') depth += 1;
     if (token !== '}' || --depth > 0) continue;
-    objects.push(source.slice(start, index + 1).trim());
+    const json = source.slice(start, index + 1).trim();
+    objects.push({ json, offset: index + 1 - json.length });
     start = index + 1;
   }
-  const isJson = objects.every((json) => Object.keys(fieldsIn(json)).length > 0);
-  if (!isJson || source.slice(start).trim() !== '') return source;
-  return objects.map((json) => `---\n${jsonAsYaml(json)}\n`).join('');
+  const isJson = objects.every(({ json }) => Object.keys(fieldsIn(json)).length > 0);
+  if (!isJson || source.slice(start).trim() !== '') return undefined;
+  return objects.map(({ json, offset }) => ({ yaml: jsonAsYaml(json), offset }));
 }
 
 /**
  * kubectl treats any object with `items` as a list. The items of a typed list, such as a PodList, may omit their kind.
  */
-function flattenLists(object: ManifestObject): ManifestObject[] {
+function flattenLists(
+  object: ManifestObject,
+  steps: readonly Step[],
+): { object: ManifestObject; steps: readonly Step[] }[] {
   const { items, apiVersion } = object;
-  if (!Array.isArray(items)) return [object];
+  if (!Array.isArray(items)) return [{ object, steps }];
   const kind = text(object.kind)?.replace(/List$/, '');
   return items
     .map(fields)
-    .flatMap((item) => flattenLists('kind' in item ? item : { apiVersion, kind, ...item }));
+    .flatMap((item, index) =>
+      flattenLists('kind' in item ? item : { apiVersion, kind, ...item }, [
+        ...steps,
+        'items',
+        index,
+      ]),
+    );
 }

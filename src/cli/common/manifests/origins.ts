@@ -1,4 +1,5 @@
 /** Records where each object came from. The objects themselves stay as the user wrote them. */
+import type { LineTree, Step } from './yaml/lines.ts';
 
 /** A kustomization or a chart. Each is deployed on its own, so its objects belong together. */
 export interface RenderedInput {
@@ -14,13 +15,47 @@ export interface Origin {
   readonly line?: number | undefined;
 }
 
-const origins = new WeakMap<object, Origin>();
+interface Recorded extends Omit<Origin, 'line'> {
+  /** The lines of the file's documents. */
+  readonly lines?: () => LineTree;
+  /** The path to the object, which begins with the index of its document. */
+  readonly steps?: readonly Step[];
+}
 
-export function recordOrigin(object: object, origin: Origin): void {
+const origins = new WeakMap<object, Recorded>();
+
+export function recordOrigin(object: object, origin: Recorded): void {
   origins.set(object, origin);
 }
 
-/** Empty for an object that `parseManifest` didn't return, such as a copy. */
-export function originOf(object: object): Origin {
-  return origins.get(object) ?? {};
+/** Undefined for an object in a plain file. */
+export function inputOf(object: object | undefined): RenderedInput | undefined {
+  return object && origins.get(object)?.input;
+}
+
+/** Undefined for a rendered object. Unlike `originOf`, this never parses the file. */
+export function fileOf(object: object): string | undefined {
+  return origins.get(object)?.file;
+}
+
+/**
+ * Empty for an object that `parseManifest` didn't return, such as a copy.
+ * @param field the path to a field. If the file doesn't have it, the nearest field around it counts.
+ * @param lineInValue a line of that field's text, from 1
+ */
+export function originOf(
+  object: object,
+  field: readonly Step[] = [],
+  lineInValue?: number,
+): Origin {
+  const { input, file, lines, steps = [] } = origins.get(object) ?? {};
+  if (lines === undefined) return { input };
+  let tree = lines();
+  for (const step of [...steps, ...field]) {
+    const child = tree.children?.get(step);
+    if (child === undefined) break;
+    tree = child;
+  }
+  const { line, blockLine } = tree;
+  return { file, line: blockLine && lineInValue ? blockLine + lineInValue - 1 : line };
 }

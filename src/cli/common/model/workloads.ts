@@ -1,4 +1,5 @@
 /** Finds the pods and pod templates in the objects of a manifest, or of a namespace. */
+
 import { type Fields, fields, isObject, text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
@@ -11,6 +12,7 @@ import type {
   VolumeMount,
 } from '../../../shared/wire/kubernetes.ts';
 import { isMapping, type SetAside, setAsideOddParts } from '../manifests/shapes.ts';
+import type { Step } from '../manifests/yaml/lines.ts';
 import {
   BUILT_IN_KINDS,
   isCustomResource,
@@ -27,6 +29,8 @@ export interface Workload {
   /** The object that the admission policies evaluate. It contains `pod`, or is the pod itself. */
   readonly object: KubeObject;
   readonly pod: PodTemplate;
+  /** Where the manifest's object has the pod. */
+  readonly podPath: readonly Step[];
   /** The parts of an unexpected shape, which `pod` lacks until they are put back. */
   readonly setAside: SetAside;
 }
@@ -40,22 +44,23 @@ export function workloadsIn(object: KubeObject, defaultNamespace: () => string):
   const builtIn = podPath?.reduce<Fields>((outer, key) => fields(outer[key]), fields(object));
   if (podPath && isMapping(builtIn?.['spec'])) {
     const { rest: pod, setAside } = setAsideOddParts('Pod', builtIn, podPath.join('.'));
-    return [{ ...identify(object, defaultNamespace), object, pod, setAside }];
+    return [{ ...identify(object, defaultNamespace), object, pod, podPath, setAside }];
   }
   const templates = nestedMappings(object, '')
     .filter(({ value }) => isPodTemplate(value))
-    .flatMap(({ path, value }) => {
+    .flatMap(({ path, steps, value }) => {
       const { rest: pod, setAside } = setAsideOddParts('Pod', value, path);
-      if (concernsUs(pod)) return { path, pod, setAside };
+      if (concernsUs(pod)) return { path, steps, pod, setAside };
       setAside.putBack();
       return [];
     });
   const metadata = { name: nameOf(object), labels: revisionLabelsOf(object) };
   // The admission policies know only the built-in kinds, so each template is wrapped in a Deployment for them.
-  return templates.map(({ path, pod, setAside }) => ({
+  return templates.map(({ path, steps, pod, setAside }) => ({
     ...identify(object, defaultNamespace, templates.length > 1 ? ` (${path})` : ''),
     object: { kind: 'Deployment', metadata, spec: { template: pod } },
     pod,
+    podPath: steps,
     setAside,
   }));
 }
@@ -109,23 +114,33 @@ export function findWorkloads(
 interface NestedMapping {
   /** The path within the object, such as `spec.tasks[0].template`. */
   readonly path: string;
+  readonly steps: readonly Step[];
   readonly value: Fields;
 }
 
 /** Lists all mappings nested in a value. It does not look inside pod templates or the object's status. */
-function nestedMappings(outer: unknown, path: string): NestedMapping[] {
-  const inner = Array.isArray(outer)
-    ? outer.map((value, index) => ({ path: `${path}[${index}]`, value }))
+function nestedMappings(
+  outer: unknown,
+  path: string,
+  steps: readonly Step[] = [],
+): NestedMapping[] {
+  const inner: { path: string; step: Step; value: unknown }[] = Array.isArray(outer)
+    ? outer.map((value, index) => ({ path: `${path}[${index}]`, step: index, value }))
     : Object.entries(fields(outer)).map(([key, value]) => ({
         path: path === '' ? key : `${path}.${key}`,
+        step: key,
         value,
       }));
   return inner
     .filter((child) => child.path !== 'status')
-    .flatMap(({ path: innerPath, value }) => [
-      ...(isObject(value) ? [{ path: innerPath, value }] : []),
-      ...(isPodTemplate(value) ? [] : nestedMappings(value, innerPath)),
-    ]);
+    .flatMap(({ path: innerPath, step, value }) => {
+      if (typeof value !== 'object') return [];
+      const innerSteps = [...steps, step];
+      return [
+        ...(isObject(value) ? [{ path: innerPath, steps: innerSteps, value }] : []),
+        ...(isPodTemplate(value) ? [] : nestedMappings(value, innerPath, innerSteps)),
+      ];
+    });
 }
 
 function isPodTemplate(value: unknown): boolean {

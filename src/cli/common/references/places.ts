@@ -1,19 +1,20 @@
 /** Finds the texts in values and manifests, and the names of virtual Secrets in a text. */
+
 import { fields } from '../../../shared/base/json.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
+import type { Step } from '../manifests/yaml/lines.ts';
 
 export interface Place {
   /** Such as `spec.tls[].secretName`. */
   readonly path: string;
   /** The same path as Helm's --set takes it, such as `spec.tls[0].secretName`. */
   readonly key: string;
+  readonly steps: readonly Step[];
   readonly value: string;
   /** The objects around the text, the outermost first. */
   readonly parents: readonly unknown[];
 }
-
-type Step = string | number;
 
 /**
  * Lists the texts in a value.
@@ -32,7 +33,8 @@ export function placesIn(
   };
   const search = (value: unknown, parents: readonly unknown[]): void => {
     if (typeof value === 'string') {
-      if (isWanted(value, steps.at(-1))) places.push({ ...spelled(steps), value, parents });
+      if (isWanted(value, steps.at(-1)))
+        places.push({ ...spelled(steps), steps: [...steps], value, parents });
     } else if (Array.isArray(value)) {
       for (const [index, item] of value.entries()) enter(index, item, parents);
     } else {
@@ -55,12 +57,12 @@ function spelled(steps: readonly Step[]): Pick<Place, 'path' | 'key'> {
 }
 
 /** Lists the texts that may define or name a virtual Secret, even with a typo in its prefix. */
-export function vaultPlacesIn(root: unknown, defined: readonly string[] = []): Place[] {
+export function vaultPlacesIn(root: unknown, isDefined?: (name: string) => boolean): Place[] {
   return placesIn(
     root,
     (text, step) =>
       /vault/i.test(text) ||
-      defined.includes(text) ||
+      isDefined?.(text) ||
       (typeof step === 'string' && step.endsWith(ANNOTATION.asSecret)),
   );
 }

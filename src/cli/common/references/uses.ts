@@ -11,7 +11,9 @@ import { FIRST_MINOR, isTooOldFor } from '../../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import type { PodTemplate, Volume } from '../../../shared/wire/kubernetes.ts';
+import { type Origin, originOf } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
+import { type Index, Scope } from '../model/scope.ts';
 import { isLeftAlone, type Target } from '../model/target.ts';
 import { annotationsOf, workloadsIn } from '../model/workloads.ts';
 import { exceededLimit } from './limits.ts';
@@ -26,6 +28,7 @@ export interface Use {
   readonly user: string;
   /** Such as `spec.tls[].secretName`. */
   readonly path: string;
+  readonly origin: Origin;
   /** Why a virtual Secret doesn't work here, if it doesn't. */
   readonly obstacle: string | undefined;
   /** The limit that its pod exceeds, if any. */
@@ -46,15 +49,29 @@ const EXPLANATIONS = [
   [/\.volumes\[\]\.name$/, "a volume is named after it, and a volume's name cannot have a dot"],
 ] as const;
 
-export function findUses(objects: readonly ManifestObject[], target: Target): Use[] {
-  const places = vaultPlacesIn(objects);
-  const defined = places.flatMap(definedIn);
-  const fromVault = places.flatMap(({ path, value }) => (VOLUME.test(path) ? namesIn(value) : []));
-  const secretsAt = (place: Place) => {
+/** The key is a name that the object defines in vault-as-secret. */
+const byDefinition: Index = (object) => vaultPlacesIn(object).flatMap(definedIn);
+const byDefinitionInNamespace: Index = (object, namespace) =>
+  byDefinition(object, namespace).map((name) => `${namespace}/${name}`);
+
+/** Whether vault-as-secret defines the name anywhere in this input, or in the same namespace in another one. */
+export function isDefinedIn(scope: Scope, namespace: string, name: string): boolean {
+  return (
+    scope.own(byDefinition, name).length > 0 ||
+    scope.others(byDefinitionInNamespace, `${namespace}/${name}`).length > 0
+  );
+}
+
+export function findUses(
+  objects: readonly ManifestObject[],
+  target: Target,
+  scope: Scope = Scope.of(objects, target.namespace),
+): Use[] {
+  const secretsAt = (place: Place, namespace: string, fromVault: readonly string[]) => {
     const { path, value } = place;
     if (path.endsWith(ANNOTATION.asSecret) || path.includes('.volumeMounts[]')) return [];
     // A name such as `db` can also mean many other things.
-    if (defined.includes(value) && namesSecret(place)) return [value];
+    if (namesSecret(place) && isDefinedIn(scope, namespace, value)) return [value];
     // Charts also build names from a Secret's name, such as `secret-NAME-volume`.
     if (path.endsWith('.volumes[].name')) return fromVault.filter((name) => value.includes(name));
     return namesIn(value);
@@ -64,14 +81,17 @@ export function findUses(objects: readonly ManifestObject[], target: Target): Us
     const namespace = text(metadata?.namespace) ?? target.namespace;
     const user = sanitize(`${text(kind)} ${text(metadata?.name ?? metadata?.generateName)}`);
     // This comes first, so that a name is also found in a part that `workloadsIn` sets aside.
-    const ownPlaces = vaultPlacesIn(decoded(object), defined);
+    const ownPlaces = vaultPlacesIn(decoded(object), (name) => isDefinedIn(scope, namespace, name));
+    const fromVault = ownPlaces.flatMap(({ path, value }) =>
+      VOLUME.test(path) ? namesIn(value) : [],
+    );
     const pods = workloadsIn(object, () => namespace).map(({ pod }) => pod);
     const excesses = new Map(pods.map((pod) => [pod, exceededLimit(pod, fromVaultIn(pod))]));
-    const context = { ...target, namespace, watchers: kindsThatTarget(object, objects) };
+    const context = { ...target, namespace, watchers: kindsThatTarget(object, namespace, scope) };
     const uses = ownPlaces.flatMap((place) =>
-      secretsAt(place).flatMap((secret): Use[] => {
-        const { path, parents } = place;
-        const use = { secret, namespace, user, path };
+      secretsAt(place, namespace, fromVault).flatMap((secret): Use[] => {
+        const { path, steps, parents } = place;
+        const use = { secret, namespace, user, path, origin: originOf(object, steps) };
         const pod = pods.find((one) => parents.includes(one));
         if (pod === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
           return [
@@ -90,8 +110,8 @@ export function findUses(objects: readonly ManifestObject[], target: Target): Us
   });
 }
 
-function asMention({ secret, namespace, user, path }: Omit<Use, 'obstacle'>): Use {
-  return { secret, namespace, user, path, obstacle: undefined, isMention: true };
+function asMention({ secret, namespace, user, path, origin }: Omit<Use, 'obstacle'>): Use {
+  return { secret, namespace, user, path, origin, obstacle: undefined, isMention: true };
 }
 
 function explain(path: string): string {
@@ -106,14 +126,19 @@ function decoded(object: ManifestObject): ManifestObject {
   return { ...object, data };
 }
 
+/** The keys are `KIND/NAME` and `NAMESPACE/KIND/NAME` of the workload that an object points to. */
+const byTarget: Index = ({ spec }, namespace) => {
+  const { targetRef, scaleTargetRef } = fields(spec);
+  const { kind = 'Deployment', name } = fields(targetRef ?? scaleTargetRef);
+  const key = `${text(kind)}/${text(name)}`;
+  return name === undefined ? [] : [key, `${namespace}/${key}`];
+};
+
 /** The object's own kind, and those of the objects that point to it, as an autoscaler does. */
-function kindsThatTarget(object: ManifestObject, objects: readonly ManifestObject[]): unknown[] {
-  const pointing = objects.filter(({ spec }) => {
-    const { targetRef, scaleTargetRef } = fields(spec);
-    const { kind = 'Deployment', name } = fields(targetRef ?? scaleTargetRef);
-    return kind === object.kind && name === object.metadata?.name;
-  });
-  return [object, ...pointing].map(({ kind }) => kind);
+function kindsThatTarget(object: ManifestObject, namespace: string, scope: Scope): unknown[] {
+  const key = `${text(object.kind)}/${text(object.metadata?.name)}`;
+  const elsewhere = scope.others(byTarget, `${namespace}/${key}`).flatMap(({ found }) => found);
+  return [object, ...scope.own(byTarget, key), ...elsewhere].map(({ kind }) => kind);
 }
 
 interface Context extends Target {

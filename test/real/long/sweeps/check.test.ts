@@ -72,7 +72,7 @@ test("the chart is served, also with a lookup of its own objects, whatever the u
   const printed = check(`{{ ${OWN_LOOKUP} | len }}`, flags.split(' '), {
     HELM_KUBECONTEXT: 'prod',
   });
-  assert.equal(printed, '0 from-vault.db: served\n  StatefulSet db');
+  assert.equal(printed, '0 from-vault.db: served (chart ./postgresql)\n  StatefulSet db');
 });
 
 test('a lookup that fails the upgrade is reported, with the values for a real Secret', () => {
@@ -81,7 +81,7 @@ test('a lookup that fails the upgrade is reported, with the values for a real Se
   );
   assert.equal(
     printed,
-    `1 from-vault.db: needs a real Secret
+    `1 from-vault.db: needs a real Secret (chart ./postgresql)
   helm upgrade: the chart reads it with lookup, which finds nothing
 
 Under Argo CD or helm template, lookup finds no real Secret either, so the app may have no password.
@@ -143,7 +143,7 @@ for (const [what, template, expected, ...flags] of [
   [
     'a second value with the same name, which the chart ignores',
     '',
-    /^1 from-vault.db: a value reaches no pod\n {2}admin.existingSecret: [^\n]*$/,
+    /^1 from-vault.db: a value reaches no pod .*\n {2}admin.existingSecret: [^\n]*$/,
     '--set-literal=admin.existingSecret=from-vault.db',
   ],
   [
@@ -185,7 +185,7 @@ test('lookups that change no object are no alarm, also beside a random value', (
   const printed = check(
     `{{ $_ := ${LOOKUP} }}{{ if ${OTHER_LOOKUP} }}{{ fail "migrate" }}{{ end }}{{ randAlphaNum 9 }}`,
   );
-  assert.match(printed, /^0 from-vault.db: served\n.*\n {2}note: .* lookup/);
+  assert.match(printed, /^0 from-vault.db: served .*\n.*\n {2}note: .* lookup/);
 });
 
 test('with the advised real Secret, the upgrade is rendered, and Argo CD is warned of', () => {
@@ -208,6 +208,9 @@ test('manifests on standard input are checked without Helm, and an empty input f
   };
   const guide = readFileSync('docs/how-to/charts.md', 'utf8');
   const app = blocksIn(guide, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
-  assert.match(piped(app), /^0 from-vault.db: served\n {2}Deployment web\n\nNote: .*lookup/);
+  assert.match(
+    piped(app),
+    /^0 from-vault.db: served .*\n {2}standard input:\d+: Deployment web\n\nNote: .*lookup/,
+  );
   assert.match(piped(''), /^2 .*\n.*has no objects/);
 });

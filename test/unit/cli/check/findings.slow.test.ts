@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { type ReportOptions, report } from '../../../../src/cli/check/report.ts';
+import type { ReportOptions } from '../../../../src/cli/check/report.ts';
 import { mistake } from '../../../../src/cli/common/lint/finding.ts';
 import { checkWorkloads } from '../../../../src/cli/common/lint/workloads.ts';
 import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { webWith, withTemplates } from '../../../support/check.ts';
+import { reportOn } from '../../../support/check-report.ts';
 
 type Input = string | Fields | readonly Fields[];
 type Case = readonly [what: string, input: Input, expected?: RegExp];
@@ -20,7 +21,7 @@ function renderingOf(input: Input) {
 }
 
 function check(input: Input, options: Partial<ReportOptions> = {}) {
-  return report(renderingOf(input), { namespace: 'shop', ...options });
+  return reportOn(renderingOf(input), { namespace: 'shop', ...options });
 }
 
 const REFERENCE = readFileSync('docs/reference/check.md', 'utf8');
@@ -29,7 +30,7 @@ function expectHeading(heading: string, cases: readonly Case[]): void {
   for (const [what, input, expected] of cases) {
     test(`${what}: ${heading}`, () => {
       const { text, isServed } = check(input);
-      assert.match(text, new RegExp(`^\\w+ [\\w-]+/web: ${heading}$`, 'm'));
+      assert.match(text, new RegExp(`^\\w+ [\\w-]+/web: ${heading} \\(web.yaml:1\\)$`, 'm'));
       if (expected) assert.match(text, expected);
       assert.equal(isServed, heading !== 'has mistakes');
       assert.equal(check(input, { strict: true }).isServed, !heading.startsWith('has '));
@@ -288,7 +289,10 @@ test('--accept can be narrowed to one workload, and says when it is needless', (
     const { text, isServed } = check([web, { ...web, metadata: { name: 'api' } }], {
       accept: [`invalid-line:${name}`],
     });
-    assert.match(text, /web: accepted\n {2}accepted: .*\n.*api: has mistakes\n.*\n$/);
+    assert.match(
+      text,
+      /web: accepted .*\n {2}web.yaml:1: accepted: .*\n.*api: has mistakes .*\n.*\n$/,
+    );
     assert.ok(!isServed);
   }
   assert.match(
@@ -310,7 +314,7 @@ test('the excuses also apply to a finding from Vault', () => {
     const [rendering, options] = [renderingOf(input), { namespace: 'shop' }];
     const findings = [mistake('missing-secret', 'Vault lacks it')];
     const tried = checkWorkloads(rendering.objects, options).map((one) => ({ ...one, findings }));
-    return report(rendering, options, tried).isServed;
+    return reportOn(rendering, options, tried).isServed;
   };
   assert.ok(passes(webWith({ env: `A = ./\${TIER}#a` })));
   assert.ok(passes(job(hook('test'), { env })));
@@ -320,7 +324,10 @@ test('the excuses also apply to a finding from Vault', () => {
 test('an annotation in the values that reaches no object is a warning', () => {
   const checkValue = (lines: string, options: Partial<ReportOptions> = { strict: true }) => {
     const values = { worker: { annotations: { [ENV]: lines } } };
-    return report({ ...renderingOf(webWith({ env })), values }, { namespace: 'shop', ...options });
+    return reportOn(
+      { ...renderingOf(webWith({ env })), values },
+      { namespace: 'shop', ...options },
+    );
   };
   const unused = 'B = ./db#b';
   assert.match(checkValue(unused).text, /warning: .* in worker.annotations reaches no pod/);

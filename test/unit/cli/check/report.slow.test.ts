@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { report } from '../../../../src/cli/check/report.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
+import { reportOn } from '../../../support/check-report.ts';
 import { inject, policyWith } from '../../../support/inject/inject.ts';
 import { LOGINS, numbered } from '../../../support/inject/pods.ts';
 
@@ -49,7 +49,7 @@ const policy = (...ports: Fields[]) => ({
 });
 
 function check(objects: readonly Fields[], command = {}, rendering = {}) {
-  return report(
+  return reportOn(
     { values: {}, objects, lookups: [], deadValues: [], failure: undefined, ...rendering },
     { namespace: 'shop', ...command },
   );

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { report } from '../../../../src/cli/check/report.ts';
 import { checkSecrets } from '../../../../src/pod/secrets/plan/check.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { webWith, withTemplates, writerWith } from '../../../support/check.ts';
+import { reportOn } from '../../../support/check-report.ts';
 import { injected, policyWith, prepareInitContainer } from '../../../support/inject/inject.ts';
 import { LOGINS } from '../../../support/inject/pods.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 function check(objects: readonly Fields[], options = {}): string {
   const rendering = { values: {}, objects, lookups: undefined, deadValues: [], failure: undefined };
-  const { text, isServed } = report(rendering, { namespace: 'shop', ...options });
+  const { text, isServed } = reportOn(rendering, { namespace: 'shop', ...options });
   return `${isServed ? 0 : 1} ${text}`;
 }
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { report } from '../../../../src/cli/check/report.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { webWith } from '../../../support/check.ts';
+import { reportOn } from '../../../support/check-report.ts';
 
 const env = 'A = ./db#a';
 const ROLLOUT = { env, 'on-change': 'rollout' };
@@ -15,7 +15,7 @@ const NO_NOTE = /^$/;
 function notesOn(workload: Fields): string {
   const objects = [{ apiVersion: 'apps/v1', ...workload }];
   const rendering = { values: {}, objects, lookups: undefined, deadValues: [], failure: undefined };
-  const { text, isServed } = report(rendering, { namespace: 'shop', strict: true });
+  const { text, isServed } = reportOn(rendering, { namespace: 'shop', strict: true });
   assert.ok(isServed, text);
   assert.match(text, /: no mistake found\n/);
   return text.match(/note: a wrong value.*/g)?.join('\n') ?? '';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { report } from '../../../../src/cli/check/report.ts';
 import { InputError } from '../../../../src/cli/common/manifests/input-error.ts';
 import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts';
 import { fewerIfBrief } from '../../../support/brief.ts';
+import { reportOn } from '../../../support/check-report.ts';
 import { inject, injected, policyWith } from '../../../support/inject/inject.ts';
 import { APP, ENV, ourPod, RESTART, withApp, workload } from '../../../support/inject/pods.ts';
 
@@ -42,7 +42,7 @@ function check(manifest: object): string {
   const { objects } = parseManifest(JSON.stringify(manifest), 'standard input');
   const rendering = { values: {}, objects, lookups: [], deadValues: [], failure: undefined };
   try {
-    return report(rendering, { namespace: 'shop' }).text;
+    return reportOn(rendering, { namespace: 'shop' }).text;
   } catch (error) {
     if (error instanceof InputError) return error.message;
     throw error;

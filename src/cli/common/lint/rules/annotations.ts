@@ -1,14 +1,16 @@
 /** The rules for the names, places and values of annotations. */
+
 import { isPresent, text } from '../../../../shared/base/json.ts';
 import {
   ANNOTATION,
   ANNOTATION_PREFIX,
   annotationsAskingFor,
 } from '../../../../shared/wire/annotations.ts';
+import { originOf } from '../../manifests/origins.ts';
 import { isMapping, type ManifestObject } from '../../manifests/shapes.ts';
 import { APP_KINDS, isCustomResource, podPathOf } from '../../model/kinds.ts';
 import { annotationsOf } from '../../model/workloads.ts';
-import { placesIn } from '../../references/places.ts';
+import { type Place, placesIn } from '../../references/places.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
@@ -31,11 +33,18 @@ export function notStrings({ pod }: WrittenPod): Finding[] {
 }
 
 /** Finds the annotations that ask for something, wherever they are in the object. A selector asks for nothing. */
-function requestsIn(object: unknown): { key: string; path: string; value: string }[] {
+function requestsIn(
+  object: unknown,
+): ({ key: string } & Pick<Place, 'path' | 'steps' | 'value'>)[] {
   return placesIn(object, (_, step) => typeof step === 'string' && REQUESTS.includes(step))
-    .map(({ path, value }) => {
+    .map(({ path, steps, value }) => {
       const start = path.lastIndexOf(ANNOTATION_PREFIX);
-      return { key: path.slice(start), path: path.slice(0, start).replace(/\.$/, ''), value };
+      return {
+        key: path.slice(start),
+        path: path.slice(0, start).replace(/\.$/, ''),
+        steps,
+        value,
+      };
     })
     .filter(({ path }) => !/^status\b|selector/i.test(path));
 }
@@ -53,7 +62,7 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
   // The policy also knows the annotations that ask for nothing, but looks only at those of the workload itself.
   if (misplaced.length === 0)
     return warnings.misplacedAnnotations.map((one) => warning('misplaced-annotation', one));
-  return misplaced.map(({ key, path }) => {
+  return misplaced.map(({ key, path, steps }) => {
     const mayBeMeant =
       isServed(planned) ||
       key in annotationsOf(pod) ||
@@ -61,6 +70,7 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
     return (mayBeMeant ? warning : mistake)(
       'misplaced-annotation',
       `${key} is misplaced, and has no effect ${path ? `in ${path}` : 'beside metadata'}: move it to the map ${rightPath}`,
+      originOf(original, steps),
     );
   });
 }
@@ -73,10 +83,11 @@ export function annotationsWithoutPod(object: ManifestObject): Finding[] {
   const requests = requestsIn(object).filter(
     ({ path }) => isApp || path !== 'metadata.annotations',
   );
-  return requests.map(({ key, path }) =>
+  return requests.map(({ key, path, steps }) =>
     warning(
       'not-checked',
       `${key} is ${path ? `in ${path}` : 'beside metadata'}, and not in the annotations of a pod with containers: move it there, or check the chart or kustomization that makes the pod`,
+      originOf(object, steps),
     ),
   );
 }
@@ -132,12 +143,14 @@ export function ignoredAnnotations({ warnings }: PlannedPod): Finding[] {
 }
 
 export function injectorAnnotations(planned: PlannedPod): Finding[] {
-  const value = text(annotationsOf(planned.pod)['vault.hashicorp.com/agent-inject']) ?? '';
+  const key = 'vault.hashicorp.com/agent-inject';
+  const value = text(annotationsOf(planned.pod)[key]) ?? '';
   if (!/^(1|t|true)$/i.test(value) || isServed(planned)) return [];
   return [
     warning(
       'injector-annotations',
       "the Vault Agent Injector's annotations were not checked: use kubernetes-vault inject --report",
+      planned.locate.annotation(key),
     ),
   ];
 }

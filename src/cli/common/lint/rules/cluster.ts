@@ -1,4 +1,5 @@
 /** The rules for what a pod needs around it. They only warn, because the cluster may have what the input lacks. */
+
 import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { nearestName } from '../../../../shared/base/nearest-name.ts';
@@ -9,18 +10,28 @@ import { FROM_VAULT_PREFIX } from '../../../../shared/wire/from-vault.ts';
 import { formatGrant, isGrantable, mergeGrants } from '../../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../../admission/admit.ts';
+import { byName } from '../../model/scope.ts';
 import { isLeftAlone } from '../../model/target.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { NEARLY_PREFIX } from '../../references/places.ts';
 import { type Finding, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
 import { asInGrant, isInFolder } from '../own-folder.ts';
+import { renamedConfigMaps } from '../template-configmap.ts';
 import { configMapOf, type PlannedPod } from './rule.ts';
 
-export function missingConfigMap({ inputs, configMaps, namespace }: PlannedPod): Finding[] {
+export function missingConfigMap({
+  inputs,
+  configMaps,
+  namespace,
+  scope,
+  locate,
+}: PlannedPod): Finding[] {
   const name = inputs.templates;
   if (!name || configMaps.has(name) || PLACEHOLDER.test(name)) return [];
-  const renamed = [...configMaps.keys()].filter((one) => text(one)?.includes(name));
+  const renamed = [
+    ...new Set(renamedConfigMaps(name, namespace, scope).map(({ metadata }) => metadata?.name)),
+  ];
   const advice =
     renamed.length > 0
       ? `The input has ${renamed.join(' and ')}: if kustomize or Helm has renamed it, vault-templates needs the new name (docs/how-to/config-file.md#use-kustomizes-configmapgenerator)`
@@ -29,6 +40,7 @@ export function missingConfigMap({ inputs, configMaps, namespace }: PlannedPod):
     warning(
       'missing-configmap',
       `the ConfigMap ${name} is not in the input, so its templates were not checked. ${advice}`,
+      locate.annotation(ANNOTATION.templates),
     ),
   ];
 }
@@ -79,6 +91,7 @@ export function lateConfigMap(pod: PlannedPod): Finding[] {
     warning(
       'late-configmap',
       `${order.tool} starts this pod before it applies the ConfigMap ${pod.inputs.templates}: give the ConfigMap the same ${order.hook}, and a lower ${order.weight}`,
+      pod.locate.annotation(ANNOTATION.templates),
     ),
   ];
 }
@@ -101,8 +114,8 @@ export function unservedNamespace(pod: PlannedPod): Finding[] {
 
 export function blockedConnections(planned: PlannedPod): Finding[] {
   if (!asksOnlyByAnnotation(planned)) return [];
-  const { pod, namespace, objects, target } = planned;
-  return lackedConnections(pod, namespace, objects, target).map(({ connection, isCertain }) =>
+  const { pod, namespace, scope, target } = planned;
+  return lackedConnections(pod, namespace, scope, target).map(({ connection, isCertain }) =>
     warning(
       'network-policy',
       isCertain
@@ -112,10 +125,20 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
   );
 }
 
-export function neededGrant({ policy, files, namespace, folder, layout }: PlannedPod): Finding[] {
+export function neededGrant({
+  policy,
+  files,
+  namespace,
+  folder,
+  layout,
+  locate,
+}: PlannedPod): Finding[] {
   if (policy.loginMethod !== 'namespace') return [];
-  const needed = files.flatMap(secretsRequestedBy).flatMap(({ request: { path, args } }) => {
-    if (isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)) return [];
+  const outside = files
+    .flatMap((file) => (file.source.kind === 'variables' ? file.source.variables : file))
+    .flatMap((file) => secretsRequestedBy(file).map(({ request }) => ({ ...request, file })))
+    .filter(({ path }) => !(isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)));
+  const needed = outside.map(({ path, args }) => {
     const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
     return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
   });
@@ -132,30 +155,31 @@ export function neededGrant({ policy, files, namespace, folder, layout }: Planne
     warning(
       'needs-grant',
       `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
+      outside[0] && locate.output(outside[0].file.path),
     ),
   ];
 }
 
 /** Only the namespace role exists without anyone's help, and has rights that the check knows. */
-export function neededRole({ policy, pod }: PlannedPod): Finding[] {
+export function neededRole({ policy, pod, locate }: PlannedPod): Finding[] {
   if (!policy.asksUs || policy.loginMethod === 'namespace') return [];
   const key = policy.loginMethod === 'role' ? ANNOTATION.role : ANNOTATION.approle;
   return [
     warning(
       'needs-role',
       `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod may use it, and what it may read`,
+      locate.annotation(key),
     ),
   ];
 }
 
 /** Such as `from-valut.db`. The verdicts already cover a prefix that only has the wrong case or punctuation. */
-export function misspeltSecrets({ pod, objects }: PlannedPod): Finding[] {
+export function misspeltSecrets({ pod, scope }: PlannedPod): Finding[] {
   return namedSecrets(pod.spec).flatMap((name) => {
     const prefix = /^f[^.]{8,10}\./.exec(text(name) ?? '')?.[0];
     if (!prefix || prefix === FROM_VAULT_PREFIX || NEARLY_PREFIX.test(name)) return [];
     if (!nearestName(prefix, [FROM_VAULT_PREFIX])) return [];
-    if (objects.some(({ kind, metadata }) => kind === 'Secret' && metadata?.name === name))
-      return [];
+    if (scope.has(byName, `Secret/${name}`)) return [];
     return warning(
       'misspelt-secret',
       `${name} names a real Secret, which is not in the input. For a virtual Secret, write ${name.replace(prefix, FROM_VAULT_PREFIX)}`,

@@ -25,12 +25,13 @@ function helmExpressionIn(template: string): string | undefined {
 
 export function helmExpressions(pod: PlannedPod): Finding[] {
   return [...linesOf(pod), ...settingsOf(pod), ...templatesOf(pod)].flatMap(
-    ({ where, content }) => {
+    ({ where, content, origin }) => {
       const expression = helmExpressionIn(content);
       if (expression === undefined) return [];
       return mistake(
         'helm-expression',
         `${where} has ${expression}, which Helm has not evaluated: write the value itself. For the namespace's folder, begin the path with ./`,
+        origin,
       );
     },
   );
@@ -42,10 +43,11 @@ const HELM_ESCAPE = /\{\{-?\s*`[^`]*\b(?:secret|pkiCert) +"/;
 export function helmEscapes(pod: PlannedPod): Finding[] {
   return [...linesOf(pod), ...templatesOf(pod)]
     .filter(({ content }) => HELM_ESCAPE.test(content))
-    .map(({ where }) =>
+    .map(({ where, origin }) =>
       warning(
         'helm-escape',
         `${where} is still escaped for Helm, so the app gets the template's text: remove {{\` and \`}}`,
+        origin,
       ),
     );
 }
@@ -53,10 +55,11 @@ export function helmEscapes(pod: PlannedPod): Finding[] {
 export function trailingComments(pod: PlannedPod): Finding[] {
   return linesOf(pod)
     .filter(({ content }) => /\}\}[^{}]*\s#[^{}]*$/.test(content))
-    .map(({ where }) =>
+    .map(({ where, origin }) =>
       warning(
         'comment-in-value',
         `${where} ends with a comment, which becomes part of the value: give the comment its own line`,
+        origin,
       ),
     );
 }
@@ -66,7 +69,7 @@ const VARIABLE = /\$[{(]?([A-Z][A-Z\d_]*)\b[})]?/g;
 
 export function misspeltVariables(pod: PlannedPod): Finding[] {
   const { podFields } = pod.policy;
-  return linesOf(pod).flatMap(({ where, content }) =>
+  return linesOf(pod).flatMap(({ where, content, origin }) =>
     [...content.matchAll(VARIABLE)].flatMap(([written, name = '']) => {
       const isExpanded = written.startsWith('$(');
       const isDefined = isExpanded
@@ -77,20 +80,25 @@ export function misspeltVariables(pod: PlannedPod): Finding[] {
       return warning(
         'pod-variable',
         `${where} has ${written}, which the pod doesn't fill in: write $(${meant})`,
+        origin,
       );
     }),
   );
 }
 
 /** Such an error may be in a branch that never runs. */
-export function templateErrors({ files }: Pick<PlannedPod, 'files'>): Finding[] {
+export function templateErrors({ files, locate }: Pick<PlannedPod, 'files' | 'locate'>): Finding[] {
   return files.flatMap(({ path, source }) => {
-    if (source.kind === 'variables') return templateErrors({ files: source.variables });
-    if (source.kind === 'volume') return templateErrors(source);
+    if (source.kind === 'variables') return templateErrors({ files: source.variables, locate });
+    if (source.kind === 'volume') return templateErrors({ files: source.files, locate });
     if (source.kind !== 'template' || helmExpressionIn(source.template.source)) return [];
     const error = findTemplateError(source.template.source);
     return error
-      ? warning('template-error', `the template for ${path} fails if it reaches ${error}`)
+      ? warning(
+          'template-error',
+          `the template for ${path} fails if it reaches ${error}`,
+          locate.output(path, error),
+        )
       : [];
   });
 }

@@ -1,4 +1,5 @@
 /** What a rule is given, and the parts of it that several rules read. */
+
 import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
 import { fields, text } from '../../../../shared/base/json.ts';
 import {
@@ -10,17 +11,21 @@ import type { ConfigMap } from '../../../../shared/wire/kubernetes.ts';
 import { EXAMPLE_FOLDER } from '../../../../shared/wire/namespace-folder.ts';
 import { LIST_KEY } from '../../../../writer/list.ts';
 import type { Admission } from '../../admission/admit.ts';
+import type { Origin } from '../../manifests/origins.ts';
 import type { ManifestObject } from '../../manifests/shapes.ts';
 import type { PodModel } from '../../model/pod-model.ts';
+import type { Scope } from '../../model/scope.ts';
 import type { Target } from '../../model/target.ts';
 import { annotationsOf, type Workload } from '../../model/workloads.ts';
 import type { Finding } from '../finding.ts';
+import { ANNOTATIONS_WITH_LINES, type Locator } from '../locator.ts';
 import type { OwnFolder } from '../own-folder.ts';
 
 export interface WrittenPod extends Workload, PodModel, OwnFolder {
   /** The object that has the pod, as it is in the input. */
   readonly original: ManifestObject;
-  readonly objects: readonly ManifestObject[];
+  readonly scope: Scope;
+  readonly locate: Locator;
   readonly target: Target;
 }
 
@@ -38,16 +43,11 @@ interface Excerpt {
   /** Such as `the annotation vault-env line 2`. */
   readonly where: string;
   readonly content: string;
+  readonly origin: Origin | undefined;
 }
 
-export const ANNOTATIONS_WITH_LINES: readonly string[] = [
-  ANNOTATION.env,
-  ANNOTATION.secrets,
-  ANNOTATION.asSecret,
-];
-
 /** Without the comments. The lines are numbered as in the init container's messages. */
-export function linesOf({ pod }: WrittenPod): Excerpt[] {
+export function linesOf({ pod, locate }: WrittenPod): Excerpt[] {
   return ANNOTATIONS_WITH_LINES.flatMap((key) =>
     (text(annotationsOf(pod)[key]) ?? '')
       .trimStart()
@@ -55,18 +55,19 @@ export function linesOf({ pod }: WrittenPod): Excerpt[] {
       .map((line, index) => ({
         where: `the annotation ${key.slice(ANNOTATION_PREFIX.length)} line ${index + 1}`,
         content: line.trim(),
+        origin: locate.annotation(key, index + 1),
       }))
       .filter(({ content }) => content !== '' && !content.startsWith('#')),
   );
 }
 
 /** The annotations that have a single value, such as vault-refresh. */
-export function settingsOf({ pod }: WrittenPod): Excerpt[] {
+export function settingsOf({ pod, locate }: WrittenPod): Excerpt[] {
   return AUTHORS_ANNOTATIONS.flatMap(({ name }) => {
     const key = ANNOTATION_PREFIX + name;
     const content = text(annotationsOf(pod)[key])?.trim();
     return content && !ANNOTATIONS_WITH_LINES.includes(key)
-      ? { where: `the annotation ${name}`, content }
+      ? { where: `the annotation ${name}`, content, origin: locate.annotation(key) }
       : [];
   });
 }
@@ -84,6 +85,7 @@ export function templatesOf(pod: WrittenPod): Excerpt[] {
     .map(([key, value]) => ({
       where: `${key} in the ConfigMap ${metadata?.name}`,
       content: text(value) ?? '',
+      origin: pod.locate.template(key),
     }));
 }
 

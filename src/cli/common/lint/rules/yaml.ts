@@ -1,34 +1,51 @@
 /** Finds what YAML silently drops from our annotations. Only the text shows that, and not the objects. */
+
 import { isMap, isNode, isScalar, type Pair, visit, type YAMLMap } from 'yaml';
 import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import { ANNOTATION_PREFIX } from '../../../../shared/wire/annotations.ts';
+import type { Source } from '../../inputs/helm.ts';
+import type { Origin } from '../../manifests/origins.ts';
 import { parseDocuments } from '../../manifests/yaml/kubectl-values.ts';
+import { lineFinder, startOf } from '../../manifests/yaml/lines.ts';
 import { titleOf } from '../../model/workloads.ts';
 import { type Finding, warning } from '../finding.ts';
-import { ANNOTATIONS_WITH_LINES } from './rule.ts';
+import { ANNOTATIONS_WITH_LINES } from '../locator.ts';
 
 interface Loss {
   /** That of the object, or else the file's name. */
   readonly title: string;
+  readonly origin: Origin;
   readonly findings: readonly Finding[];
 }
 
-export function lossesInYaml(file: string, source: string, namespace: string): Loss[] {
+type OriginAt = (node: unknown) => Origin;
+
+export function lossesInYaml(
+  { file, text: source, input, isExcerpt }: Source,
+  namespace: string,
+): Loss[] {
   if (!source.includes(ANNOTATION_PREFIX)) return [];
+  const lineAt = lineFinder(source);
+  const originAt: OriginAt = (node) =>
+    input ? { input } : { file, line: isExcerpt ? undefined : lineAt(startOf(node)) };
   const losses: Loss[] = [];
   for (const document of parseDocuments(source)) {
     visit(document, {
       Map(_, map, parents) {
         const findings = [
-          ...duplicateKeys(map, source),
-          ...map.items.flatMap((pair) => cutLine(pair, source)),
+          ...duplicateKeys(map, source, originAt),
+          ...map.items.flatMap((pair) => cutLine(pair, source, originAt)),
         ];
         if (findings.length === 0) return;
         const object = [...parents, map]
           .filter(isMap)
           .find((one) => one.has('kind') && !one.has('items'));
-        losses.push({ title: object ? titleIn(object, namespace) : sanitize(file), findings });
+        losses.push({
+          title: object ? titleIn(object, namespace) : sanitize(file),
+          origin: originAt(object ?? map),
+          findings,
+        });
       },
     });
   }
@@ -49,7 +66,7 @@ function keyOf({ key }: Pair): string {
 }
 
 /** The key may also be one around our annotations, such as a second `annotations`. */
-function duplicateKeys({ items }: YAMLMap, source: string): Finding[] {
+function duplicateKeys({ items }: YAMLMap, source: string, originAt: OriginAt): Finding[] {
   const written = ({ value }: Pair) =>
     isNode(value) && value.range ? source.slice(value.range[0], value.range[1]).trim() : '';
   return [...Map.groupBy(items, keyOf)].flatMap(([key, pairs]) => {
@@ -60,6 +77,7 @@ function duplicateKeys({ items }: YAMLMap, source: string): Finding[] {
     return warning(
       'duplicate-key',
       `the key ${key} appears more than once, and only the last one counts: merge them`,
+      originAt(pairs.at(-1)?.key),
     );
   });
 }
@@ -67,7 +85,7 @@ function duplicateKeys({ items }: YAMLMap, source: string): Finding[] {
 /** A comment that may be meant as a field: it has no space after the #, or is a single word. */
 const FIELD_AS_COMMENT = /^[ \t]+#(?:\S| \S+ *(?:\r?\n|$))/;
 
-function cutLine(pair: Pair, source: string): Finding[] {
+function cutLine(pair: Pair, source: string, originAt: OriginAt): Finding[] {
   const { value } = pair;
   const key = keyOf(pair);
   if (!(ANNOTATIONS_WITH_LINES.includes(key) && isScalar(value) && value.type === 'PLAIN'))
@@ -78,6 +96,7 @@ function cutLine(pair: Pair, source: string): Finding[] {
     warning(
       'yaml-comment',
       `in ${key}, YAML drops the # and what follows as a comment: for a field, write PATH#FIELD without spaces`,
+      originAt(value),
     ),
   ];
 }

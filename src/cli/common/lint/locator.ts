@@ -1,0 +1,72 @@
+/** Finds the line that a finding about a pod refers to. */
+import { fields, text } from '../../../shared/base/json.ts';
+import { ANNOTATION, ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
+import type { ConfigMap } from '../../../shared/wire/kubernetes.ts';
+import { LIST_KEY } from '../../../writer/list.ts';
+import { type Origin, originOf } from '../manifests/origins.ts';
+import type { Step } from '../manifests/yaml/lines.ts';
+import { annotationsOf, type Workload } from '../model/workloads.ts';
+
+export const ANNOTATIONS_WITH_LINES: readonly string[] = [
+  ANNOTATION.env,
+  ANNOTATION.secrets,
+  ANNOTATION.asSecret,
+];
+
+export class Locator {
+  readonly #original: object;
+  readonly #workload: Workload;
+  readonly #configMap: ConfigMap;
+
+  /**
+   * @param original the object that has the pod, as it is in the input
+   * @param configMap the one that vault-templates names
+   */
+  constructor(original: object, workload: Workload, configMap: ConfigMap = {}) {
+    this.#original = original;
+    this.#workload = workload;
+    this.#configMap = configMap;
+  }
+
+  /** @param line as in the init container's messages, which don't count leading blank lines */
+  annotation(key: string, line?: number): Origin {
+    const steps: Step[] = [...this.#workload.podPath, 'metadata', 'annotations', key];
+    const blankLines = /^\s*/.exec(this.#valueOf(key))?.[0].match(/\n/g)?.length ?? 0;
+    return originOf(this.#original, steps, line && line + blankLines);
+  }
+
+  /** The policies and the init container report only sentences. This finds the first of the pod's annotations in one. */
+  annotationIn(message: string): Origin | undefined {
+    const annotations = annotationsOf(this.#workload.pod);
+    for (const [, word = '', line] of message.matchAll(/([\w./-]*\w)(?: line (\d+))?/g)) {
+      const key = [ANNOTATION_PREFIX + word, word].find((one) => Object.hasOwn(annotations, one));
+      if (key && /[/_-]/.test(word)) return this.annotation(key, Number(line) || undefined);
+    }
+    return undefined;
+  }
+
+  /** @param problem may name a line of the template */
+  template(key: string, problem = ''): Origin | undefined {
+    if (!Object.hasOwn(fields(this.#configMap.data), key)) return undefined;
+    const line = /\bline (\d+), column /.exec(problem)?.[1];
+    return originOf(this.#configMap, ['data', key], Number(line) || undefined);
+  }
+
+  /** Finds the line, the template or the writer's list that defines a file or variable. */
+  output(name: string, problem?: string): Origin | undefined {
+    const defines = (line: string) =>
+      line
+        .replace(/[=[#].*/s, '')
+        .split(',')
+        .some((one) => one.trim() === name);
+    for (const key of ANNOTATIONS_WITH_LINES) {
+      const index = this.#valueOf(key).trimStart().split('\n').findIndex(defines);
+      if (index >= 0) return this.annotation(key, index + 1);
+    }
+    return this.template(name, problem) ?? this.template(LIST_KEY);
+  }
+
+  #valueOf(key: string): string {
+    return text(annotationsOf(this.#workload.pod)[key]) ?? '';
+  }
+}

@@ -1,0 +1,23 @@
+import { formatReport } from '../../src/cli/check/format.ts';
+import { type ReportOptions, report } from '../../src/cli/check/report.ts';
+import type { Source } from '../../src/cli/common/inputs/helm.ts';
+import type { Rendering } from '../../src/cli/common/inputs/render.ts';
+import type { CheckedWorkload } from '../../src/cli/common/lint/workloads.ts';
+import { parseManifest } from '../../src/cli/common/manifests/manifests.ts';
+
+/** What `check` prints for one input, and whether it passes. */
+export function reportOn(
+  rendering: Rendering,
+  options: ReportOptions,
+  workloads?: readonly CheckedWorkload[],
+): { text: string; isServed: boolean } {
+  const result = report({ renderings: [rendering], skipped: [] }, options, workloads);
+  return { text: formatReport(result), isServed: result.ok };
+}
+
+export function renderingFrom(...sources: readonly Source[]): Rendering {
+  const objects = sources.flatMap(
+    ({ file, text, input }) => parseManifest(text, file, input).objects,
+  );
+  return { values: {}, objects, sources, lookups: [], deadValues: [], failure: undefined };
+}
