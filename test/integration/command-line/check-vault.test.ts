@@ -116,7 +116,7 @@ const elsewhere = webWith({ env: 'A = database/creds/web#password' });
 test('a bad login or address does not pass, even if no path is in the own folder', async () => {
   for (const [variables, expected] of [
     [{ VAULT_TOKEN: 'old' }, /^2 .*log in to Vault again/s],
-    [{ VAULT_TOKEN: ' ' }, /^2 .*token is empty/s],
+    [{ VAULT_TOKEN: ' ' }, /^2 .*VAULT_TOKEN has no token/s],
     [{ VAULT_ADDR: `${secrets.vault.addr}/wrong` }, /^2 .*check VAULT_ADDR/s],
   ] as const)
     assert.match(await check([elsewhere], '--vault', variables), expected);

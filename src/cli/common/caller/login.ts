@@ -1,5 +1,4 @@
-/** Connects to Vault as the person who typed the command, with the variables and the token file of Vault's own CLI. */
-import { join } from 'node:path';
+/** Connects to Vault as the person who typed the command, with the variables and the stored token of Vault's own CLI. */
 import type { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
@@ -11,11 +10,13 @@ import { ask, createVaultClient } from '../../../shared/vault/client/vault-clien
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
+import { storedTokens, tokenIn } from './token-sources.ts';
 
 export interface VaultDeps {
   readonly variables: Environment;
   readonly readFile: ReadFile;
   readonly clock: Clock;
+  readonly complain: (text: string) => void;
 }
 
 export interface Caller extends Disposable {
@@ -26,19 +27,60 @@ export interface Caller extends Disposable {
 }
 
 type Prefix = 'VAULT' | 'BAO';
+type Connection = Omit<Caller['access'], 'login'>;
 
 /** @throws InputError */
 export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
   const prefixes = prefixesOf(deps.variables);
-  const access = connect(deps, prefixes);
-  const close = () => access.vault.close();
+  const connection = connect(deps, prefixes);
+  const close = () => connection.vault.close();
   try {
-    const visibleMounts = await listVisibleMounts(access, prefixes[0]);
+    const { token, visibleMounts } = await findToken(connection, deps, prefixes);
+    // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
+    const login = {
+      token,
+      accessor: '',
+      leaseDurationSeconds: 0,
+      renewable: false,
+      uses: Infinity,
+    };
+    const access = { ...connection, login };
     return { access, clock: deps.clock, visibleMounts, [Symbol.dispose]: close };
   } catch (error) {
     close();
     throw error;
   }
+}
+
+/** Returns the first token that Vault accepts. A token in an environment variable is the only one that is tried. */
+async function findToken(
+  connection: Connection,
+  { variables, readFile, complain }: VaultDeps,
+  prefixes: readonly [Prefix, ...Prefix[]],
+): Promise<{ token: Secret; visibleMounts: string[] }> {
+  const variable = prefixes.map((prefix) => `${prefix}_TOKEN`).find((name) => variables[name]);
+  const sources = variable
+    ? [{ name: variable, read: async () => tokenIn(variables[variable] ?? '') }]
+    : storedTokens(variables, readFile);
+  const problems: string[] = [];
+  for (const source of sources) {
+    const token = await source.read();
+    if (typeof token === 'string') {
+      problems.push(`${source.name} ${token}`);
+      continue;
+    }
+    const visibleMounts = await listVisibleMounts(connection, token, prefixes[0]);
+    if (visibleMounts) {
+      for (const problem of problems)
+        complain(`kubernetes-vault: using ${source.name}, because ${problem}\n`);
+      return { token, visibleMounts };
+    }
+    problems.push(`Vault rejects the token from ${source.name}`);
+  }
+  const remedy = variable
+    ? `log in to Vault again, and unset or replace ${variable}`
+    : 'log in with `vault login` or `bao login`, or set VAULT_TOKEN';
+  throw new InputError([...problems, remedy].join('\n'));
 }
 
 /** Says which variables count, in order. With two servers, neither may get the token or the settings of the other. */
@@ -55,15 +97,12 @@ function prefixesOf({
 function connect(
   { variables, readFile, clock }: VaultDeps,
   prefixes: readonly Prefix[],
-): Caller['access'] {
+): Connection {
   const variable = (name: string) =>
     prefixes.map((prefix) => variables[`${prefix}_${name}`]).find(Boolean);
   try {
     const address = readVaultAddress(variable('ADDR') ?? '');
     if ('message' in address) throw new Error(`${prefixes[0]}_ADDR ${address.message}`);
-    const home = variables['HOME'] ?? variables['USERPROFILE'] ?? '';
-    const token = new Secret((variable('TOKEN') ?? readFile(join(home, '.vault-token'))).trim());
-    if (token.reveal() === '') throw new Error('your token is empty');
     const [ca, chain, key] = ['CACERT', 'CLIENT_CERT', 'CLIENT_KEY']
       .map(variable)
       .map((file) => file && readFile(file));
@@ -75,16 +114,8 @@ function connect(
       serverName: variable('TLS_SERVER_NAME'),
       routes: routesOf(variables),
     };
-    // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
-    const login = {
-      token,
-      accessor: '',
-      leaseDurationSeconds: 0,
-      renewable: false,
-      uses: Infinity,
-    };
     const issuer = { address: address.text, ca: () => options.ca };
-    return { vault: createVaultClient(options, clock), login, role: 'you', issuer };
+    return { vault: createVaultClient(options, clock), role: 'you', issuer };
   } catch (error) {
     throw new InputError(
       `${messageOf(error)}\nreading from Vault needs VAULT_ADDR, and VAULT_TOKEN or a \`vault login\``,
@@ -104,20 +135,21 @@ export async function isLoggedOut({ vault, login: { token } }: Caller['access'])
   return isVaultError(result) && result.kind === 'denied';
 }
 
-/** Without this, a bad token or address would look like paths that the caller may not read. */
+/**
+ * Returns undefined if Vault rejects the token. Without this request, a bad token or address would look like paths that
+ * the caller may not read.
+ */
 async function listVisibleMounts(
-  { vault, login: { token } }: Caller['access'],
+  { vault }: Connection,
+  token: Secret,
   prefix: Prefix,
-): Promise<string[]> {
+): Promise<string[] | undefined> {
   try {
     const { values } = await ask(vault, { ...LIST_ENGINES, token });
     return Object.keys(fields(fields(values['data'])['secret']));
   } catch (error) {
     if (!isVaultError(error)) throw error;
-    if (error.kind === 'denied')
-      throw new InputError(
-        `Vault refuses your token: log in to Vault again, and unset or replace ${prefix}_TOKEN`,
-      );
+    if (error.kind === 'denied') return undefined;
     const remedy =
       error.kind === 'unavailable' || error.kind === 'throttled'
         ? 'try again later'
