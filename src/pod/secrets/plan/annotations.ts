@@ -77,7 +77,7 @@ function readAnnotationFolder(volumes: Volumes, folder: string): Annotations {
   return new Map(names.map((name) => [name, volumes.read(join(folder, name)).toString()]));
 }
 
-function parseAnnotation(
+export function parseAnnotation(
   annotation: AnnotationName,
   text: string,
   environment: Environment,

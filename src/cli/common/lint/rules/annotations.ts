@@ -12,6 +12,7 @@ import { APP_KINDS, isCustomResource, podPathOf } from '../../model/kinds.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { type Place, placesIn } from '../../references/places.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
+import { linesInValues } from './release-values.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
@@ -83,13 +84,14 @@ export function annotationsWithoutPod(object: ManifestObject): Finding[] {
   const requests = requestsIn(object).filter(
     ({ path }) => isApp || path !== 'metadata.annotations',
   );
-  return requests.map(({ key, path, steps }) =>
+  const warnings = requests.map(({ key, path, steps }) =>
     warning(
       'not-checked',
       `${key} is ${path ? `in ${path}` : 'beside metadata'}, and not in the annotations of a pod with containers: move it there, or check the chart or kustomization that makes the pod`,
       originOf(object, steps),
     ),
   );
+  return [...linesInValues(object), ...warnings];
 }
 
 /** Helm silently ignores a value that the chart doesn't have. */
