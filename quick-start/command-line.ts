@@ -7,20 +7,20 @@ Usage: node quick-start/quick-start.mjs up|status|down [OPTION ...]
 
   up       install a Vault in development mode, the controllers and the sample app; run it again at
            any time: it skips what is already done
-  status   show what runs, which controller leads, what the apps have, and how to fix problems
+  status   show the running pods, the leader, the apps' credentials, and how to fix problems
   down     remove everything
 
-It needs kubectl and a cluster where you are an admin, such as kind, minikube or
+Requires kubectl and administrator access to a cluster, such as kind, minikube or
 OpenShift Local.
 
 Options:
   --context NAME        the context of the kubeconfig (default: the current one)
-  --secured             up: Vault over TLS by an external CA, login by service account instead of a
-                        token, metrics for clients with a certificate
-  --image-prefix P      up: take the images from P/kubernetes-vault:VERSION (and so on)
+  --secured             up: use TLS with an external CA, service account authentication instead of a
+                        token, and client certificates for metrics
+  --image-prefix P      up: pull the images from P/kubernetes-vault:VERSION (and so on)
   --vault-image IMAGE   up: another image of OpenBao or Vault
-  --vault-cli bao|vault up: the name of Vault's command line in that image
-  --timeout SECONDS     how long to wait for one thing (default: 180)
+  --vault-cli bao|vault up: the name of the Vault CLI in that image
+  --timeout SECONDS     the timeout for each wait (default: 180)
   --kubectl PATH        the kubectl to use (default: $KUBECTL, or the one on PATH)
   --dry-run             up, down: show the steps and commands, and change nothing
   --yes                 do not ask before changing the cluster

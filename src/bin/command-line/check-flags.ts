@@ -13,10 +13,10 @@ const KUBECONFIG_FLAGS = {
 export function addCheck(program: Command, choose: (options: CheckCommand) => void): void {
   const check = program
     .command('check')
-    .description('find what would keep the pods of a chart or of manifests from their secrets')
+    .description('find errors in how manifests and charts request secrets')
     .argument(
       '[input...]',
-      'files, folders, kustomizations, - for standard input, or a release and its chart',
+      'files, directories, kustomizations, - for standard input, or a release and its chart',
     );
   const inputOf = addInput(check);
   // The program doesn't parse its own flags after `check`, so these are passed up to it.
@@ -29,19 +29,19 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     .option('--strict', 'also fail on warnings')
     .option(
       '--accept <name>',
-      'let this finding or Secret pass, because you know it to be a false alarm; can be repeated',
+      'accept this finding or Secret as a false positive; can be repeated',
       collect,
     )
     .option(
       '--controller-namespace <name>',
-      `where kubernetes-vault runs (default: ${CONTROLLER_NAMESPACE})`,
+      `the controllers' namespace (default: ${CONTROLLER_NAMESPACE})`,
       parseNamespace,
     )
     .option('--vault', 'also read the KV secrets, with VAULT_ADDR and your own token')
     .addOption(
       new Option(
         '--show <name>',
-        'print this file or variable, with its secrets; implies --vault; can be repeated',
+        'print this file or environment variable, including secret values; implies --vault; can be repeated',
       )
         .argParser(collect)
         .implies({ vault: true }),
@@ -54,8 +54,8 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
 }
 
 const NOTES = `
-It needs no cluster. For a chart, it needs Helm 3.13 or later, and for a kustomization, kustomize or kubectl.
-It also takes the other flags of helm install, such as --wait and --username.
+No cluster is required. Charts require Helm 3.13 or later, and kustomizations require kustomize or kubectl.
+Other flags of helm install, such as --wait and --username, are also accepted.
 
 Examples:
   kubernetes-vault check web.yaml
@@ -63,4 +63,4 @@ Examples:
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db
 
-Exit codes: 0 nothing is wrong; 1 there is a mistake or an alarm, or with --strict a warning; 2 the command line is wrong, or the input or Vault cannot be read`;
+Exit codes: 0 the check passed; 1 an error or an alarm was reported, or a warning with --strict; 2 the command line is invalid, or the input or Vault cannot be read`;

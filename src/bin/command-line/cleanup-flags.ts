@@ -13,8 +13,12 @@ export function addCleanup(program: Command, choose: (options: CleanupCommand) =
     )
     .option('--dry-run', 'only list what would be removed')
     .option('--yes', "don't ask for confirmation")
-    .option('--include-custom-roles', 'also remove roles that a person has created or changed')
-    .option('--cluster <name>', "the prefix of the mounts' names (default: find it)", parseName)
+    .option('--include-custom-roles', 'also remove roles that were created or modified manually')
+    .option(
+      '--cluster <name>',
+      'the name prefix of the auth mounts (default: detected automatically)',
+      parseName,
+    )
     .addHelpText('after', NOTES)
     .action((namespaces: string[], options: Omit<CleanupCommand, 'namespaces'>) =>
       choose({ ...options, namespaces }),
@@ -22,15 +26,15 @@ export function addCleanup(program: Command, choose: (options: CleanupCommand) =
 }
 
 const NOTES = `
-It shows what it would remove, and then asks. Revoking the tokens drops their database users. It deletes no secret.
-It requires an administrator's kubeconfig and Vault login (docs/reference/cleanup.md).
+Lists what will be removed, and asks for confirmation. Revoking the tokens drops their database users. No secrets are deleted.
+Requires an administrator's kubeconfig and Vault token (docs/reference/cleanup.md).
 
 Examples:
   kubernetes-vault cleanup --dry-run
   kubernetes-vault cleanup --context prod
   kubernetes-vault cleanup shop billing --yes
 
-Exit codes: 0 everything is removed, or listed in a dry run; 1 something remains, or cannot be checked; 2 the command line is wrong`;
+Exit codes: 0 everything is removed, or listed in a dry run; 1 something remains, or cannot be checked; 2 the command line is invalid`;
 
 function parseName(text: string): string {
   if (readLabel(text) === text) return text;

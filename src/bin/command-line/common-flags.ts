@@ -4,8 +4,8 @@ import { parseLayout } from '../../shared/wire/namespace-folder.ts';
 /** The program takes these flags wherever they stand. A subcommand repeats them for its help and its completion. */
 export function withKubeconfigFlags(command: Command): Command {
   return command
-    .option('--context <name>', "the kubeconfig's context (default: the current one)")
-    .option('--kubeconfig <file>', 'the kubeconfig (default: KUBECONFIG, or ~/.kube/config)');
+    .option('--context <name>', 'the kubeconfig context to use (default: the current context)')
+    .option('--kubeconfig <file>', 'the kubeconfig file (default: KUBECONFIG, or ~/.kube/config)');
 }
 
 /** Reads a flag that can be repeated. */
@@ -27,7 +27,7 @@ export function parseFolder(text: string): string {
 }
 
 export function outputOption(): Option {
-  return new Option('-o, --output <format>', 'what to print (default: table)').choices([
+  return new Option('-o, --output <format>', 'the output format (default: table)').choices([
     'table',
     'json',
   ]);

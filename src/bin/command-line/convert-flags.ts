@@ -5,24 +5,28 @@ import { collect, parseNamespace } from './common-flags.ts';
 export function addConvert(program: Command, choose: (options: ConvertCommand) => void): void {
   program
     .command('convert')
-    .description("turn an operator's objects into values for the chart vault-secrets")
+    .description("convert a secrets operator's resources to Helm values")
     .requiredOption(
       '-f, --filename <file...>',
-      'YAML or JSON, folders of such files, or - for standard input (required)',
+      'YAML or JSON files, directories, or - for standard input (required)',
     )
     .requiredOption(
       '--output-dir <folder>',
-      'the folder for NAMESPACE.yaml, _grants.yaml and the other files (required)',
+      'the directory for NAMESPACE.yaml, _grants.yaml and the other files (required)',
     )
-    .option('-R, --recursive', 'also read the subfolders of a folder')
+    .option('-R, --recursive', 'read directories recursively')
     .option(
       '--access-file <file>',
-      'the access file of setup, with your layout and grants (default: the folders below secret/apps)',
+      'the access file of setup, with your layout and grants (default: the folders under secret/apps)',
     )
-    .option('-n, --namespace <name>', 'for objects without a namespace', parseNamespace)
+    .option(
+      '-n, --namespace <name>',
+      "the namespace for objects that don't specify one",
+      parseNamespace,
+    )
     .option(
       '--vault <url>',
-      'your Vault, as URL or URL#NAMESPACE; can be repeated (default: the one that most objects read)',
+      'the Vault server, as URL or URL#NAMESPACE; can be repeated (default: the one that most objects read)',
       collect,
     )
     .option(
@@ -30,18 +34,19 @@ export function addConvert(program: Command, choose: (options: ConvertCommand) =
       'produce one release in this namespace for all objects (default: one in each namespace)',
       parseNamespace,
     )
-    .option('--add', 'keep the entries that the output folder has, and add only new ones')
-    .addOption(new Option('--force', 'overwrite files in the output folder').conflicts('add'))
+    .option('--add', 'keep existing entries in the output directory, and add only new ones')
+    .addOption(new Option('--force', 'overwrite files in the output directory').conflicts('add'))
     .addHelpText('after', NOTES)
     .action(choose);
 }
 
 const NOTES = `
-It reads the objects and stores of External Secrets and of the Vault Secrets Operator, up to 32 MiB. It needs no cluster and no Vault.
+Reads up to 32 MiB of External Secrets Operator or Vault Secrets Operator resources, including their stores,
+and writes values for the vault-secrets chart. No access to a cluster or to Vault is required.
 
 Examples:
   kubernetes-vault convert -R -f clusters/prod --access-file access.yaml --output-dir secrets
   kubernetes-vault convert -f stores.yaml shop.yaml --namespace shop --output-dir secrets
   kubernetes-vault convert -f exported.yaml --shared-writer vault-secrets --output-dir secrets
 
-Exit codes: 0 every object is converted; 1 some are skipped; 2 the command line or the input is wrong, or a file exists`;
+Exit codes: 0 every object is converted; 1 some are skipped; 2 the command line or the input is invalid, or an output file already exists`;

@@ -6,13 +6,14 @@ import { collect, parseFolder, parseNamespace } from './common-flags.ts';
 
 const VALUE_FLAGS = {
   '-f, --values <file>': "the chart's values, or manifests if there is no chart; can be repeated",
-  '--set <key=value>': 'a value, as for Helm; can be repeated',
-  '--set-string <key=value>': 'the same, for a string',
-  '--set-json <key=json>': 'the same, for JSON',
-  '--set-file <key=path>': "the same, for a file's content",
-  '--set-literal <key=value>': 'the same, for a string with commas',
-  '--kube-version <version>': "the cluster's version (default: Helm's)",
-  '--api-versions <apis>': 'further APIs that the cluster has, such as keda.sh/v1alpha1',
+  '--set <key=value>': 'set a chart value, as in Helm; can be repeated',
+  '--set-string <key=value>': 'set a chart value to a string',
+  '--set-json <key=json>': 'set a chart value from JSON',
+  '--set-file <key=path>': 'set a chart value to the contents of a file',
+  '--set-literal <key=value>': 'set a chart value to a literal string, which can contain commas',
+  '--kube-version <version>': "the cluster's Kubernetes version (default: chosen by Helm)",
+  '--api-versions <apis>':
+    'additional API versions that the cluster supports, such as keda.sh/v1alpha1',
 };
 const CHART_FLAGS = {
   '--version <version>': "the chart's version (default: the latest)",
@@ -51,7 +52,7 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
   command
     .option(
       '-n, --namespace <name>',
-      "the namespace of objects that name none (default: the kubeconfig's)",
+      "the namespace for objects that don't specify one (default: from the kubeconfig context)",
       parseNamespace,
     )
     .option('-k, --kustomize <folder>', 'a kustomization; can be repeated', collect)
@@ -63,7 +64,7 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
     )
     .option(
       '--env <name=value>',
-      "a variable of the installation's injection.env; can be repeated",
+      'an environment variable that the installation sets in injection.env; can be repeated',
       addVariable,
     );
   const valueFlags = addHelmFlags(command, VALUE_FLAGS);

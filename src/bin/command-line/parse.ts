@@ -8,6 +8,7 @@ import { whyUnreadable } from '../../shared/config/files.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
+import { commandList, overview } from './overview.ts';
 import type { Subcommand } from './subcommands.ts';
 
 /** Print `output`, to standard error if the code is 2, and exit. */
@@ -68,8 +69,11 @@ export function parseCommandLine(
   if (typeof source !== 'string') return { ...chosen, ...cluster, ...source };
   if (kind === 'doctor' && config === undefined && !chosen.options.pre)
     return refusal(`${whereDoctorRuns(chosen.options.pod, choice)}\nOn this machine, ${source}`);
+  if (args.length > 0) return refusal(source);
   // Someone who types only the program's name is probably not trying to run a controller.
-  return refusal(args.length === 0 ? `${source}\n\n${commandList(program)}` : source);
+  return refusal(
+    `${source}\n\nWithout a command, kubernetes-vault runs the controller.\n\n${commandList(program)}`,
+  );
 }
 
 function whereDoctorRuns(
@@ -84,14 +88,6 @@ function whereDoctorRuns(
   ${kubectl} -n kubernetes-vault exec deploy/kubernetes-vault -- kubernetes-vault ${doctor}
 Without that right, read the Events, which name most causes:
   ${kubectl} ${events}`;
-}
-
-function commandList(program: Command): string {
-  const commands = program.createHelp().visibleCommands(program);
-  return [
-    'Without a command, kubernetes-vault runs the controller. The commands are:',
-    ...commands.map((command) => `  ${command.name().padEnd(12)}${command.description()}`),
-  ].join('\n');
 }
 
 function refusal(reason: string): Exit {
@@ -136,15 +132,18 @@ export function defineProgram(
   choose: (chosen: Chosen) => void,
   print: (text: string) => void = () => {},
 ): Command {
-  const logLevel = new Option('--log-level <level>', 'how much the controller logs');
+  const logLevel = new Option('--log-level <level>', "the controller's log level");
   // Subcommands inherit the settings that the program has when they are added.
   const program = new Command('kubernetes-vault')
     .configureOutput({ writeOut: print, writeErr: print })
     .exitOverride()
     .description(
-      'Gives every annotated pod its own Vault credential. Without a command, it runs the controller.',
+      'Delivers secrets and credentials from Vault to Kubernetes pods. Without a command, it runs the controller.',
     )
-    .option('--config <file>', 'configuration file (default: kubernetes-vault.yml)')
+    .option(
+      '--config <file>',
+      "the controller's configuration file (default: kubernetes-vault.yml)",
+    )
     .addOption(logLevel.choices(LOG_LEVELS).argParser(parseLogLevel).default('debug'));
   withKubeconfigFlags(program)
     .version(version, '--version', 'print the version')
@@ -161,10 +160,12 @@ export function defineProgram(
   // Commander's own help command cannot reach a command of two words.
   program
     .command('help')
-    .description('print the help of a command')
+    .description('print the options and examples for a command')
     .argument('[command...]')
     .addHelpText('after', '\nExample:\n  kubernetes-vault help doctor pod')
     .action((names: string[]) => names.reduce(findCommand, program).help());
+  // This comes last, so that no subcommand inherits it.
+  program.configureHelp({ formatHelp: overview });
   return program.allowExcessArguments().action((options: { logLevel: LogLevel }) => {
     const [unknown] = program.args;
     if (unknown !== undefined) refuseCommand(program, unknown);
@@ -179,10 +180,10 @@ Examples:
   kubernetes-vault --config kubernetes-vault.yml --log-level info
 
 Environment:
-  KUBERNETES_VAULT_LOCAL_CONFIG  the configuration itself, instead of a file
-  and every variable that the configuration names
+  KUBERNETES_VAULT_LOCAL_CONFIG  the controller's configuration, as YAML
+  The configuration can reference other environment variables.
 
-Exit codes: 0 stopped when asked to; 1 failed while running; 2 the command line or the configuration is wrong`;
+Exit codes: 0 stopped by a signal; 1 failed at runtime; 2 the command line or the configuration is invalid`;
 
 function parseLogLevel(text: string): LogLevel {
   const level = LOG_LEVELS.find((name) => name === text.toLowerCase());

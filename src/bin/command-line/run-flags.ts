@@ -5,23 +5,27 @@ import { addInput } from './input-flags.ts';
 
 const REPEATED_FLAGS = {
   '--allow-read <path>': "allow this KV secret or folder outside the namespace's folder",
-  '--allow-lease <path>': 'allow a read from another engine, and revoke its lease at the end',
+  '--allow-lease <path>': 'allow a read from another secrets engine, and revoke its lease on exit',
   '--allow-write <path>': 'allow a write, such as one that issues a certificate',
-  '--allow-variable <name>': 'let the manifest set a variable such as NODE_OPTIONS',
-  '--skip <name>': 'leave out this variable, file or volume',
+  '--allow-variable <name>':
+    'allow the manifest to set a restricted environment variable, such as NODE_OPTIONS',
+  '--skip <name>': 'omit this environment variable, file or volume',
 };
 
 export function addRun(program: Command, choose: (options: RunCommand) => void): void {
   const run = program
     .command('run')
-    .description("run a command on this machine with a workload's variables and files")
+    .description("run a local command with a workload's secrets")
     .usage('[options] [input...] -- <command...>')
     .argument('[input...]', 'manifests, or a release and its chart, as for check')
-    .option('--workload <name>', 'NAME or KIND/NAME, if several workloads get secrets')
-    .option('-c, --container <name>', 'the container, if several get secrets');
+    .option(
+      '--workload <name>',
+      'the workload, as NAME or KIND/NAME; required if several use secrets',
+    )
+    .option('-c, --container <name>', 'the container; required if several use secrets');
   for (const [flags, description] of Object.entries(REPEATED_FLAGS))
     run.option(flags, `${description}; can be repeated`, collect);
-  run.option('--pass-token', 'give the command your Vault token');
+  run.option('--pass-token', 'pass your Vault token to the command');
   const inputOf = addInput(run);
   // Commander would drop the two dashes, and mix the command with the inputs.
   let words: string[] = [];
@@ -38,12 +42,12 @@ export function addRun(program: Command, choose: (options: RunCommand) => void):
 }
 
 const NOTES = `
-It reads Vault once, with VAULT_ADDR and your own token, and needs no cluster.
-The files are in the folder that CREDENTIALS_PATH names, until the command ends.
+Reads the secrets once, using VAULT_ADDR and your own token. No cluster is required.
+Files are written to the directory in CREDENTIALS_PATH, and deleted when the command exits.
 
 Examples:
   kubernetes-vault run web.yaml -- npm start
   kubernetes-vault run overlays/dev -n shop --workload web -- docker compose up
   kubernetes-vault run web ./chart -n shop --allow-lease database/creds/shop.web -- npm test
 
-Exit codes: 0 the command has succeeded; 1 or any other code of the command passes through; 2 the command line is wrong, or a value cannot be rendered`;
+Exit codes: 0 the command succeeded; 1 the command failed (any exit code is passed through); 2 the command line is invalid, or a value cannot be rendered`;

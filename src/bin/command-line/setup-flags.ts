@@ -8,9 +8,7 @@ import { withKubeconfigFlags } from './common-flags.ts';
 
 export function addSetup(program: Command, choose: (options: SetupCommand) => void): void {
   const setup = withKubeconfigFlags(program.command('setup'))
-    .description(
-      "print a script that prepares Vault for this cluster and writes the chart's values",
-    )
+    .description('print a script that configures Vault and writes the Helm values')
     .addHelpText('after', NOTES)
     .action(choose);
   for (const option of ALL_OPTIONS) if (option.flag) setup.addOption(flagOf(option));
@@ -29,8 +27,8 @@ function flagOf({ name, flag, type, help, default: value, otherwise }: NamedOpti
 }
 
 const NOTES = `
-It reads the kubeconfig's cluster, VAULT_ADDR, VAULT_CACERT, VAULT_TLS_SERVER_NAME and VAULT_NAMESPACE,
-and changes nothing. A flag replaces the file's key of the same name.
+Reads the current cluster, VAULT_ADDR, VAULT_CACERT, VAULT_TLS_SERVER_NAME and VAULT_NAMESPACE,
+and makes no changes. A flag overrides the key of the same name in the access file.
 
 Examples:
   kubernetes-vault setup > setup.sh && sh setup.sh
@@ -46,4 +44,4 @@ An access file (docs/reference/setup.md):
   grants:
     - { namespaces: [shop, billing], read: [secret/shared/mail] }
 
-Exit codes: 0 printed; 1 the cluster cannot be read; 2 a flag, a variable or the file is wrong, or the cluster is too old`;
+Exit codes: 0 the output was printed; 1 the cluster cannot be read; 2 a flag, an environment variable or the access file is invalid, or the cluster is too old`;

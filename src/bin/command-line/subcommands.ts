@@ -65,34 +65,36 @@ const CONFIG = ['--config <file>', "the controller's configuration file"] as con
 function addStatus(program: Command, choose: Choose): void {
   const web = new Option('--web', 'open the status page (BROWSER=none: only print its address)');
   withKubeconfigFlags(program.command('status'))
-    .description(
-      'show who leads, which pods are waiting and why, what failed, and what expires soon',
-    )
-    .option('-w, --watch', 'keep updating; with json, print one line each time')
+    .description('show the leader, waiting pods, failures and expiring credentials')
+    .option('-w, --watch', 'update continuously; with JSON output, print one line per update')
     .addOption(web.conflicts(['watch', 'output']))
     .addOption(outputOption())
-    .option('--filter <words>', 'only these pods: any text, namespace:NAME, role:NAME or pod:NAME')
+    .option('--filter <words>', 'filter pods by text, namespace:NAME, role:NAME or pod:NAME')
     .option(
       '-n, --namespace <name>',
-      "the controllers' namespace (default: find it)",
+      "the controllers' namespace (default: detected automatically)",
       parseNamespace,
     )
-    .option('-l, --selector <labels>', "the controllers' labels", USUAL_SELECTOR)
+    .option(
+      '-l, --selector <labels>',
+      "the label selector for the controllers' pods",
+      USUAL_SELECTOR,
+    )
     .option('--port <port>', "the controllers' status.port", parseStatusPort, DEFAULT_STATUS_PORT)
-    .option('--url <url>', 'ask this address instead of using kubectl; can be repeated', parseUrls)
+    .option('--url <url>', 'query this URL instead of using kubectl; can be repeated', parseUrls)
     .addHelpText('after', STATUS_NOTES)
     .action((options: StatusCommand) => choose({ kind: 'status', options }));
 }
 
 const STATUS_NOTES = `
-It needs kubectl, and permission to list the controllers' pods and to port-forward to them.
+Requires kubectl, and permission to list the controllers' pods and to port-forward to them.
 
 Examples:
   kubernetes-vault status
   kubernetes-vault status --watch --filter namespace:shop
   kubernetes-vault status --context prod --web
 
-Exit codes: 0 the leader responded; 1 the leader did not respond; 2 the command line is wrong`;
+Exit codes: 0 the leader responded; 1 the leader did not respond; 2 the command line is invalid`;
 
 interface DoctorOptions {
   readonly pre?: boolean;
@@ -116,7 +118,7 @@ function addDoctor(program: Command, choose: Choose): void {
   };
   const early = 'check before installing, when the service account and pods do not exist yet';
   const doctor = withDoctorOptions(program.command('doctor'))
-    .description('check everything that pods need to get their credentials (read-only)')
+    .description('diagnose the installation and its access to Vault (read-only)')
     .addOption(new Option('--pre', early).conflicts('as'))
     .option(
       '--role <role>',
@@ -126,7 +128,7 @@ function addDoctor(program: Command, choose: Choose): void {
     .addHelpText('after', DOCTOR_NOTES)
     .action((_, command) => examine(command));
   withDoctorOptions(doctor.command('pod'))
-    .description('follow one pod through every step to its credential')
+    .description('diagnose each step of delivering a credential to one pod')
     .argument('<namespace/name>', 'the pod', parsePod)
     .option(
       '--network-policies <file>',
@@ -145,13 +147,13 @@ function withDoctorOptions(command: Command): Command {
 }
 
 const DOCTOR_EXIT_CODES = `
-Exit codes: 0 no check has failed; 1 something has failed; 2 the command line or the configuration is wrong`;
+Exit codes: 0 no check failed; 1 at least one check failed; 2 the command line or the configuration is invalid`;
 
 const IN_CONTROLLER =
   'kubectl -n kubernetes-vault exec service/kubernetes-vault -- kubernetes-vault';
 
 const DOCTOR_NOTES = `
-It needs the controller's configuration and its login to Vault, so it is easiest to run in a controller's pod.
+Requires the controller's configuration and Vault credentials, so it is easiest to run in a controller's pod.
 
 Examples:
   ${IN_CONTROLLER} doctor
@@ -167,7 +169,7 @@ ${DOCTOR_EXIT_CODES}`;
 function addMembers(program: Command, choose: Choose): void {
   program
     .command('members')
-    .description('with the Raft election, list the controllers as seen from this pod')
+    .description('list the members of the Raft cluster, as seen from this pod')
     .option(...CONFIG)
     .addOption(outputOption())
     .addHelpText('after', MEMBERS_NOTES)
@@ -180,35 +182,35 @@ const MEMBERS_NOTES = `
 Example:
   ${IN_CONTROLLER} members
 
-Exit codes: 0 the members are listed; 1 there is no list; 2 the command line or the configuration is wrong`;
+Exit codes: 0 the members are listed; 1 the members cannot be listed; 2 the command line or the configuration is invalid`;
 
 function addInject(program: Command, choose: Choose): void {
   withKubeconfigFlags(program.command('inject'))
-    .description('add the init container to annotated manifests, as the admission policy does')
+    .description('add the init container to manifests, as the admission policy does')
     .option(
       '-f, --filename <file>',
-      'YAML or JSON, or a folder of such files; can be repeated (default: standard input)',
+      'a YAML or JSON file, or a directory; can be repeated (default: standard input)',
       collect,
     )
-    .option('-R, --recursive', 'also read the subfolders of a folder')
+    .option('-R, --recursive', 'read directories recursively')
     .option(
       '-n, --namespace <name>',
-      "for objects without a namespace (default: that of the kubeconfig's context)",
+      "the namespace for objects that don't specify one (default: from the kubeconfig context)",
       parseNamespace,
     )
     .option(
       '--policy <file>',
-      "output of `helm template` or kustomize (default: the cluster's policy)",
+      "read the admission policy from this output of `helm template` or kustomize (default: the cluster's policy)",
     )
     .option(
       '--kube-version <version>',
-      "refuse what this Kubernetes is too old for (default: the cluster's version)",
+      "reject features that this Kubernetes version doesn't support (default: the cluster's version)",
       parseKubeVersion,
     )
-    .option('--agent-annotations', 'also serve the annotations of the Vault Agent Injector')
+    .option('--agent-annotations', 'also process Vault Agent Injector annotations')
     .option(
       '--report',
-      'report which apps can move off the injector; without -f, those in the namespace',
+      'report which apps can migrate from the Vault Agent Injector; without -f, inspect the namespace',
     )
     .option(
       '--auth-path <mount>',
@@ -220,19 +222,19 @@ function addInject(program: Command, choose: Choose): void {
 }
 
 const INJECT_NOTES = `
-A manifest that was injected before is brought up to date. All other text stays as it is.
+Previously injected manifests are updated. All other text is preserved.
 
 Examples:
   kubernetes-vault inject -f app.yaml | kubectl apply -f -
   kubernetes-vault inject -f app.yaml --policy chart.yaml --kube-version 1.34 > injected.yaml
   kubernetes-vault inject --report --namespace shop
 
-Exit codes: 0 printed; 1 the namespace cannot be listed; 2 there is no policy, or a manifest has a mistake or needs a newer cluster`;
+Exit codes: 0 the output was printed; 1 the namespace cannot be listed; 2 no admission policy was found, or a manifest is invalid or requires a newer Kubernetes version`;
 
 function addCompletion(program: Command, choose: Choose): void {
   program
     .command('completion')
-    .description('print the script that completes commands in bash, zsh or fish')
+    .description('print the shell completion script for bash, zsh or fish')
     .addArgument(new Argument('<shell>', 'your shell').choices(SHELLS))
     .addHelpText('after', COMPLETION_NOTES)
     .action((shell: Shell) => choose({ kind: 'completion', shell }));

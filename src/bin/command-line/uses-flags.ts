@@ -5,17 +5,17 @@ import { outputOption, parseFolder, parseNamespace, withKubeconfigFlags } from '
 
 export function addUses(program: Command, choose: (options: UsesCommand) => void): void {
   withKubeconfigFlags(program.command('uses'))
-    .description('list who uses a secret or a folder, and how a change reaches them')
+    .description('list the workloads that use a secret, and how they are updated')
     .argument('<path>', 'a secret or a folder in Vault', parsePath)
     .option(
       '-n, --namespace <name>',
-      "where to look (default: that of the kubeconfig's context)",
+      'the namespace to search (default: from the kubeconfig context)',
       parseNamespace,
     )
-    .addOption(new Option('-A, --all-namespaces', 'look in all namespaces').conflicts('namespace'))
+    .addOption(new Option('-A, --all-namespaces', 'search all namespaces').conflicts('namespace'))
     .option(
       '--folder <path>',
-      "where the namespaces' folders are, such as secret/apps (default: as in the pods)",
+      "the path of the namespaces' folders in Vault, such as secret/apps (default: detected from the pods)",
       parseFolder,
     )
     .addOption(outputOption())
@@ -24,13 +24,13 @@ export function addUses(program: Command, choose: (options: UsesCommand) => void
 }
 
 const NOTES = `
-The ClusterRole view is enough. It reads no Secret, and doesn't ask Vault.
+The view ClusterRole is sufficient. The command doesn't read Secrets or connect to Vault.
 
 Examples:
   kubernetes-vault uses secret/apps/shop/api -n shop
   kubernetes-vault uses secret/shared -A --output json
 
-Exit codes: 0 the users are listed, if there are any; 1 something cannot be listed; 2 the command line is wrong`;
+Exit codes: 0 the search completed, with or without results; 1 some resources cannot be listed; 2 the command line is invalid`;
 
 /** A path that can match nothing is refused, because an empty list would look like good news. */
 function parsePath(text: string): string {

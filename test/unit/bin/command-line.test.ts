@@ -121,7 +121,7 @@ test('alone and without a configuration, the program also lists its commands', (
   assert.ok(line.kind === 'exit' && line.code === 2);
   assert.match(
     line.output,
-    /^kubernetes-vault: there is no configuration: .*\n {2}setup .*\n {2}inject /s,
+    /^kubernetes-vault: there is no configuration: .*\n {2}check .*\n {2}setup /s,
   );
 });
 
@@ -164,7 +164,7 @@ for (const args of [['version'], ['--version'], ['-version']]) {
 
 const EXIT_CODES = ['0 stopped', '1 failed', '2 the command line'];
 const HELP = ['--config', '--log-level', 'version', VARIABLE.configName, ...EXIT_CODES];
-const DOCTOR_HELP = ['--pre', '--role', '--as', '--output', '--config', 'pod', '1 something has'];
+const DOCTOR_HELP = ['--pre', '--role', '--as', '--output', '--config', 'pod', '1 at least one'];
 
 for (const [args, parts] of [
   [['--help'], HELP],

@@ -63,3 +63,22 @@ for (const command of ['', 'setup', 'status', 'inject', 'doctor', 'doctor pod a/
 test('members refuses a context, which it would not obey', () => {
   assert.match(outputOf(2, 'members', '--context', 'prod'), /members reads no kubeconfig/);
 });
+
+test('the help starts with the commands for each audience, and a valid example of each group', () => {
+  const [beforeOptions = ''] = outputOf(0, '--help').split('\nOptions:');
+  const [, developers = '', platform = '', others = ''] = beforeOptions.split(/^\S.*:$/m);
+  const namesIn = (group: string): string[] => group.match(/(?<=^ {2})[a-z]+/gm) ?? [];
+  const commands = allCommands()
+    .map(wordsOf)
+    .filter((words) => words.length === 1);
+  assert.deepEqual(namesIn(beforeOptions).toSorted(), commands.flat().toSorted());
+  assert.deepEqual(namesIn(others), ['completion', 'version', 'help']);
+  for (const group of [developers, platform]) {
+    const examples = group.match(/^ {4}kubernetes-vault .*/gm) ?? [];
+    assert.notEqual(examples.length, 0);
+    for (const args of examples.map(argumentsIn)) {
+      assert.ok(namesIn(group).includes(args[0] ?? ''));
+      assert.notEqual(parse(...args).kind, 'exit');
+    }
+  }
+});

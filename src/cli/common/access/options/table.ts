@@ -51,19 +51,19 @@ function option<T>(row: Option<T>): Option<T> {
 export const OPTIONS = {
   filename: option({
     type: types.onlyFile,
-    help: 'an access file: these flags as YAML keys, and grants',
+    help: 'the access file, which contains grants and can set these options as YAML keys',
     flag: { short: '-f', argument: '<file>', later: 'guarded' },
   }),
   registry: option({
     type: types.registry,
-    help: 'where you have pushed the images',
+    help: 'the registry that hosts the images',
     flag: { argument: '<prefix>', later: 'guarded' },
     key: { example: 'registry.example/team' },
   }),
   kv: option({
     type: types.mount,
     default: 'secret',
-    help: 'the KV engine',
+    help: 'the mount path of the KV secrets engine',
     reference:
       "The mount of the KV engine with the namespaces' folders. Version 1 works, but without rollouts",
     flag: { argument: '<mount>', later: 'remembered' },
@@ -108,7 +108,7 @@ export const OPTIONS = {
   cluster: option({
     type: types.label,
     otherwise: 'from the kubeconfig',
-    help: "the prefix of the mounts' and policies' names",
+    help: 'the name prefix of the auth mounts and policies',
     reference: 'The prefix of the names of the auth mounts and Vault policies',
     flag: { argument: '<name>', later: 'remembered' },
     key: { example: 'prod', limitsAccess: true },
@@ -147,7 +147,7 @@ export const OPTIONS = {
   }),
   'copy-keys': option({
     type: types.onOrOff,
-    help: "give Vault a copy of the cluster's keys, and don't try OIDC discovery",
+    help: "copy the cluster's public signing keys to Vault instead of using OIDC discovery",
     reference:
       "Gives Vault [a copy of the cluster's signing keys](../how-to/cluster-keys.md), without trying OIDC discovery",
     flag: { later: 'guarded' },
@@ -156,19 +156,19 @@ export const OPTIONS = {
   output: option({
     type: types.oneOf(['script', 'terraform']),
     default: 'script',
-    help: 'what to print',
+    help: 'the output format',
     reference: 'What `setup` prints: `script` or [`terraform`](../how-to/terraform.md)',
     flag: { short: '-o', argument: '<format>', later: 'forgotten' },
     key: { example: 'terraform' },
   }),
   import: option({
     type: types.onOrOff,
-    help: 'with --output terraform, take over what the script has created',
+    help: 'with --output terraform, import the resources that the script created',
     flag: { later: 'forgotten' },
   }),
   remove: option({
     type: types.onOrOff,
-    help: 'print a script that removes from Vault what setup has created',
+    help: 'print a script that removes the Vault resources that setup created',
     flag: { later: 'forgotten' },
   }),
 };
