@@ -1,4 +1,4 @@
-/** What `check` takes as its input, with the real kubectl and Helm. */
+/** What `check` and `run` take as a single input, with the real kubectl and Helm. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
@@ -64,8 +64,9 @@ for (const [words, names] of [
   ['-k base', 'prod-e'],
   ['base/kustomization.yaml', 'prod-e'],
   ['web chart', 'web-default'],
+  ['chart -f chart/values.yaml', 'chart-default'],
 ] as const) {
-  test(`check ${words} reads ${names}`, async () => assert.equal(await namesIn(words), names));
+  test(`the input ${words} has ${names}`, async () => assert.equal(await namesIn(words), names));
 }
 
 for (const [words, message] of [
@@ -74,13 +75,15 @@ for (const [words, message] of [
   ['typo.yaml a.yaml', /cannot read typo.yaml/],
   ['web/deep web/typo', /cannot read web\/typo/],
   ['repository', /has no objects: name the folder that has the manifests/],
-  ['chart -f chart/values.yaml', /put a release's name before it/],
+  ['web ./typo', /cannot read .\/typo: no such directory/],
+  ['web base/typo', /cannot read base\/typo: no such directory/],
+  ['typo web', /cannot read typo: no such directory/],
   ['-f chart/values.yaml', /has no objects/],
   ['a.yaml --set a=b', /values can't change manifests/],
   ['. -R', /base has a kustomization.yaml/],
   ['broken', /^(?!.*hunter2).*kubectl kustomize broken failed/s],
 ] as const) {
-  test(`check ${words} is refused`, () => assert.rejects(namesIn(words), message));
+  test(`${words} is refused as a single input`, () => assert.rejects(namesIn(words), message));
 }
 
 test('a base that two overlays share is read once', async () => {
@@ -96,6 +99,7 @@ function checkWithPipe(operand: string, env: NodeJS.ProcessEnv = {}) {
 test("before standard input, a path is read, and a bare word is a release's name", () => {
   assert.match(checkWithPipe('./repository').stderr, /repository has no objects/);
   assert.equal(checkWithPipe('repository').status, 0);
+  assert.match(checkWithPipe('web').stdout, /release's name.*write \.\/web/);
 });
 
 test('check needs no readable kubeconfig', () => {

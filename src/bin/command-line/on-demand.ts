@@ -74,7 +74,10 @@ export async function runSubcommand(
       print(complete(command, variables));
       return 0;
     case 'check':
-      return await runCheck(command.options, deps);
+      return await runCheck(command.options, {
+        ...deps,
+        showsProgress: process.stderr.isTTY && variables['TERM'] !== 'dumb',
+      });
     case 'run-app':
       return await runApp(command.options, deps);
     case 'convert':

@@ -37,9 +37,9 @@ function findingLine({ severity, name, message, accepted, location }: ReportedFi
 }
 
 function heading({ name, result, location }: Result): string {
-  const { kustomization, chart } = location;
+  const { kustomization, chart, values } = location;
   const input = kustomization ? `kustomization ${kustomization}` : chart && `chart ${chart}`;
-  const where = input ?? fileAndLine(location);
+  const where = values ? `${input} with ${values}` : (input ?? fileAndLine(location));
   return `${name}: ${result}${where ? ` (${where})` : ''}`;
 }
 

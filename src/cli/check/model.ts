@@ -43,6 +43,7 @@ export interface ReportedFinding extends Message {
 export interface Location extends Pick<Origin, 'file' | 'line'> {
   readonly kustomization?: string;
   readonly chart?: string;
+  readonly values?: string;
 }
 
 const MAX_TEXT_LENGTH = 1_000;
@@ -59,6 +60,7 @@ function withoutCredentials(path: string): string {
 export function locationOf({ input, file, line }: Origin): Location {
   return {
     ...(input && { [input.kind]: printable(withoutCredentials(input.path)) }),
+    ...(input?.values && { values: printable(input.values) }),
     file: file && printable(file),
     line,
   };

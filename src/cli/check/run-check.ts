@@ -4,13 +4,16 @@ import { messageOf } from '../../shared/base/errors.ts';
 import { choiceIn, withChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { checkChoice } from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { VaultDeps } from '../common/caller/login.ts';
-import { type Input, isChart, namespaceOf, readInput } from '../common/inputs/inputs.ts';
+import { readInputs } from '../common/inputs/all-inputs.ts';
+import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
+import { releaseOf } from '../common/inputs/operands.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
 import { type ReportOptions, report } from './report.ts';
 import { workloadsOf } from './scoped-inputs.ts';
 import { type Trial, tryVault } from './try-vault.ts';
+import { withUnreadSubfolders } from './unread-subfolders.ts';
 
 export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
   /** Any format other than `json` gives text. */
@@ -23,17 +26,25 @@ export interface CheckCommand extends Input, Omit<ReportOptions, 'namespace'> {
 interface CheckDeps extends VaultDeps {
   readonly print: (text: string | Buffer) => void;
   readonly complain: (text: string) => void;
+  /** Whether the standard error is a terminal. */
+  readonly showsProgress?: boolean;
 }
 
+const ERASE_TO_END_OF_LINE = '\u001b[K';
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
 export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
   const command = { ...given, namespace: namespaceFor(given, deps) };
+  const supervision = {
+    clock: deps.clock,
+    onProgress: (done: number, total: number) => showProgress(done, total, deps),
+  };
   try {
-    const inputs = { renderings: [await readInput(command, deps.variables)], skipped: [] };
+    const inputs = await readInputs(command, deps.variables, supervision);
     const workloads = workloadsOf(inputs.renderings, command);
     const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
-    const result = report(inputs, command, tried?.workloads ?? workloads);
+    const onInputs = report(inputs, command, tried?.workloads ?? workloads);
+    const result = await withUnreadSubfolders(onInputs, command, deps.variables, supervision);
     const text = formatReport(result, command.output);
     const hasChart = inputs.renderings.some(({ lookups }) => lookups !== undefined);
     for (const note of notesOnFlags(command, hasChart)) deps.complain(`Note: ${note}\n`);
@@ -49,10 +60,16 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
     return result.ok ? EXIT.served : EXIT.notServed;
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
-    const subject = isChart(command) ? 'the chart was' : 'the manifests were';
+    const subject = releaseOf(command) ? 'the chart was' : 'the manifests were';
     deps.complain(formatInputError(`${subject} not checked`, error));
     return EXIT.badInput;
   }
+}
+
+function showProgress(done: number, total: number, { showsProgress, complain }: CheckDeps): void {
+  if (!showsProgress) return;
+  const line = done < total ? `Rendering charts and overlays: ${done} of ${total}` : '';
+  complain(`\r${line}${ERASE_TO_END_OF_LINE}`);
 }
 
 /** The check accepts any command line of `helm install`, so a flag without an effect is no error. */

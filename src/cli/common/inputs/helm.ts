@@ -5,6 +5,8 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { RenderedInput } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
+import { exceededLimit, type Limits, optionsFor } from './limits.ts';
+import type { TemporaryFolder } from './temporary-folder.ts';
 
 /** YAML as it was written, or as a program has printed it. */
 export interface Source {
@@ -26,12 +28,21 @@ export interface Output {
 /** Runs `helm template` with further arguments. */
 export type Template = (...args: string[]) => Promise<Output>;
 
-/** @param folder a private folder, for Helm's caches */
+/** @param temporary for Helm's caches */
 export function helmTemplate(
-  { name, chart, namespace }: Readonly<Record<'name' | 'chart' | 'namespace', string>>,
+  {
+    name,
+    chart,
+    namespace,
+    foundValues,
+  }: Readonly<
+    Record<'name' | 'chart' | 'namespace', string> & { foundValues?: string | undefined }
+  >,
   variables: Environment,
-  folder: string,
+  temporary: TemporaryFolder,
+  limits?: Limits,
 ): Template {
+  const folder = temporary.path;
   const env = {
     // With HELM_DEBUG, Helm's errors would quote the manifests.
     ...Object.fromEntries(
@@ -46,8 +57,11 @@ export function helmTemplate(
   };
   return async (...args) => {
     const all = ['template', name, ...args, `--namespace=${namespace}`];
-    const { promise, resolve } = Promise.withResolvers<[output: string, failure?: string]>();
-    execFile('helm', all, { env, maxBuffer: Number.POSITIVE_INFINITY }, (error, stdout, stderr) => {
+    const { promise, resolve, reject } =
+      Promise.withResolvers<[output: string, failure?: string]>();
+    const helm = execFile('helm', all, { env, ...optionsFor(limits) }, (error, stdout, stderr) => {
+      const exceeded = exceededLimit(error);
+      if (exceeded) return reject(exceeded);
       // The error's own message is not used, because it has the values of --set.
       if (error === null) resolve([stdout]);
       else
@@ -57,9 +71,12 @@ export function helmTemplate(
           stderr.replace(/^Use --debug flag.*/m, '').trim() ||
             `cannot run helm (${error.code ?? error.signal}): put Helm 3.13 or later on the PATH`,
         ]);
-    }).stdin?.end();
+    });
+    helm.stdin?.end();
+    // Helm would outlive Ctrl-C for as long as its template runs.
+    temporary.beforeRemoval(() => helm.kill('SIGKILL'));
     const [output, failure] = await promise;
-    const input = { kind: 'chart', path: chart } as const;
+    const input = { kind: 'chart', path: chart, values: foundValues } as const;
     const source = { file: "Helm's output", text: output, input };
     return { source, objects: parseManifest(output, source.file, input).objects, failure };
   };

@@ -1,27 +1,26 @@
 /** Reads what the command line names: files, folders and kustomizations as kubectl does, or a chart as Helm does. */
-import { existsSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { currentNamespace } from '../../../shared/kube/api/credentials.ts';
 import { InputError } from '../manifests/input-error.ts';
-import { isManifestName, manifestFiles, readManifest } from '../manifests/manifest-files.ts';
+import { filesIn, readManifest } from '../manifests/manifest-files.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { Target } from '../model/target.ts';
 import type { Source } from './helm.ts';
-import { buildKustomization, KUSTOMIZATION_FILES } from './kustomize.ts';
+import { buildKustomization } from './kustomize.ts';
+import type { Limits } from './limits.ts';
+import { type Operands, pathsOf, releaseOf } from './operands.ts';
+import { folderOf, isFolder, isKustomization, isKustomizationFile } from './paths.ts';
 import { isStandardInput } from './pipes.ts';
-import { type Release, type Rendering, render } from './render.ts';
-import { filesOfKustomizations, valuesFilesIn } from './written-files.ts';
+import { type PlainFile, readPlainFile } from './plain-files.ts';
+import { type Rendering, render } from './render.ts';
+import { filesOfKustomization } from './written-files.ts';
 
-export interface Input
-  extends Pick<Release, 'chartFlags' | 'valueFlags'>,
-    Omit<Target, 'namespace'> {
-  /** Paths, or the name of a release and its chart. */
-  readonly operands: readonly string[];
+const STANDARD_INPUT = 'standard input';
+
+export interface Input extends Operands, Omit<Target, 'namespace'> {
   readonly namespace?: string | undefined;
-  readonly kustomize?: readonly string[] | undefined;
-  readonly recursive?: boolean | undefined;
 }
 
 /**
@@ -36,108 +35,105 @@ export function namespaceOf({ namespace }: Input, variables: Environment): strin
   }
 }
 
-/** Two operands are a release and its chart, unless one of them clearly isn't. */
-export function isChart({ operands, chartFlags }: Input): boolean {
-  const [name = '', chart = ''] = operands;
-  if (operands.length !== 2 || isStandardInput(chart)) return false;
-  if (chartFlags.some((flag) => flag.startsWith('--repo=')) || has(chart, 'Chart.yaml'))
-    return true;
-  if (isClearlyPath(name) || isManifestName(chart)) return false;
-  return !(existsSync(name) && isFolder(chart));
+/**
+ * Reads exactly what is named, as one deployment. It discovers no charts or kustomizations.
+ * @throws InputError
+ */
+export async function readInput(input: Input & Target, variables: Environment): Promise<Rendering> {
+  const { kustomize = [], recursive = false } = input;
+  const release = releaseOf(input);
+  if (release) {
+    if (kustomize.length > 0) throw new InputError('name either a chart or a kustomization');
+    const rendering = await render({ ...input, ...release }, variables);
+    const repository = /^Error: repo (\S+) not found/m.exec(rendering.failure ?? '')?.[1];
+    if (repository === undefined) return rendering;
+    throw new InputError(
+      `cannot read ${release.chart}: no such directory, and Helm has no repository named ${repository}`,
+    );
+  }
+  const parts: Rendering[] = [];
+  for (const path of [...kustomize, ...pathsOf(input)]) {
+    if (kustomize.includes(path) || isKustomization(folderOf(path)))
+      parts.push(await readKustomization(folderOf(path), variables));
+    else
+      parts.push(
+        renderingOf(isFolder(path) ? readFolder(path, recursive) : [await readWhole(path)]),
+      );
+  }
+  return {
+    ...renderingOf([]),
+    objects: parts.flatMap(({ objects }) => objects),
+    sources: parts.flatMap(({ sources = [] }) => sources),
+  };
 }
 
 /** @throws InputError */
-export async function readInput(input: Input & Target, variables: Environment): Promise<Rendering> {
-  const {
-    operands: [name = '', chart = ''],
-    kustomize = [],
-    recursive = false,
-  } = input;
-  if (isChart(input)) {
-    if (kustomize.length > 0) throw new InputError('name either a chart or a kustomization');
-    return await render({ ...input, name, chart }, variables);
+export async function readKustomization(
+  folder: string,
+  variables: Environment,
+  limits?: Limits,
+): Promise<Rendering> {
+  const source = await buildKustomization(folder, variables, limits);
+  const sources = [source, ...filesOfKustomization(folder)];
+  return { ...renderingOf([withObjects(folder, source)]), sources };
+}
+
+/**
+ * Reads a file or a pipe that must be a manifest.
+ * @throws InputError
+ */
+export async function readWhole(path: string): Promise<PlainFile> {
+  const file = isStandardInput(path) ? STANDARD_INPUT : path;
+  const text = await readManifest(isStandardInput(path) ? '-' : path).catch((error: unknown) => {
+    throw new InputError(`cannot read ${file}: ${messageOf(error)}`);
+  });
+  return withObjects(file, { file, text });
+}
+
+/** @throws InputError */
+export function manifestsIn(folder: string, isRecursive = false): string[] {
+  try {
+    return filesIn(folder, isRecursive);
+  } catch (error) {
+    throw new InputError(`cannot read ${folder}: ${messageOf(error)}`);
   }
-  const paths = pathsOf(input);
-  if (paths.length + kustomize.length === 0)
-    throw new InputError('name a file, a folder, a kustomization, or a release and its chart');
-  const groups: (readonly [name: string, sources: Source[]])[] = [];
-  for (const path of kustomize) groups.push([path, [await buildKustomization(path, variables)]]);
-  for (const path of paths)
-    groups.push([labelOf(path), await sourcesAt(path, recursive, variables)]);
-  const objects = groups.flatMap((group) => objectsIn(...group));
-  const sources = [
-    ...groups.flatMap(([, some]) => some),
-    ...filesOfKustomizations([...kustomize, ...paths.map(folderOf)]),
-  ];
+}
+
+export function renderingOf(files: readonly PlainFile[]): Rendering {
+  const objects = files.flatMap((file) => file.objects);
+  const sources = files.map((file) => file.source);
   return { values: {}, objects, sources, lookups: undefined, deadValues: [], failure: undefined };
 }
 
-/** Without operands, `-f` names manifests, as for kubectl. */
-function pathsOf({ operands, valueFlags }: Input): readonly string[] {
-  const files = valuesFilesIn(valueFlags);
-  // A release's name may come before standard input.
-  const isNamedPipe =
-    operands.length === 2 &&
-    isStandardInput(operands[1] ?? '') &&
-    !isClearlyPath(operands[0] ?? '');
-  const paths = operands.length === 0 ? files : operands.slice(isNamedPipe ? 1 : 0);
-  const chart = paths.find((path) => has(path, 'Chart.yaml') && !isKustomization(path));
-  if (chart)
-    throw new InputError(
-      `${chart} is a Helm chart: put a release's name before it, as for helm install`,
-    );
-  if (valueFlags.some((flag) => flag.startsWith('--set')) || (paths !== files && files.length > 0))
-    throw new InputError("values can't change manifests: give them to the program that renders");
-  return paths;
+export function noObjectsIn(name: string, furtherRemedy = ''): InputError {
+  return new InputError(`${name} has no objects: ${remedyForEmpty(name)}${furtherRemedy}`);
 }
 
-async function sourcesAt(
-  path: string,
-  isRecursive: boolean,
-  variables: Environment,
-): Promise<Source[]> {
-  const folder = folderOf(path);
-  if (isKustomization(folder)) return [await buildKustomization(folder, variables)];
-  try {
-    const sources: Source[] = [];
-    for (const file of manifestFiles(isStandardInput(path) ? '-' : path, isRecursive)) {
-      // Its patches or templates would be taken for whole objects.
-      if ([...KUSTOMIZATION_FILES, 'Chart.yaml'].includes(basename(file)))
-        throw new Error(`${dirname(file)} has a ${basename(file)}, so name that folder by itself`);
-      sources.push({ file: labelOf(file), text: await readManifest(file) });
-    }
-    return sources;
-  } catch (error) {
-    throw new InputError(`cannot read ${labelOf(path)}: ${messageOf(error)}`);
-  }
+function readFolder(folder: string, isRecursive: boolean): PlainFile[] {
+  const files = manifestsIn(folder, isRecursive).flatMap((file) => {
+    // Its patches or templates would be taken for whole objects.
+    if (isKustomizationFile(file) || basename(file) === 'Chart.yaml')
+      throw new InputError(
+        `${dirname(file)} has a ${basename(file)}, so name that folder by itself`,
+      );
+    const read = readPlainFile(file);
+    if ('error' in read) throw new InputError(read.error);
+    return 'source' in read ? read : [];
+  });
+  if (files.length === 0) throw noObjectsIn(folder, isRecursive ? '' : ', or add -R');
+  return files;
 }
 
-function objectsIn(name: string, sources: readonly Source[]): Rendering['objects'] {
-  const objects = sources.flatMap(
-    ({ file, text, input }) => parseManifest(text, file, input).objects,
-  );
-  if (objects.some((object) => 'kind' in object)) return objects;
-  throw new InputError(`${name} has no objects: ${remedyForEmpty(name)}`);
+function withObjects(name: string, source: Source): PlainFile {
+  const { objects } = parseManifest(source.text, source.file, source.input);
+  if (!objects.some((object) => 'kind' in object)) throw noObjectsIn(name);
+  return { source, objects };
 }
 
 function remedyForEmpty(name: string): string {
   // In a pipe, this is all that shows that the program before ours has failed.
-  if (name === labelOf('-')) return 'check the command that prints them';
+  if (name === STANDARD_INPUT) return 'check the command that prints them';
   return isFolder(name)
     ? 'name the folder that has the manifests'
     : 'name only Kubernetes manifests';
 }
-
-/** A bare word may be a release's name, even if a folder has the same name. */
-function isClearlyPath(operand: string): boolean {
-  return isManifestName(operand) || (/^\.|[/\\]/.test(operand) && existsSync(operand));
-}
-
-/** A kustomization's own file stands for its folder. */
-const folderOf = (path: string): string =>
-  KUSTOMIZATION_FILES.includes(basename(path)) ? dirname(path) : path;
-const labelOf = (path: string): string => (isStandardInput(path) ? 'standard input' : path);
-const has = (folder: string, file: string): boolean => existsSync(join(folder, file));
-const isFolder = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
-const isKustomization = (path: string): boolean =>
-  KUSTOMIZATION_FILES.some((file) => has(path, file));

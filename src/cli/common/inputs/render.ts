@@ -7,6 +7,7 @@ import { InputError } from '../manifests/input-error.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { type DeadValue, findDeadValues } from './dead-values.ts';
 import { helmTemplate, type Source, type Template } from './helm.ts';
+import type { Limits } from './limits.ts';
 import { type Effect, effectOf, type Try } from './lookups.ts';
 import { withoutPasswords } from './passwords.ts';
 import { withCopiedPipes } from './pipes.ts';
@@ -22,6 +23,9 @@ export interface Release {
   readonly chartFlags: readonly string[];
   /** Helm's flags for the values and the cluster's capabilities. */
   readonly valueFlags: readonly string[];
+  readonly limits?: Limits;
+  /** The discovered file among the values, which the report names. */
+  readonly foundValues?: string | undefined;
 }
 
 export interface Lookup {
@@ -49,7 +53,7 @@ const UNKNOWN_KIND = /no matches for kind "(\w+)" in version "([^"]+)"/g;
 export async function render(release: Release, variables: Environment): Promise<Rendering> {
   using temporary = new TemporaryFolder();
   const folder = temporary.path;
-  const helm = helmTemplate(release, variables, folder);
+  const helm = helmTemplate(release, variables, temporary, release.limits);
   const { chart, chartFlags, namespace } = release;
   const valueFlags = await withCopiedPipes(release.valueFlags, folder);
   const { values, version, apis } = await readInputs(helm, join(folder, 'inputs'), valueFlags);
@@ -73,6 +77,25 @@ export async function render(release: Release, variables: Environment): Promise<
     values,
     deadValues: failure ? [] : deadValues,
     failure: failure && withoutPasswords(failure, [...chartFlags, ...valueFlags], values),
+  };
+}
+
+/**
+ * Renders only an installation, in which `lookup` finds nothing.
+ * @throws InputError
+ */
+export async function renderOnce(release: Release, variables: Environment): Promise<Rendering> {
+  using temporary = new TemporaryFolder();
+  const { chart, chartFlags, valueFlags, limits } = release;
+  const helm = helmTemplate(release, variables, temporary, limits);
+  const { source, objects, failure } = await helm(chart, ...chartFlags, ...valueFlags);
+  return {
+    values: {},
+    objects,
+    sources: source ? [source] : [],
+    lookups: [],
+    deadValues: [],
+    failure,
   };
 }
 

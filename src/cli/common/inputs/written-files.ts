@@ -1,10 +1,12 @@
 /** The local files from which Helm or kustomize has rendered. Their output no longer shows what YAML has dropped. */
+import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { elements, fields, text } from '../../../shared/base/json.ts';
 import { readTextSync } from '../../../shared/base/user-text.ts';
 import { parseDocuments } from '../manifests/yaml/kubectl-values.ts';
 import type { Source } from './helm.ts';
 import { KUSTOMIZATION_FILES } from './kustomize.ts';
+import { shown } from './paths.ts';
 
 /** The paths that `-f` names. */
 export function valuesFilesIn(flags: readonly string[]): string[] {
@@ -16,15 +18,12 @@ export function valuesOf(chart: string, flags: readonly string[]): Source[] {
 }
 
 /** Follows the resources, components and patches. A base that several overlays share is read once. */
-export function filesOfKustomizations(folders: readonly string[]): Source[] {
-  const seen = new Set<string>();
-  return folders.flatMap((folder) => filesOfKustomization(folder, seen));
-}
-
-function filesOfKustomization(folder: string, seen: Set<string>): Source[] {
-  if (seen.has(resolve(folder))) return [];
-  seen.add(resolve(folder));
-  const [own] = KUSTOMIZATION_FILES.flatMap((name) => readIfFile(join(folder, name)));
+export function filesOfKustomization(given: string, seen: Set<string> = new Set()): Source[] {
+  // kustomize resolves a symlink before it follows `..`.
+  const folder = existsSync(given) ? realpathSync.native(given) : undefined;
+  if (folder === undefined || seen.has(folder)) return [];
+  seen.add(folder);
+  const [own] = KUSTOMIZATION_FILES.flatMap((name) => readIfFile(shown(join(folder, name))));
   if (own === undefined) return [];
   const { resources, bases, components, patchesStrategicMerge, patches } = fields(
     parseDocuments(own.text)[0]?.toJS({ maxAliasCount: -1 }),
@@ -33,9 +32,9 @@ function filesOfKustomization(folder: string, seen: Set<string>): Source[] {
   const named = entries.flatMap((entry): Source[] => {
     const { path = entry, patch } = fields(entry);
     const name = text(path);
-    if (name === undefined) return [{ file: own.file, text: text(patch) ?? '' }];
+    if (name === undefined) return [{ file: own.file, text: text(patch) ?? '', isExcerpt: true }];
     const target = resolve(folder, name);
-    return [...readIfFile(target), ...filesOfKustomization(target, seen)];
+    return [...readIfFile(shown(target)), ...filesOfKustomization(target, seen)];
   });
   return [own, ...named];
 }

@@ -16,7 +16,8 @@ export function manifestFiles(path: string, isRecursive: boolean): string[] {
   throw new Error(`the folder has no .yaml, .yml or .json file${advice}`);
 }
 
-function filesIn(folder: string, isRecursive: boolean): string[] {
+/** @throws Error */
+export function filesIn(folder: string, isRecursive: boolean): string[] {
   return readdirSync(folder, { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap((entry) => {

@@ -6,6 +6,8 @@ export interface RenderedInput {
   readonly kind: 'kustomization' | 'chart';
   /** The directory, or the chart's reference. */
   readonly path: string;
+  /** The discovered file of values with which the chart was rendered. */
+  readonly values?: string | undefined;
 }
 
 export interface Origin {

@@ -1,0 +1,147 @@
+/** Reads any number of inputs that are deployed separately, and discovers those that the paths contain or belong to. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import { InputError } from '../manifests/input-error.ts';
+import { isManifestName } from '../manifests/manifest-files.ts';
+import type { Target } from '../model/target.ts';
+import { discover, isComponent, subfoldersWithRequests } from './discovery/discover.ts';
+import { type Result, renderFound, type Supervision } from './discovery/render-found.ts';
+import {
+  type Input,
+  manifestsIn,
+  noObjectsIn,
+  readInput,
+  readKustomization,
+  readWhole,
+  renderingOf,
+} from './inputs.ts';
+import { isChartFolder, isNamedPipe, pathsOf, releaseNameFor, releaseOf } from './operands.ts';
+import { folderOf, isFile, isFolder, isKustomization } from './paths.ts';
+import { readPlainFile } from './plain-files.ts';
+import { type Rendering, render } from './render.ts';
+import type { Skipped } from './skipped.ts';
+
+export interface Inputs {
+  /** One for all plain files, and one for each kustomization and chart. */
+  readonly renderings: readonly Rendering[];
+  readonly skipped: readonly Skipped[];
+}
+
+/** @throws InputError */
+export async function readInputs(
+  input: Input & Target,
+  variables: Environment,
+  supervision: Supervision,
+): Promise<Inputs> {
+  if (releaseOf(input))
+    return { renderings: [await readInput(input, variables)], skipped: takenForRelease(input) };
+  const { kustomize = [], recursive: isRecursive = false } = input;
+  const paths = pathsOf(input);
+  const options = { ...input, ...supervision, variables, valueFlags: capabilitiesIn(input) };
+  const named: Result[][] = [];
+  const searched: string[] = [];
+  for (const folder of kustomize) named.push([await readKustomization(folder, variables)]);
+  for (const path of paths) {
+    const folder = folderOf(path);
+    // A pipe or an empty file without objects shows that the program before ours has failed.
+    const isStream =
+      !(isFile(path) || isFolder(path)) || /^(-$|\/dev\/(fd|stdin)|\/proc\/)/.test(path);
+    if (isStream || (!isRecursive && isEmptyManifest(path))) named.push([await readWhole(path)]);
+    else if (isRecursive || isComponent(path)) searched.push(path);
+    else if (isKustomization(folder)) named.push([await readKustomization(folder, variables)]);
+    else if (isChartFolder(path))
+      named.push([
+        await render(
+          { ...input, valueFlags: options.valueFlags, name: releaseNameFor(path), chart: path },
+          variables,
+        ),
+      ]);
+    else if (isFolder(path)) named.push(readFolder(path));
+    else searched.push(path);
+  }
+  const found = await renderFound(discover(searched, { isRecursive }), options);
+  const folder = searched.find(isFolder);
+  if (folder !== undefined && found.every(isOtherFile)) throw noObjectsIn(folder);
+  return inputsOf([
+    ...named.flat(),
+    ...found,
+    ...(isNamedPipe(input) ? takenForRelease(input) : []),
+  ]);
+}
+
+/** The subdirectories that ask for secrets, and that were left out because `-R` is missing. */
+export function unreadSubfolders(input: Input): string[] {
+  return shallowFolders(input).flatMap(subfoldersWithRequests);
+}
+
+/**
+ * Reads those subdirectories. The user hasn't asked for them, so a broken file counts only if it asks for secrets.
+ * @throws InputError
+ */
+export async function readSubfolders(
+  input: Input & Target,
+  variables: Environment,
+  supervision: Supervision,
+): Promise<Inputs> {
+  const found = discover(shallowFolders(input), { isRecursive: true, skipsHidden: true });
+  const results = await renderFound(found, {
+    ...input,
+    ...supervision,
+    variables,
+    valueFlags: capabilitiesIn(input),
+  });
+  return inputsOf(results.filter((one) => !('error' in one) || one.asksForSecrets));
+}
+
+function shallowFolders(input: Input): string[] {
+  if (input.recursive || releaseOf(input)) return [];
+  return pathsOf(input).filter(
+    (path) => isFolder(path) && !isKustomization(path) && !isChartFolder(path),
+  );
+}
+
+/** @throws InputError if the directory is probably not the one that the user means */
+function readFolder(folder: string): Result[] {
+  const results = manifestsIn(folder).map(readPlainFile);
+  if (results.every((one) => 'reason' in one) && subfoldersWithRequests(folder).length === 0)
+    throw noObjectsIn(folder, ', or add -R');
+  return results;
+}
+
+/** A release is often named like the directory of its source code, so this requires a sign of manifests. */
+function takenForRelease({ operands }: Input): Skipped[] {
+  const [path = '', second] = operands;
+  if (second === undefined || !isFolder(path) || resolve(path) === resolve(second)) return [];
+  const hasManifests =
+    isKustomization(path) ||
+    isChartFolder(path) ||
+    manifestsIn(path).some((file) => 'source' in readPlainFile(file));
+  if (!hasManifests && subfoldersWithRequests(path).length === 0) return [];
+  return [
+    {
+      path,
+      kind: 'not-read',
+      reason: `it was taken as a release's name. To check the directory, write ./${path}`,
+    },
+  ];
+}
+
+/** @throws InputError with all broken files */
+function inputsOf(results: readonly Result[]): Inputs {
+  const errors = new Set(results.flatMap((one) => ('error' in one ? one.error : [])));
+  if (errors.size > 0) throw new InputError([...errors].join('\n'));
+  const plain = results.filter((one) => 'source' in one);
+  const rendered = results.filter((one) => 'lookups' in one);
+  return {
+    renderings: plain.length > 0 ? [renderingOf(plain), ...rendered] : rendered,
+    skipped: results.filter((one) => 'reason' in one),
+  };
+}
+
+const isOtherFile = (one: Result): boolean => 'kind' in one && one.kind === 'not-a-manifest';
+const isEmptyManifest = (path: string): boolean =>
+  isManifestName(path) && isFile(path) && statSync(path).size === 0;
+/** Here, `-f` names manifests. */
+const capabilitiesIn = ({ valueFlags }: Input): string[] =>
+  valueFlags.filter((flag) => !flag.startsWith('--values='));

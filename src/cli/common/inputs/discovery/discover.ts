@@ -1,0 +1,159 @@
+/** Decides how each file is checked: through its chart, through the overlays that use it, by itself, or not at all. */
+import { realpathSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { isManifestName } from '../../manifests/manifest-files.ts';
+import {
+  isFile,
+  isFolder,
+  isKustomization,
+  isKustomizationFile,
+  isWithin,
+  shown,
+} from '../paths.ts';
+import {
+  type Broken,
+  fileAsksForSecrets,
+  MAX_FILE_BYTES,
+  type PlainFile,
+  readPlainFile,
+} from '../plain-files.ts';
+import type { Skipped } from '../skipped.ts';
+import { chartAround, type FoundChart, isPartOf, isValuesFile } from './charts.ts';
+import { type Kustomization, Kustomizations } from './kustomizations.ts';
+import { filesUnder, parentsOf, rootOf, targetIn } from './tree.ts';
+
+export interface FoundOverlay {
+  readonly overlay: string;
+  readonly kustomizations: Kustomizations;
+}
+
+export type Found = FoundChart | FoundOverlay | PlainFile | Skipped | Broken;
+
+interface Options {
+  /** Without it, a named file with complete objects is checked as it is written, even if an overlay changes it. */
+  readonly isRecursive: boolean;
+  readonly skipsHidden?: boolean;
+}
+
+/** @param paths regular files, and directories to search */
+export function discover(paths: readonly string[], options: Options): Found[] {
+  const absolute = paths.map((path) =>
+    isFolder(path)
+      ? realpathSync.native(path)
+      : join(realpathSync.native(dirname(path)), basename(path)),
+  );
+  return [...Map.groupBy(absolute, rootOf)].flatMap(([root, some]) =>
+    discoverIn(root, some, options),
+  );
+}
+
+function discoverIn(root: string, paths: readonly string[], options: Options): Found[] {
+  const unreadable: Skipped[] = [];
+  const named = new Set(paths.filter(isFile));
+  const listed = paths.filter(isFolder).flatMap((folder) =>
+    filesUnder(folder, (one) => unreadable.push(one))
+      .filter((file) => isManifestName(file) || isKustomizationFile(file) || isFolder(file))
+      .filter((file) => !(options.skipsHidden && file.includes('/.', folder.length))),
+  );
+  const kustomizations = new Kustomizations(root);
+  // An overlay can be anywhere in the tree, but kustomize loads a file only from under a kustomization.
+  const needsAll = [...named].some((file) => parentsOf(file).some(isKustomization));
+  const folders = (needsAll ? filesUnder(root) : listed).filter(isKustomizationFile).map(dirname);
+  const users = overlaysByFile(folders, kustomizations);
+  const resources = new Set(folders.flatMap((folder) => kustomizations.at(folder).resources));
+
+  const classify = (file: string): Found[] => {
+    const isNamed = named.has(file);
+    const target = targetIn(root, file) ?? (isNamed ? file : undefined);
+    if (target === undefined)
+      return [notRead(file, "it is a symlink that leads outside the repository's files")];
+    if (!isFile(target)) {
+      const isSearched = isFolder(target) && paths.some((path) => isWithin(path, target));
+      return isSearched ? [] : [notRead(file, 'it is not a regular file')];
+    }
+    const chart = chartAround(root, file);
+    if (chart !== undefined && isPartOf(chart, file)) {
+      const asWritten = options.isRecursive ? undefined : readPlainFile(shown(file));
+      if (asWritten && 'source' in asWritten && !asWritten.source.text.includes('{{'))
+        return [asWritten];
+      return isNamed ? withEachValuesFile(root, chart) : [{ root, chart }];
+    }
+    const overlays = users.get(target) ?? [];
+    if (overlays.length > 0 && (options.isRecursive || !resources.has(target)))
+      return overlays.map((overlay) => ({ overlay, kustomizations }));
+    if (!isNamed && statSync(target).size > MAX_FILE_BYTES)
+      return [notRead(file, 'it is too large')];
+
+    const plain = readPlainFile(shown(file));
+    if ('reason' in plain) {
+      if (chart !== undefined && hasValuesToCheck(root, chart, file))
+        return [{ root, chart, values: file }];
+      // A template can include any of the chart's files.
+      return chart !== undefined && isNamed ? [plain, { root, chart }] : [plain];
+    }
+    // It may be a patch that is no longer used.
+    const isLeftOver = 'source' in plain && !isNamed && isKustomization(dirname(file));
+    if (!isLeftOver) return [plain];
+    return [notRead(file, "the kustomization in its directory doesn't use it")];
+  };
+  return [...new Set([...named, ...listed])].flatMap(classify).concat(unreadable);
+}
+
+/** An overlay is a kustomization that no other one uses. Only its output is complete. */
+function overlaysByFile(
+  folders: readonly string[],
+  kustomizations: Kustomizations,
+): Map<string, string[]> {
+  const bases = new Set(folders.flatMap((folder) => kustomizations.at(folder).bases));
+  const reached = new Set<Kustomization>();
+  const users = new Map<string, string[]>();
+  // A base that no overlay reaches is part of a cycle. It is treated as an overlay, so that the report lists it.
+  for (const folder of [...folders.filter((one) => !bases.has(one)), ...folders]) {
+    if (reached.has(kustomizations.at(folder))) continue;
+    for (const one of kustomizations.withBases(folder)) {
+      reached.add(one);
+      for (const file of [...one.resources, ...one.otherFiles])
+        users.set(file, [...(users.get(file) ?? []), folder]);
+    }
+  }
+  return users;
+}
+
+function withEachValuesFile(root: string, chart: string): FoundChart[] {
+  const files = filesUnder(chart).filter((file) => hasValuesToCheck(root, chart, file));
+  return [{ root, chart }, ...files.map((values) => ({ root, chart, values }))];
+}
+
+function hasValuesToCheck(root: string, chart: string, file: string): boolean {
+  if (!isValuesFile(chart, file) || isPartOf(chart, file) || chartAround(root, file) !== chart)
+    return false;
+  return targetIn(root, file) !== undefined && isFile(file) && 'reason' in readPlainFile(file);
+}
+
+/** The subdirectories in which a file seems to ask for secrets. Hidden ones belong to tools, or to other checkouts. */
+export function subfoldersWithRequests(path: string): string[] {
+  const folder = realpathSync.native(path);
+  const root = rootOf(folder);
+  const files = filesUnder(folder).filter(
+    (file) => dirname(file) !== folder && !file.includes('/.', folder.length),
+  );
+  const asks = (file: string): boolean =>
+    /\.(ya?ml|json|tpl)$/.test(file) &&
+    targetIn(root, file) !== undefined &&
+    isFile(file) &&
+    fileAsksForSecrets(file);
+  return [...Map.groupBy(files, (file) => file.slice(0, file.indexOf('/', folder.length + 1)))]
+    .filter(([, some]) => some.some(asks))
+    .map(([subfolder]) => shown(subfolder));
+}
+
+/** Whether this is the file of a kustomize component, which can't be rendered alone. */
+export function isComponent(file: string): boolean {
+  if (!isKustomizationFile(file)) return false;
+  const folder = realpathSync.native(dirname(file));
+  return new Kustomizations(folder).at(folder).isComponent;
+}
+
+function notRead(file: string, reason: string): Skipped {
+  return { path: shown(file), kind: 'not-read', reason };
+}

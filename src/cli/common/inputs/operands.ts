@@ -1,0 +1,80 @@
+/** Decides whether the operands are paths, as for kubectl, or a release and its chart, as for Helm. */
+import { existsSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { InputError } from '../manifests/input-error.ts';
+import { isManifestName } from '../manifests/manifest-files.ts';
+import { hasChart, isFile, isFolder, isKustomization } from './paths.ts';
+import { isStandardInput } from './pipes.ts';
+import type { Release } from './render.ts';
+import { valuesFilesIn } from './written-files.ts';
+
+export interface Operands extends Pick<Release, 'chartFlags' | 'valueFlags'> {
+  /** Paths, or the name of a release and its chart. */
+  readonly operands: readonly string[];
+  readonly kustomize?: readonly string[] | undefined;
+  readonly recursive?: boolean | undefined;
+}
+
+/** A URL, or REPOSITORY/CHART. */
+const REMOTE_CHART = /^\w+:\/\/|^[^./][^/]*\/[^/]+$/;
+const RELEASE_NAME = /^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/;
+
+/** For a chart that is given without a release's name. */
+export function releaseNameFor(chart: string): string {
+  const name = basename(resolve(chart));
+  return RELEASE_NAME.test(name) ? name : 'release';
+}
+
+export const isChartFolder = (path: string): boolean => hasChart(path) && !isKustomization(path);
+
+/** Undefined if the operands are paths. */
+export function releaseOf(input: Operands): Pick<Release, 'name' | 'chart'> | undefined {
+  const { operands, chartFlags, valueFlags, recursive, kustomize = [] } = input;
+  const [first = '', chart = ''] = operands;
+  const isSearch =
+    recursive && existsSync(first) && !valueFlags.some((flag) => /^--(set|values)/.test(flag));
+  if (isSearch && operands.every((path) => existsSync(path))) return undefined;
+  if (operands.length === 1 && isChartFolder(first) && kustomize.length === 0)
+    return { name: releaseNameFor(first), chart: first };
+  if (operands.length !== 2 || isStandardInput(chart) || /^\.|[/\\]/.test(first)) return undefined;
+  const release = { name: first, chart };
+  if (chartFlags.some((flag) => flag.startsWith('--repo='))) return release;
+  if (hasChart(chart)) return isManifestName(first) && isFile(first) ? undefined : release;
+  if (isManifestName(first) || isManifestName(chart) || isFolder(chart)) return undefined;
+  if (!existsSync(chart)) return REMOTE_CHART.test(chart) ? release : undefined;
+  return isFile(first) && !/\.t(ar\.)?gz$/.test(chart) ? undefined : release;
+}
+
+/** A release's name may come before standard input. A bare word is one, even if a directory has the same name. */
+export function isNamedPipe({ operands }: Operands): boolean {
+  const [name = '', second = ''] = operands;
+  const isPath = isManifestName(name) || (/^\.|[/\\]/.test(name) && existsSync(name));
+  return operands.length === 2 && isStandardInput(second) && !isPath;
+}
+
+/**
+ * Without operands, `-f` names manifests, as for kubectl.
+ * @throws InputError
+ */
+export function pathsOf(input: Operands): readonly string[] {
+  const { operands, valueFlags, kustomize = [] } = input;
+  const files = valuesFilesIn(valueFlags);
+  const paths = operands.length === 0 ? files : operands.slice(isNamedPipe(input) ? 1 : 0);
+  if (paths.length + kustomize.length === 0)
+    throw new InputError('name a file, a folder, a kustomization, or a release and its chart');
+  // The first of two may be meant as a release's name.
+  const missing = paths.findLast((path) => !(isStandardInput(path) || existsSync(path)));
+  if (missing !== undefined) {
+    const [name, chart = ''] = operands;
+    const hint =
+      missing === name && operands.length === 2 && isFolder(chart)
+        ? `. If it is a release's name, ${chart} requires a Chart.yaml`
+        : '';
+    throw new InputError(
+      `cannot read ${missing}: no such ${isManifestName(missing) ? 'file' : 'directory'}${hint}`,
+    );
+  }
+  if (valueFlags.some((flag) => flag.startsWith('--set')) || (paths !== files && files.length > 0))
+    throw new InputError("values can't change manifests: give them to the program that renders");
+  return paths;
+}

@@ -1,0 +1,77 @@
+/** Distinguishes a manifest, even a broken one, from the other files in a repository. */
+import { readFileSync, statSync } from 'node:fs';
+import { codeOf } from '../../../shared/base/errors.ts';
+import { decodeUnicode } from '../../../shared/base/user-text.ts';
+import { InputError } from '../manifests/input-error.ts';
+import { isManifestName } from '../manifests/manifest-files.ts';
+import { parseManifest } from '../manifests/manifests.ts';
+import type { ManifestObject } from '../manifests/shapes.ts';
+import type { Source } from './helm.ts';
+import { isKustomizationFile } from './paths.ts';
+import type { Skipped } from './skipped.ts';
+
+export interface PlainFile {
+  readonly source: Source;
+  readonly objects: readonly ManifestObject[];
+}
+
+/** A manifest or a chart with a syntax error. It fails the check. */
+export interface Broken {
+  readonly error: string;
+  readonly asksForSecrets: boolean;
+}
+
+export const MAX_FILE_BYTES = 64 * 2 ** 20;
+
+const REQUEST = /boostport\.com|\/vault-(env|secrets|templates)\b|from[-_.]?vault[-_.:/]/i;
+const TYPE_KEYS = [/(^|[\s{,])(["']?)apiVersion\2\s*:/, /(^|[\s{,])(["']?)kind\2\s*:/];
+const TOP_LEVEL_TYPE_KEY = /^(apiVersion\s*:|kind\s*:\s*[A-Z])/m;
+
+/** An estimate from the text alone, for a file that hasn't been parsed or rendered. */
+export const asksForSecrets = (text: string): boolean => REQUEST.test(text);
+
+export function fileAsksForSecrets(file: string): boolean {
+  try {
+    return statSync(file).size <= MAX_FILE_BYTES && asksForSecrets(textOf(file));
+  } catch {
+    return false;
+  }
+}
+
+export function readPlainFile(file: string): PlainFile | Skipped | Broken {
+  let text: string;
+  try {
+    text = textOf(file);
+  } catch (error) {
+    return { error: `cannot read ${file} (${codeOf(error)})`, asksForSecrets: false };
+  }
+  // A kustomization may omit its kind.
+  const typeKeys = TYPE_KEYS.filter((key) => isKustomizationFile(file) || key.test(text)).length;
+  const notRead = (reason: string): Skipped => ({ path: file, kind: 'not-read', reason });
+  try {
+    // Lock files and dashboards are large, so only what may be a manifest is parsed.
+    const objects = typeKeys > 0 ? parseManifest(text, file).objects : [];
+    if (objects.some((object) => 'kind' in object)) return { source: { file, text }, objects };
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    if (typeKeys === TYPE_KEYS.length || TOP_LEVEL_TYPE_KEY.test(text)) {
+      if (isForeignTemplate(text))
+        return notRead("it is another tool's template. Check that tool's output");
+      if (!isManifestName(file)) return notRead(error.message);
+      return { error: error.message, asksForSecrets: asksForSecrets(text) };
+    }
+  }
+  return isManifestName(file) && asksForSecrets(text)
+    ? notRead(
+        "it asks for secrets, but has no Kubernetes object. If it has a chart's values, run kubernetes-vault check RELEASE CHART -f with this file",
+      )
+    : { path: file, kind: 'not-a-manifest', reason: 'it is not a Kubernetes manifest' };
+}
+
+/** Our own templates have braces too, and a manifest with them must still be valid YAML. */
+function isForeignTemplate(text: string): boolean {
+  if (/\{%-?\s*(if|for|set|include)\b|\{\{[^{}]*\.(Values|Release)\b/.test(text)) return true;
+  return text.includes('{{') && !asksForSecrets(text) && !/\b(secret|pkiCert) +\\?["(`]/.test(text);
+}
+
+const textOf = (file: string): string => decodeUnicode(readFileSync(file));

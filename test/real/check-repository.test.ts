@@ -1,0 +1,249 @@
+/** `check` in a whole repository and as a pre-commit hook, with the real kubectl and Helm. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Command } from 'commander';
+import { addCheck } from '../../src/bin/command-line/check-flags.ts';
+import { type CheckCommand, runCheck } from '../../src/cli/check/run-check.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
+import {
+  chartFile,
+  configMap,
+  type Files,
+  RENDERERS_PATH,
+  repositoryWith,
+} from '../support/real/repository.ts';
+
+const [RIGHT, WRONG] = ['DB = ./db#password', 'DB = ./db'];
+const patch = (name: string, line: string) => `apiVersion: v1
+kind: Pod
+metadata:
+  name: ${name}
+  annotations:
+    pod.boostport.com/vault-env: ${line}
+`;
+const pod = (name: string, line: string) =>
+  `${patch(name, line)}spec: { containers: [{ name: app, image: app }] }\n`;
+const overlay = (name: string, line: string): Files => ({
+  [`overlays/${name}/kustomization.yaml`]: `{ namespace: ${name}, resources: [../../base], patches: [{ path: patch.yaml }] }`,
+  [`overlays/${name}/patch.yaml`]: patch('web', line),
+});
+
+const TOOLS: Files = {
+  'skaffold.yaml': 'apiVersion: skaffold/v4beta11\nkind: Config\n',
+  'tsconfig.json': '{\n  // A comment: this is no YAML.\n  "strict": true, /* a: b */\n}',
+  '.vscode/launch.json': '{\n\t// See: the manual\n\t"group": { "kind": "build" }\n}',
+  'README.md': '# Shop',
+  Makefile: 'all:\n\ttrue',
+};
+const OVERLAYS: Files = {
+  'base/kustomization.yaml': 'resources: [web.yaml]',
+  'base/web.yaml': pod('web', 'each overlay replaces this'),
+  ...overlay('dev', RIGHT),
+  ...overlay('prod', RIGHT),
+};
+const CHART: Files = {
+  'chart/Chart.yaml': chartFile('api'),
+  'chart/values.yaml': `env: ${RIGHT}`,
+  'chart/templates/api.yaml': pod('api', '{{ .Values.env | quote }}'),
+};
+const SHOP: Files = { ...TOOLS, ...OVERLAYS, ...CHART };
+const PLANTED: Files = {
+  ...SHOP,
+  ...overlay('dev', WRONG),
+  ...overlay('prod', WRONG),
+  'chart/values.yaml': `env: ${WRONG}`,
+};
+const BROKEN = `${configMap('broken')} data: [`;
+
+/** Returns the exit code, followed by the output. */
+async function check(files: Files, words: string, showsProgress = false): Promise<string> {
+  process.chdir(repositoryWith(files));
+  const program = new Command();
+  const { promise, resolve } = Promise.withResolvers<CheckCommand>();
+  addCheck(program, resolve);
+  program.parse(['check', '-n', 'shop', ...words.split(' ')], { from: 'user' });
+  let output = '';
+  const print = (text: string | Buffer) => {
+    output += text.toString();
+  };
+  const variables = { PATH: RENDERERS_PATH, HOME: `${process.cwd()}/..` };
+  const code = await runCheck(await promise, {
+    variables,
+    print,
+    complain: print,
+    clock: systemClock,
+    readFile: () => '',
+    showsProgress,
+  });
+  return `${code} ${output}`;
+}
+
+const podsIn = (output: string) =>
+  output
+    .match(/(?<=Pod )\w+\/\w+/g)
+    ?.sort()
+    .join(' ');
+
+test('a repository with a chart, two overlays and the files of other tools passes', async () => {
+  const output = await check(
+    { ...SHOP, 'node_modules/a/a.yaml': BROKEN, '.git/a.yaml': BROKEN },
+    '-R . --strict',
+  );
+  assert.match(output, /^0 /);
+  assert.equal(podsIn(output), 'dev/web prod/web shop/api');
+  assert.doesNotMatch(output, /Rendering/);
+});
+
+test('an error in the chart and in each overlay is located', async () => {
+  const output = await check(PLANTED, '-R . --strict');
+  assert.match(output, /^1 /);
+  for (const place of ['chart chart', 'kustomization overlays/dev', 'kustomization overlays/prod'])
+    assert.match(output, new RegExp(`${place}.*\n.*invalid-`));
+});
+
+for (const [words, pods] of [
+  ['-R base/web.yaml', 'dev/web prod/web'],
+  ['-R base/kustomization.yaml overlays/dev/patch.yaml', 'dev/web prod/web'],
+  ['-R overlays/dev', 'dev/web'],
+  ['overlays/prod/patch.yaml tsconfig.json', 'prod/web'],
+  ['base/web.yaml', 'shop/web'],
+  ['chart/values.yaml', 'shop/api'],
+  ['-R README.md chart/templates/api.yaml', 'shop/api'],
+  ['./chart', 'shop/api'],
+  ['overlays/dev chart', 'dev/web shop/api'],
+] as const) {
+  test(`check ${words} finds the errors of ${pods}`, async () => {
+    const output = await check(PLANTED, words);
+    assert.match(output, /^1 /);
+    assert.equal(podsIn(output), pods);
+  });
+}
+
+const K8S = 'k8s/web.yaml';
+const CASES: readonly (readonly [what: string, files: Files, words: string, expected: RegExp])[] = [
+  ['files that are no manifests pass', TOOLS, 'Makefile README.md --strict', /^0 /],
+  ['JSON with comments is skipped', { ...TOOLS, 'web.yaml': pod('web', RIGHT) }, '.', /^0 Pod/],
+  [
+    'values without a chart are listed',
+    { 'values.yaml': 'secret: from-vault.db' },
+    'values.yaml',
+    /^0 .*values.yaml.*RELEASE CHART/s,
+  ],
+  [
+    'a Jinja template is listed',
+    { 'a.yaml': `{% if a %}\n${configMap('a')}` },
+    '-R .',
+    /^0 .*a.yaml.*template/s,
+  ],
+  [
+    'each broken manifest fails',
+    { 'a/a.yaml': BROKEN, 'b.json': '{"apiVersion": "v1", "kind": "Pod"' },
+    '-R .',
+    /^2 .*a.yaml is not valid.*b.json is not valid/s,
+  ],
+  [
+    'a broken base fails',
+    { ...OVERLAYS, 'base/web.yaml': BROKEN },
+    '-R .',
+    /^2 .*base\/web.yaml is not valid/s,
+  ],
+  [
+    'a broken kustomization fails',
+    { 'kustomization.yaml': 'resources: [' },
+    '-R .',
+    /^2 .*is not valid/s,
+  ],
+  [
+    'a broken template fails',
+    { ...CHART, 'chart/templates/b.yaml': '{{ if }}' },
+    '-R .',
+    /^2 .*parse error/s,
+  ],
+  ['an empty file fails', { 'out.yaml': '' }, 'out.yaml', /^2 .*has no objects/s],
+  [
+    'further values are applied',
+    { ...CHART, 'chart/values-prod.yaml': `env: ${WRONG}` },
+    'chart/values-prod.yaml',
+    /^1 .*values-prod.yaml/s,
+  ],
+  [
+    'a subchart gets the values of its parent',
+    {
+      'Chart.yaml': chartFile('a'),
+      'values.yaml': 'b: { name: b }',
+      'charts/b/Chart.yaml': chartFile('b'),
+      'charts/b/templates/b.yaml': configMap('{{ required "name" .Values.name }}'),
+      [K8S]: pod('web', RIGHT),
+    },
+    '-R .',
+    /^0 Pod shop\/web[^\n]*\n$/,
+  ],
+  [
+    'a chart that requires values is listed',
+    { 'Chart.yaml': chartFile('a'), 'templates/a.yaml': '{{ required "set host" .Values.host }}' },
+    '-R . --strict',
+    /^0 .*set host/s,
+  ],
+  [
+    'a library chart is listed',
+    { 'a/Chart.yaml': `${chartFile('a')}type: library` },
+    '-R . --strict',
+    /^0 .*library chart/s,
+  ],
+  [
+    'an unused component is listed',
+    {
+      'a/kustomization.yaml': '{ kind: Component, patches: [{ path: a.yaml }] }',
+      'a/a.yaml': patch('web', RIGHT),
+    },
+    '-R . --strict',
+    /^0 .*is a component/s,
+  ],
+  [
+    'a cycle is listed',
+    { 'a/kustomization.yaml': 'resources: [../b]', 'b/kustomization.yaml': 'resources: [../a]' },
+    '-R .',
+    /^0 .*kustomize a failed/s,
+  ],
+  [
+    'the rest of a list with a missing entry is checked',
+    { 'kustomization.yaml': `resources: [missing, ${K8S}]`, [K8S]: pod('web', WRONG) },
+    '-R .',
+    /^1 .*missing, which doesn't exist/s,
+  ],
+  [
+    'an unread subdirectory gets a note',
+    { ...TOOLS, [K8S]: pod('web', WRONG) },
+    '.',
+    /^0 .*k8s.* -R/s,
+  ],
+  [
+    'an error in an unread subdirectory fails --strict',
+    { ...TOOLS, [K8S]: pod('web', WRONG) },
+    '. --strict',
+    /^1 .*k8s\/web.yaml.* -R/s,
+  ],
+  [
+    'nothing else in an unread subdirectory fails --strict',
+    {
+      ...TOOLS,
+      [K8S]: pod('web', 'DB = secret/other#password'),
+      'test/a.yaml': BROKEN,
+      '.clone/a.yaml': pod('a', WRONG),
+    },
+    '. --strict',
+    /^0 .*k8s.* -R/s,
+  ],
+  [
+    'subdirectories are left out once something is checked',
+    { 'a.yaml': pod('a', RIGHT), [K8S]: pod('web', WRONG) },
+    '. --strict',
+    /^0 Pod shop\/a[^\n]*\n$/,
+  ],
+];
+for (const [what, files, words, expected] of CASES)
+  test(what, async () => assert.match(await check(files, words), expected));
+
+test('a terminal shows the progress, which is erased before the report', async () => {
+  assert.match(await check(OVERLAYS, '-R .', true), /^0 \rRendering.* 0 of 2.* 1 of 2.*\r.\[KPod/s);
+});
