@@ -1,9 +1,9 @@
 # Dependabot proposes updates as pull requests, which the workflow Test checks.
 version: 2
 updates:
-  # This includes Node.js (tools/pinned-node).
+  # This includes Node.js (tools/pinned-node and tools/macos-node).
   - package-ecosystem: npm
-    directories: [/, /tools/site]
+    directories: [/, /tools/macos-node, /tools/site]
     schedule:
       interval: weekly
     # Compromised releases are usually withdrawn within days. Security updates do not wait.
@@ -13,11 +13,13 @@ updates:
     ignore:
       - dependency-name: node-linux-*
         update-types: [version-update:semver-major]
+      - dependency-name: node-*darwin-*
+        update-types: [version-update:semver-major]
       - dependency-name: '@types/node'
         update-types: [version-update:semver-major]
     groups:
       node:
-        patterns: [node-linux-*, '@types/node']
+        patterns: [node-linux-*, node-*darwin-*, '@types/node']
       compatible:
         update-types: [minor, patch]
   - package-ecosystem: github-actions

@@ -90,6 +90,7 @@ for (const [query, wanted] of [
   ['Java keystore', 'certificates'],
   ['AWS credentials', 'aws'],
   ['call Vault token', 'vault-token'],
+  ['install CLI', 'install-cli'],
   ['check CI', 'check-in-ci'],
   ['second cluster', 'second-cluster'],
   ['preview environment', 'preview-namespaces'],

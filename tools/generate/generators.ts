@@ -22,7 +22,13 @@ import { POLICIES, policyFrom } from '../policies/assemble.ts';
 import { ACCESS_SCHEMA_FILE, accessSchema } from './access-schema.ts';
 import { CONFIGURATION_SCHEMA_FILE, configurationSchema } from './configuration-schema.ts';
 import { QUICK_START_POLICIES } from './quick-start-policies.ts';
-import { withChartVersion, withImageTags, withLockVersion, withPinnedChart } from './version.ts';
+import {
+  withChartVersion,
+  withDownloadVersion,
+  withImageTags,
+  withLockVersion,
+  withPinnedChart,
+} from './version.ts';
 
 export interface Generator {
   /** A glob, from the project's root. */
@@ -67,6 +73,10 @@ export const GENERATORS: readonly Generator[] = [
   {
     files: 'docs/how-to/{gitops,writers-from-git,from-release}.md',
     rewrite: (text) => withPinnedChart(text, version()),
+  },
+  {
+    files: 'docs/how-to/{install-cli,check-in-ci}.md',
+    rewrite: (text) => withDownloadVersion(text, version()),
   },
   { files: 'docs/reference/admission-policy.md', rewrite: withAdmittedPod },
   {

@@ -23,6 +23,9 @@ export const withLockVersion = versionAfter(String.raw`"name": "kubernetes-vault
 /** The chart's version in the manifests for Flux and Argo CD, and in the command that downloads it. */
 export const withPinnedChart = versionAfter('(?:tag|targetRevision): |gh release download v');
 
+/** The version in the commands that download the command line. */
+export const withDownloadVersion = versionAfter('^ *VERSION=');
+
 /** Says what to do if the version has been released already. */
 export function reusedVersionProblem(version: string, lastRelease: string): string | undefined {
   if (version !== lastRelease) return undefined;

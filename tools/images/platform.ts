@@ -8,7 +8,7 @@ export interface Platform {
   readonly node: 'x64' | 'arm64';
 }
 
-const PLATFORMS: readonly Platform[] = [
+export const PLATFORMS: readonly Platform[] = [
   { architecture: 'amd64', node: 'x64' },
   { architecture: 'arm64', node: 'arm64' },
 ];

@@ -30,12 +30,17 @@ export async function readSettings(env: NodeJS.ProcessEnv, checkout: string): Pr
     isForeign: platform.node !== process.arch,
     base: env['BASE'] || undefined,
     prefix: prefix ? `${prefix.replace(/\/+$/, '')}/` : '',
-    time: Number(
-      env['SOURCE_DATE_EPOCH'] || (await git(checkout, 'log', '-1', '--format=%ct')) || 0,
-    ),
+    time: await buildTime(env, checkout),
     revision: env['REVISION'] || (await revisionOf(checkout)) || 'unknown',
     source: env['SOURCE'] || undefined,
   };
+}
+
+/** The time of all built files, in seconds since 1970: SOURCE_DATE_EPOCH, or that of the current commit. */
+export async function buildTime(env: NodeJS.ProcessEnv, checkout: string): Promise<number> {
+  return Number(
+    env['SOURCE_DATE_EPOCH'] || (await git(checkout, 'log', '-1', '--format=%ct')) || 0,
+  );
 }
 
 function revisionOf(checkout: string): Promise<string> {

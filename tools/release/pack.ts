@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { constants, gzipSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { levelFiles } from '../images/level-files.ts';
 import { Failure } from '../servers/failure.ts';
 import { run } from '../servers/run.ts';
@@ -27,5 +27,5 @@ export async function packCompressed(folder: string, file: string, seconds: numb
   await pack(folder, plain, seconds);
   const bytes = readFileSync(plain);
   rmSync(plain);
-  writeFileSync(file, gzipSync(bytes, { level: constants.Z_BEST_COMPRESSION }));
+  writeFileSync(file, gzipSync(bytes));
 }

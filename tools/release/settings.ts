@@ -2,11 +2,14 @@ import { isFolder } from '../images/build-all.ts';
 import { platformNames } from '../images/platform.ts';
 import { readSettings, type Settings } from '../images/settings.ts';
 import { Failure } from '../servers/failure.ts';
+import { type CliPlatform, cliPlatforms } from './cli-archives.ts';
 
 /** The settings of a release. */
 export interface ReleaseSettings {
   /** The settings of the images, for each platform. */
   readonly platforms: readonly [Settings, ...Settings[]];
+  /** The platforms of the command line's archives. */
+  readonly cli: readonly CliPlatform[];
   /** The environment in which images are built. */
   readonly env: NodeJS.ProcessEnv;
 }
@@ -32,5 +35,9 @@ export async function readReleaseSettings(
   if (first.base && isFolder(first.base) && others.length > 0) {
     throw new Failure('BASE is a folder, which has one architecture: set PLATFORM to it, too');
   }
-  return { platforms: [first, ...others], env: { ...env, ENGINE: engine } };
+  return {
+    platforms: [first, ...others],
+    cli: cliPlatforms(env['PLATFORM']),
+    env: { ...env, ENGINE: engine },
+  };
 }

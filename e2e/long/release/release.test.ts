@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { version } from '../../../src/shared/base/version.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
@@ -18,6 +18,7 @@ import { existingVault, guide, SHOP, uninstall } from '../../support/shop.ts';
 import { ARCHITECTURE, FAKE_GITHUB, GH, runBuildJob, runPublishJob } from './workflow.ts';
 
 const VERSION = version();
+const ARCHIVE = `kubernetes-vault-${VERSION}-linux-${ARCHITECTURE}.tar.gz`;
 const PUBLISHED = join(FAKE_GITHUB, `v${VERSION}`, 'published');
 
 const reader = new Reader();
@@ -79,6 +80,7 @@ describe('the release workflow', () => {
       ...['base', 'monitoring', 'quick-start', 'secured-external-ca'].map((name) => `${name}.yaml`),
       ...images.map((name) => `${name}-${VERSION}-linux-${ARCHITECTURE}.cdx.json`),
       `kubernetes-vault-${VERSION}-linux-${ARCHITECTURE}.tar`,
+      ARCHIVE,
       'images.txt',
       'SHA256SUMS',
     ];
@@ -118,9 +120,9 @@ describe('a user without a clone', {
     reader.installs('gh', `'${GH}'`);
     reader.exports({
       FAKE_GITHUB,
-      PATH: `${reader.path('.local/bin')}:${dirname(process.execPath)}:${process.env['PATH']}`,
+      PATH: `${reader.path('.local/bin')}:${process.env['PATH']}`,
       HOME: reader.path(),
-      npm_config_offline: 'true',
+      ARCHIVE,
       REGISTRY: `${registry.host}/team`,
       LOGIN_USER: registry.user,
       LOGIN_PASSWORD: registry.password,
@@ -135,6 +137,8 @@ describe('a user without a clone', {
 
   test('installs the signed images, with the commands that the script and the notes print too', async () => {
     await follow('how-to/from-release', 'Get the files');
+    await follow('how-to/install-cli', 'Verify');
+    await follow('how-to/install-cli', 'Install');
     await follow('start/install', 'The cluster needs a login for your registry');
     const commands = commandsIn(passage(guide('how-to/from-release', 'Install')));
     const printed = await type(commands);

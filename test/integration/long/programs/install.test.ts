@@ -24,7 +24,14 @@ function aLaptop() {
   const scratch = new ScratchFolder('install').path;
   const [checkout, home] = [join(scratch, 'checkout'), join(scratch, 'my home')];
   const filter = (path: string) => path !== join(ROOT, 'dist/site');
-  for (const path of ['Makefile', 'tools/install', 'tools/node', 'dist']) {
+  for (const path of [
+    'LICENSE',
+    'Makefile',
+    'tools/install',
+    'tools/launcher',
+    'tools/node',
+    'dist',
+  ]) {
     cpSync(join(ROOT, path), join(checkout, path), { recursive: true, filter });
   }
   symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
@@ -96,9 +103,21 @@ test('DESTDIR stages the files, and leaves the prefix itself alone', () => {
   const stage = `${home}-stage`;
   assert.equal(make(['install', `DESTDIR=${stage}`]).status, 0);
   assert.equal(existsSync(home), false);
-  assert.equal(readlinkSync(stage + program), `${home}/.local/lib/kubernetes-vault/command.mjs`);
+  assert.equal(
+    readlinkSync(stage + program),
+    `${home}/.local/lib/kubernetes-vault/bin/kubernetes-vault`,
+  );
   make(['uninstall', `DESTDIR=${stage}`]);
   assert.deepEqual(readdirSync(dirname(stage + program)), []);
+});
+
+test('it replaces the link of an earlier version', () => {
+  const { home, make, program } = aLaptop();
+  make(['install']);
+  rmSync(program);
+  symlinkSync(join(home, '.local/lib/kubernetes-vault/command.mjs'), program);
+  assert.equal(make(['install']).status, 0);
+  assert.match(readlinkSync(program), /bin\/kubernetes-vault$/);
 });
 
 test('uninstall removes the link, however the prefix is spelled', () => {

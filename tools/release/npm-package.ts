@@ -7,7 +7,7 @@ import type { Place } from './place.ts';
  * Packs the built programs for `npm install`. `npm pack` would build them again, and its output depends on npm's version.
  * The file's name differs from the chart's, because a release on GitHub has no folders.
  */
-export async function releaseCommandLine(place: Place): Promise<void> {
+export async function releaseNpmPackage(place: Place): Promise<void> {
   const { checkout, content, scratch, version, time } = place;
   const folder = join(scratch, 'command-line');
   const { name, description, license, type, bin, engines, files } = JSON.parse(
