@@ -57,13 +57,16 @@ function spelled(steps: readonly Step[]): Pick<Place, 'path' | 'key'> {
 }
 
 /** Lists the texts that may define or name a virtual Secret, even with a typo in its prefix. */
-export function vaultPlacesIn(root: unknown, isDefined?: (name: string) => boolean): Place[] {
+export function vaultPlacesIn(
+  root: unknown,
+  isDefined: (name: string) => boolean = () => false,
+): Place[] {
   return placesIn(
     root,
     (text, step) =>
       /vault/i.test(text) ||
-      isDefined?.(text) ||
-      (typeof step === 'string' && step.endsWith(ANNOTATION.asSecret)),
+      (typeof step === 'string' &&
+        (step.endsWith(ANNOTATION.asSecret) || (/(secret|name)$/i.test(step) && isDefined(text)))),
   );
 }
 

@@ -49,16 +49,17 @@ const EXPLANATIONS = [
   [/\.volumes\[\]\.name$/, "a volume is named after it, and a volume's name cannot have a dot"],
 ] as const;
 
-/** The key is a name that the object defines in vault-as-secret. */
-const byDefinition: Index = (object) => vaultPlacesIn(object).flatMap(definedIn);
-const byDefinitionInNamespace: Index = (object, namespace) =>
-  byDefinition(object, namespace).map((name) => `${namespace}/${name}`);
+/** The keys are `/NAME` and `NAMESPACE/NAME` for each name that the object defines in vault-as-secret. */
+const byDefinition: Index = (object, namespace) =>
+  vaultPlacesIn(object)
+    .flatMap(definedIn)
+    .flatMap((name) => [`/${name}`, `${namespace}/${name}`]);
 
 /** Whether vault-as-secret defines the name anywhere in this input, or in the same namespace in another one. */
 export function isDefinedIn(scope: Scope, namespace: string, name: string): boolean {
   return (
-    scope.own(byDefinition, name).length > 0 ||
-    scope.others(byDefinitionInNamespace, `${namespace}/${name}`).length > 0
+    scope.own(byDefinition, `/${name}`).length > 0 ||
+    scope.others(byDefinition, `${namespace}/${name}`).length > 0
   );
 }
 
