@@ -64,10 +64,11 @@ async function tryWorkload(
   const renderer = new CallerRenderer(caller, files, environment);
   const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, { folder, layout });
   const outputs = await renderer.render(guard);
-  const findings = [
-    ...renderer.warnings.map((one) =>
-      one.endsWith(KV_V1_WARNING) ? mistake('vault', one) : note(one),
-    ),
+  const findings: Finding[] = [
+    ...renderer.warnings.map((one) => ({
+      ...(one.endsWith(KV_V1_WARNING) ? mistake('vault', one) : note(one)),
+      origin: locate.output(one.replace(/: .*/s, '')),
+    })),
     ...outputs.flatMap((output) => {
       const finding = findingFor(output, renderer);
       return finding ? { ...finding, origin: locate.output(output.name, finding.message) } : [];

@@ -1,10 +1,12 @@
 /** `check --vault` on a real Vault, with a developer's narrow token. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { stringify } from 'yaml';
 import { webWith, writerWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
@@ -39,11 +41,11 @@ async function check(items: readonly object[], flag = '--vault', variables = {})
   await once(proxy, 'listening');
   const { port } = proxy.address() as AddressInfo;
   const env = { HOME: home.path, VAULT_ADDR: `http://127.0.0.1:${port}`, ...variables };
-  const args = [builtProgram('kubernetes-vault'), 'check', '-', '-n', 'shop', flag];
+  const args = [builtProgram('kubernetes-vault'), 'check', '-', '-n', 'shop', ...flag.split(' ')];
   const printed = await new Promise<string>((resolve) => {
     execFile(process.execPath, args, { env }, (error, stdout, stderr) =>
       resolve(`${error?.code ?? 0} ${stdout}|${stderr}`),
-    ).stdin?.end(JSON.stringify({ kind: 'List', items }));
+    ).stdin?.end(stringify({ kind: 'List', items }, { lineWidth: 0 }));
   });
   for (const one of sent)
     assert.match(one, /^GET \/v1\/(secret\/data|old|sys\/(internal\/ui\/)?mounts)\b/);
@@ -73,7 +75,7 @@ test('it finds what only Vault can tell, and prints no value', async () => {
     ['K = ./$(POD_NAME)#a', /K was not tried.*running pod/],
     [
       `L = ${withDb('{{ if .Data.password }}a{{ end }}')}`,
-      /\n {2}standard input:1: L: a template finds no field/,
+      /\n {2}standard input:22: L: a template finds no field/,
     ],
     ['M = {{ (secret "old/db").Data.data.a }}', /M: in KV version 1, write/],
     ['N = auth/token/lookup-self#id', /N was not tried.*not in a KV engine/],
@@ -90,7 +92,16 @@ test('it finds what only Vault can tell, and prints no value', async () => {
     }),
   ]);
   for (const [, expected] of cases) assert.match(printed, expected);
-  assert.match(printed, /^1 .*user.*db\/a has <no value>/s);
+  assert.match(printed, /^1 .*:32: from-vault.db#user.*db\/a has <no value>/s);
+  assert.doesNotMatch(printed, /hunter/);
+});
+
+test('JSON has the line of a missing field, and no value', async () => {
+  const printed = await check(
+    [webWith({ env: 'A = ./db#password\nB = ./db#none' })],
+    '--vault -o json',
+  );
+  assert.match(printed, /^1 .*"name": "vault".*"line": 12\b/s);
   assert.doesNotMatch(printed, /hunter/);
 });
 
@@ -99,7 +110,7 @@ const web = webWith({ secrets: 'a = ./db#password\nb = ./db\nc [optional] = ./no
 test('--show prints only the file that it names', async () => {
   assert.equal(
     await check([web], '--show=a'),
-    '0 hunter2|Deployment shop/web: no mistake found (standard input:1)\n',
+    '0 hunter2|Deployment shop/web: no mistake found (standard input:3)\n',
   );
 });
 

@@ -1,4 +1,5 @@
 /** Finds the line that a finding about a pod refers to. */
+
 import { fields, text } from '../../../shared/base/json.ts';
 import { ANNOTATION, ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
 import type { ConfigMap } from '../../../shared/wire/kubernetes.ts';
@@ -6,6 +7,7 @@ import { LIST_KEY } from '../../../writer/list.ts';
 import { type Origin, originOf } from '../manifests/origins.ts';
 import type { Step } from '../manifests/yaml/lines.ts';
 import { annotationsOf, type Workload } from '../model/workloads.ts';
+import { placesIn } from '../references/places.ts';
 
 export const ANNOTATIONS_WITH_LINES: readonly string[] = [
   ANNOTATION.env,
@@ -52,7 +54,7 @@ export class Locator {
     return originOf(this.#configMap, ['data', key], Number(line) || undefined);
   }
 
-  /** Finds the line, the template or the writer's list that defines a file or variable. */
+  /** Finds the line, the template, the reference or the writer's list that defines a file or variable. */
   output(name: string, problem?: string): Origin | undefined {
     const defines = (line: string) =>
       line
@@ -63,7 +65,20 @@ export class Locator {
       const index = this.#valueOf(key).trimStart().split('\n').findIndex(defines);
       if (index >= 0) return this.annotation(key, index + 1);
     }
-    return this.template(name, problem) ?? this.template(LIST_KEY);
+    return this.template(name, problem) ?? this.#reference(name) ?? this.template(LIST_KEY);
+  }
+
+  /** @param output `SECRET#KEY` or `volume NAME` */
+  #reference(output: string): Origin | undefined {
+    const [name, key] = output.replace(/^volume /, '').split('#');
+    const field = key === undefined ? '.volumes[].name' : '.secretKeyRef.name';
+    const place = placesIn(this.#original, (value) => value === name).find(
+      ({ path, steps, parents }) =>
+        path.endsWith(field) &&
+        fields(parents.at(-1))['key'] === key &&
+        this.#workload.podPath.every((step, index) => step === steps[index]),
+    );
+    return place && originOf(this.#original, place.steps);
   }
 
   #valueOf(key: string): string {
