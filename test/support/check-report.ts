@@ -1,9 +1,9 @@
 import { formatReport } from '../../src/cli/check/format.ts';
 import { type ReportOptions, report } from '../../src/cli/check/report.ts';
-import type { Source } from '../../src/cli/common/inputs/helm.ts';
 import type { Rendering } from '../../src/cli/common/inputs/render.ts';
 import type { CheckedWorkload } from '../../src/cli/common/lint/workloads.ts';
 import { parseManifest } from '../../src/cli/common/manifests/manifests.ts';
+import type { Source } from '../../src/cli/common/manifests/origins.ts';
 
 /** What `check` prints for one input, and whether it passes. */
 export function reportOn(

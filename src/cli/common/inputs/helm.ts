@@ -3,20 +3,10 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { parseManifest } from '../manifests/manifests.ts';
-import type { RenderedInput } from '../manifests/origins.ts';
+import type { Source } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { exceededLimit, type Limits, optionsFor } from './limits.ts';
 import type { TemporaryFolder } from './temporary-folder.ts';
-
-/** YAML as it was written, or as a program has printed it. */
-export interface Source {
-  readonly file: string;
-  readonly text: string;
-  /** The kustomization or chart whose output this is. */
-  readonly input?: RenderedInput;
-  /** Whether the text is only a part of the file, such as an inline patch, so that its lines are not the file's. */
-  readonly isExcerpt?: boolean;
-}
 
 export interface Output {
   readonly source?: Source;

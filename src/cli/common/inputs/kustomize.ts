@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { fields } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
-import type { Source } from './helm.ts';
+import type { Source } from '../manifests/origins.ts';
 import { exceededLimit, type Limits, optionsFor } from './limits.ts';
 
 export const KUSTOMIZATION_FILES = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];

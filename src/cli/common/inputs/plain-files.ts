@@ -5,8 +5,8 @@ import { decodeUnicode } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { isManifestName } from '../manifests/manifest-files.ts';
 import { parseManifest } from '../manifests/manifests.ts';
+import type { Source } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
-import type { Source } from './helm.ts';
 import { isKustomizationFile } from './paths.ts';
 import type { Skipped } from './skipped.ts';
 

@@ -1,12 +1,14 @@
 /** Lets Helm render a chart, for an installation and for an upgrade. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { elements, fields, text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
+import type { Source } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { type DeadValue, findDeadValues } from './dead-values.ts';
-import { helmTemplate, type Source, type Template } from './helm.ts';
+import { helmTemplate, type Template } from './helm.ts';
 import type { Limits } from './limits.ts';
 import { type Effect, effectOf, type Try } from './lookups.ts';
 import { withoutPasswords } from './passwords.ts';

@@ -3,8 +3,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { elements, fields, text } from '../../../shared/base/json.ts';
 import { readTextSync } from '../../../shared/base/user-text.ts';
+import type { Source } from '../manifests/origins.ts';
 import { parseDocuments } from '../manifests/yaml/kubectl-values.ts';
-import type { Source } from './helm.ts';
 import { KUSTOMIZATION_FILES } from './kustomize.ts';
 import { shown } from './paths.ts';
 

@@ -10,6 +10,16 @@ export interface RenderedInput {
   readonly values?: string | undefined;
 }
 
+/** YAML as it was written, or as a program has printed it. */
+export interface Source {
+  readonly file: string;
+  readonly text: string;
+  /** The kustomization or chart whose output this is. */
+  readonly input?: RenderedInput;
+  /** Whether the text is only a part of the file, such as an inline patch, so that its lines are not the file's. */
+  readonly isExcerpt?: boolean;
+}
+
 export interface Origin {
   /** Undefined for plain files. */
   readonly input?: RenderedInput | undefined;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { formatReport } from '../../../../src/cli/check/format.ts';
 import { report } from '../../../../src/cli/check/report.ts';
-import type { Source } from '../../../../src/cli/common/inputs/helm.ts';
+import type { Source } from '../../../../src/cli/common/manifests/origins.ts';
 import { webWith, withTemplates } from '../../../support/check.ts';
 import { renderingFrom } from '../../../support/check-report.ts';
 
