@@ -18,6 +18,8 @@ import { styleOf } from './value-style.ts';
 
 interface ReadDeps extends Omit<OutputDeps, 'plan'> {
   readonly clock: Clock;
+  /** Replaces the reader's `load`, for a caller that restricts the paths. */
+  readonly guard?: (requested: RequestedSecret) => Promise<void>;
   /** For each path in a template, the version of the KV engine that first answered. */
   readonly kvVersions: Map<string, number>;
 }
@@ -88,7 +90,7 @@ async function render(
   const load = (requested: RequestedSecret) =>
     skipsIssuing && requested.request.args !== undefined
       ? Promise.reject(new WouldIssueError())
-      : deps.reader.load(requested);
+      : (deps.guard?.(requested) ?? deps.reader.load(requested));
   const [output] = await renderOutputs({ ...deps, plan: { files: [file] } }, load).catch(
     (error: unknown) => (error instanceof WouldIssueError ? [] : Promise.reject(error)),
   );

@@ -79,7 +79,7 @@ export async function runSubcommand(
         showsProgress: process.stderr.isTTY && variables['TERM'] !== 'dumb',
       });
     case 'run-app':
-      return await runApp(command.options, deps);
+      return await runApp(command.options, { ...deps, args: process.argv.slice(2) });
     case 'convert':
       return await runConvert(command.options, { ...deps, stdin: process.stdin });
     case 'doctor':

@@ -9,7 +9,7 @@ const REPEATED_FLAGS = {
   '--allow-write <path>': 'allow a write, such as one that issues a certificate',
   '--allow-variable <name>':
     'allow the manifest to set a restricted environment variable, such as NODE_OPTIONS',
-  '--skip <name>': 'omit this environment variable, file or volume',
+  '--skip <name>': "omit this environment variable, file or volume, and keep your shell's value",
 };
 
 export function addRun(program: Command, choose: (options: RunCommand) => void): void {
@@ -25,6 +25,10 @@ export function addRun(program: Command, choose: (options: RunCommand) => void):
     .option('-c, --container <name>', 'the container; required if several use secrets');
   for (const [flags, description] of Object.entries(REPEATED_FLAGS))
     run.option(flags, `${description}; can be repeated`, collect);
+  run.option(
+    '--local-paths',
+    "point environment variables that name the pod's secret files to the local copies",
+  );
   run.option('--pass-token', 'pass your Vault token to the command');
   const inputOf = addInput(run);
   // Commander would drop the two dashes, and mix the command with the inputs.

@@ -12,6 +12,7 @@ import { isInFolder, type OwnFolder } from '../common/lint/own-folder.ts';
 import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
+import { type PlannedEntry, providing } from '../common/model/writer-entries.ts';
 
 export interface Trial {
   readonly workloads: readonly CheckedWorkload[];
@@ -40,7 +41,7 @@ export async function tryVault(
   const workloads: CheckedWorkload[] = [];
   const contents = new Map<string, Buffer[]>(namesToShow.map((name) => [name, []]));
   for (const workload of checked) {
-    const { findings, outputs } = await tryWorkload(workload, caller);
+    const { findings, outputs } = await tryWorkload(workload, namesToShow, caller);
     // No grant helps with a path that has no engine.
     const lacksEngine = outputs.some(({ error }) => error instanceof NoEngineError);
     const earlier = workload.findings.filter(
@@ -58,7 +59,8 @@ export async function tryVault(
 }
 
 async function tryWorkload(
-  { workload, files, environment, folder, layout, locate }: CheckedWorkload,
+  { workload, files, environment, folder, layout, locate, entries = [] }: CheckedWorkload,
+  namesToShow: readonly string[],
   caller: Caller,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
   const renderer = new CallerRenderer(caller, files, environment);
@@ -85,7 +87,31 @@ async function tryWorkload(
     const message = `${first.name} has <no value> in place of a field: correct the field's name`;
     findings.push(mistake('vault', message, locate.output(first.name)));
   }
+  const isRendered = (name: string) => outputs.some((output) => output.name === name);
+  for (const name of namesToShow.filter((one) => !isRendered(one))) {
+    const [, secret, key = ''] = /^(.*)\/(.*)$/.exec(name) ?? [];
+    for (const { id, entry, sources } of entriesNamed(secret, entries)) {
+      if (sources instanceof Error) continue;
+      const [output] = await renderer.renderEntry(
+        guard,
+        entry,
+        sources.filter(providing(entry, [key])),
+      );
+      // A source that has failed is among the findings already.
+      if (output?.name !== id) continue;
+      const finding = findingFor(output, renderer);
+      if (finding) findings.push({ ...finding, origin: locate.output(name) });
+      const shown = output.files.filter(({ path }) => path === key);
+      outputs.push({ ...output, files: shown.map((file) => ({ ...file, path: name })) });
+    }
+  }
   return { findings, outputs };
+}
+
+/** An entry's key in the values takes precedence over the names of other entries' Secrets. */
+function entriesNamed(name: string | undefined, all: readonly PlannedEntry[]): PlannedEntry[] {
+  const byId = all.filter(({ id }) => id === name);
+  return byId.length > 0 ? byId : all.filter(({ entry }) => entry.name === name);
 }
 
 function withBlankNoValue(file: PlannedFile): PlannedFile[] {

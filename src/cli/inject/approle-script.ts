@@ -4,7 +4,7 @@
  * manifests, so text from a manifest reaches a command only if it is a valid name.
  */
 import { text } from '../../shared/base/json.ts';
-import { quoted } from '../../shared/base/shell-quote.ts';
+import { shellCommand } from '../../shared/base/shell-quote.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { parseAuthMount } from '../../shared/wire/vault-address.ts';
 import type { App } from '../common/admission/policy.ts';
@@ -95,9 +95,4 @@ function moveCommand(app: EvaluatedApp, mount: string): string {
     serviceAccountOf(app),
     String(isOnHostNetwork(app)),
   );
-}
-
-/** Joins words into a shell command, with quotes where they are needed. */
-export function shellCommand(...words: readonly string[]): string {
-  return words.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))).join(' ');
 }

@@ -1,10 +1,11 @@
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { shellCommand } from '../../shared/base/shell-quote.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { quantity } from '../../shared/kube/quantity.ts';
 import { AGENT_LABEL } from '../common/admission/policy.ts';
 import { RESTARTABLE_KINDS } from '../common/model/kinds.ts';
-import { approleScript, isOnHostNetwork, scriptBlockers, shellCommand } from './approle-script.ts';
+import { approleScript, isOnHostNetwork, scriptBlockers } from './approle-script.ts';
 import {
   type ConfigMaps,
   type EvaluatedApp,

@@ -20,7 +20,6 @@ export class NotIssuedError extends InitError {}
 
 interface ReaderDeps {
   readonly caller: Caller;
-  readonly renderer: CallerRenderer;
   readonly consent: Consent;
   /** The folder of the caller's namespace. */
   readonly folder: string;
@@ -37,12 +36,12 @@ export class GuardedReader implements AsyncDisposable {
     this.#deps = deps;
   }
 
-  async load(requested: RequestedSecret): Promise<void> {
-    const { renderer, consent, folder, say } = this.#deps;
+  async load(requested: RequestedSecret, renderer: CallerRenderer): Promise<void> {
+    const { consent, folder, say } = this.#deps;
     const { request } = requested;
     const engine = await renderer.engineOf(request);
     const flag = missingFlag(request, engine, folder, consent);
-    if (flag !== undefined) throw this.#refusal(request, flag);
+    if (flag !== undefined) throw this.#refusal(request, flag, renderer);
     if (JSON.stringify(request).includes(UNKNOWN))
       throw new InitError('secret-unusable', NEEDS_POD);
     const isKv = isKvRead(request, engine);
@@ -67,8 +66,8 @@ export class GuardedReader implements AsyncDisposable {
     await Promise.all(revocations);
   }
 
-  #refusal(request: SecretRequest, flag: PathFlag): InitError {
-    const { renderer, folder } = this.#deps;
+  #refusal(request: SecretRequest, flag: PathFlag, renderer: CallerRenderer): InitError {
+    const { folder } = this.#deps;
     const name = renderer.nameOf(request);
     // People paste the advice into a shell, so it must not have a stranger's special characters.
     const isSafe = renderer.isPublic(request) && /^[\w./-]+$/.test(name);

@@ -3,22 +3,26 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
-import { CallerRenderer } from '../common/caller/render.ts';
 import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
 import { DEFAULT_LAYOUT } from '../common/model/target.ts';
 import { type Choice, chooseApp } from './choose.ts';
+import { type EnvironmentOptions, environmentFor } from './environment.ts';
 import { GuardedReader } from './guarded-reader.ts';
 import { writePrivateFolder } from './private-folder.ts';
+import { repeatable } from './refusal.ts';
 import { type RenderOptions, renderApp } from './render-app.ts';
 import { type Ending, passOn, Supervisor } from './supervisor.ts';
+import { Values } from './values.ts';
 
-export interface RunCommand extends Input, Choice, RenderOptions {
+export interface RunCommand extends Input, Choice, RenderOptions, EnvironmentOptions {
   /** The program and its arguments. */
   readonly words: readonly string[];
 }
 
 interface RunDeps extends VaultDeps {
+  /** Our own command line, without the program. */
+  readonly args: readonly string[];
   readonly complain: (text: string) => void;
 }
 
@@ -51,22 +55,26 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   await using atEnd = new AsyncDisposableStack();
   const caller = atEnd.use(await logInAsCaller(deps));
   const supervisor = atEnd.use(new Supervisor());
-  const renderer = new CallerRenderer(caller, app.files, app.environment);
   const folder = namespaceFolder(command.folder ?? DEFAULT_LAYOUT, namespace);
-  const reader = atEnd.use(new GuardedReader({ caller, renderer, consent: command, folder, say }));
+  const reader = atEnd.use(new GuardedReader({ caller, consent: command, folder, say }));
   const shell = command.passToken
     ? withToken(deps.variables, caller)
     : withoutTokens(deps.variables);
+  const values = new Values(caller, reader, app);
+  const args = repeatable(deps.args, deps.variables);
   const rendered = await Promise.race([
-    renderApp(app, command, { renderer, reader, namespace, shell, say }),
+    renderApp(app, command, { values, args, namespace, shell, say }),
     supervisor.interrupted,
   ]);
   if (typeof rendered === 'string') {
     say(`stopping after ${rendered}`);
     return rendered;
   }
-  const CREDENTIALS_PATH = writePrivateFolder(rendered.files, shell, atEnd, say);
-  const variables = { ...shell, ...rendered.variables, CREDENTIALS_PATH };
+  const directory = writePrivateFolder(rendered.files, shell, atEnd, say);
+  const forTemplates = Object.entries(command.env ?? {}).filter(
+    ([name]) => !(name in app.podFields),
+  );
+  const variables = environmentFor(rendered, command, { shell, directory, forTemplates, say });
   return await supervisor.run(command.words, variables, say);
 }
 

@@ -1,21 +1,46 @@
 /** Does the kubelet's part for a container's variables: their order, their sources, and `$(NAME)`. */
 import { KUBELET_ENV_FILE } from '../../pod/secrets/plan/annotations.ts';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
-import { envFileKey } from '../../pod/secrets/plan/references.ts';
+import { envFileKey, type References } from '../../pod/secrets/plan/references.ts';
 import { fields } from '../../shared/base/json.ts';
-import type { EnvVar, StringMap } from '../../shared/wire/kubernetes.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import type { Container, EnvVar, StringMap } from '../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
-import type { App } from './choose.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
+import type { RealSecret, RealSecrets } from './real-secrets.ts';
+
+/** A container, and everything from which its variables can come. */
+export interface VariableSources {
+  readonly container: Container;
+  /** The plan of the whole pod. */
+  readonly files: readonly PlannedFile[];
+  /** The variables of our init container, which templates see. */
+  readonly environment: Environment;
+  /** The pod's fields among those variables, such as `POD_IP: status.podIP`. */
+  readonly podFields: Readonly<Record<string, string>>;
+  readonly references: References | undefined;
+  /** Whether the container gets the variables of the annotations. */
+  readonly isAnnotated: boolean;
+  /** The objects of the input that are in the pod's namespace. */
+  readonly objects: readonly ManifestObject[];
+  /** A Secret among the objects takes precedence over one of these. */
+  readonly realSecrets: RealSecrets;
+}
+
+type FromWriter = { readonly secret: RealSecret; readonly isOptional: boolean };
 
 export type Variable = { readonly name: string } & (
   | { readonly kind: 'vault'; readonly file: PlannedFile; readonly isOptional: boolean }
+  | ({ readonly kind: 'key'; readonly key: string } & FromWriter)
+  /** A source of `envFrom`. Its name is the Secret's. */
+  | ({ readonly kind: 'all-keys'; readonly prefix: string } & FromWriter)
   /** Only a `literal` can refer to earlier variables. */
   | { readonly kind: 'literal' | 'copied'; readonly value: string }
   | { readonly kind: 'unavailable'; readonly reason: string }
 );
 
 /** Lists the variables in the order in which the kubelet sets them, so a later one replaces an earlier one. */
-export function variablesOf(app: App, skip: readonly string[]): Variable[] {
+export function variablesOf(app: VariableSources, skip: readonly string[]): Variable[] {
   const own = app.container.env ?? [];
   const annotated = app.files
     .filter(({ path }) => app.isAnnotated && path === KUBELET_ENV_FILE)
@@ -40,15 +65,20 @@ function plannedVariables({ source }: PlannedFile): readonly PlannedFile[] {
   return source.kind === 'variables' ? source.variables : [];
 }
 
-function importedVariables(app: App, skip: readonly string[]): Variable[] {
+function importedVariables(app: VariableSources, skip: readonly string[]): Variable[] {
   return (app.container.envFrom ?? []).flatMap(
     ({ configMapRef, secretRef, prefix }): Variable[] => {
       const { name = '', optional } = configMapRef ?? secretRef ?? {};
       if (skip.includes(name)) return [];
       const kind = configMapRef ? 'ConfigMap' : 'Secret';
       const data = dataOf(kind, name, app);
+      const secret = data || configMapRef ? undefined : app.realSecrets.get(name);
+      if (secret)
+        return [
+          { name, kind: 'all-keys', secret, prefix: String(prefix ?? ''), isOptional: !!optional },
+        ];
       if (data === undefined && !optional)
-        return [{ name, kind: 'unavailable', reason: `the input lacks this ${kind} of envFrom` }];
+        return [{ name: String(name), kind: 'unavailable', reason: lacks(kind, 'of envFrom') }];
       return [...(data ?? [])].map(([key, value]) => ({
         name: `${prefix ?? ''}${key}`,
         kind: 'copied',
@@ -58,7 +88,7 @@ function importedVariables(app: App, skip: readonly string[]): Variable[] {
   );
 }
 
-function fromEntry({ name: given, value, valueFrom }: EnvVar, app: App): Variable[] {
+function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSources): Variable[] {
   const name = String(given);
   if (!valueFrom) return [{ name, kind: 'literal', value: String(value ?? '') }];
   const { secretKeyRef, configMapKeyRef, fieldRef } = valueFrom;
@@ -72,21 +102,34 @@ function fromEntry({ name: given, value, valueFrom }: EnvVar, app: App): Variabl
       .map((file) => ({ name, kind: 'vault', file, isOptional: optional === true }));
   }
   const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
-  const found = dataOf(kind, source, app)?.get(key);
+  const data = dataOf(kind, source, app);
+  const found = data?.get(key);
   if (found !== undefined) return [{ name, kind: 'copied', value: found }];
-  const reason = `the input lacks the key ${key} of the ${kind} ${source}`;
+  const secret = secretKeyRef && app.realSecrets.get(source);
+  if (secret) return [{ name, kind: 'key', secret, key: String(key), isOptional: !!optional }];
+  const reason = data
+    ? `the input lacks the key ${key} of the ${kind} ${source}`
+    : lacks(kind, source);
   return optional ? [] : [{ name, kind: 'unavailable', reason }];
 }
 
-function fromPodField(name: string, field: string | undefined, app: App): Variable {
+function lacks(kind: string, which: string): string {
+  return `the input lacks the ${kind} ${which}${kind === 'Secret' ? ', or its writer' : ''}`;
+}
+
+function fromPodField(name: string, field: string | undefined, app: VariableSources): Variable {
   const [ours = ''] = Object.entries(app.podFields).find(([, path]) => path === field) ?? [];
   const value = app.environment[ours] ?? UNKNOWN;
   return value === UNKNOWN
-    ? { name, kind: 'unavailable', reason: 'only a running pod has its value' }
+    ? { name, kind: 'unavailable', reason: 'only a running pod has the value' }
     : { name, kind: 'copied', value };
 }
 
-function dataOf(kind: string, name: string, { objects }: App): Map<string, string> | undefined {
+function dataOf(
+  kind: string,
+  name: string,
+  { objects }: VariableSources,
+): Map<string, string> | undefined {
   const object = objects.findLast((one) => one.kind === kind && one.metadata?.name === name);
   if (object === undefined) return undefined;
   const decode = (field: string, encoding: BufferEncoding) =>
@@ -98,8 +141,14 @@ function dataOf(kind: string, name: string, { objects }: App): Map<string, strin
 }
 
 /** As in Kubernetes, `$$` is a dollar sign, and a reference to an unknown variable stays as it is. */
-export function expand(text: string, earlier: ReadonlyMap<string, string>): string {
-  return text.replace(/\$\$|\$\(([^)]*)\)/g, (whole, name?: string) =>
-    name === undefined ? '$' : (earlier.get(name) ?? whole),
-  );
+export function expand(
+  text: string,
+  earlier: ReadonlyMap<string, string>,
+  onUnknown?: (name: string) => void,
+): string {
+  return text.replace(/\$\$|\$\(([^)]*)\)/g, (whole, name?: string) => {
+    if (name === undefined) return '$';
+    if (!earlier.has(name)) onUnknown?.(name);
+    return earlier.get(name) ?? whole;
+  });
 }

@@ -16,6 +16,7 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import { COPY_FOLDER } from '../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
+import { ourContainer } from '../common/model/our-container.ts';
 import { planPod } from '../common/model/pod-model.ts';
 import { annotationsOf } from '../common/model/workloads.ts';
 import type { App } from './cluster.ts';
@@ -58,18 +59,6 @@ export function secretsNamedBy({ spec = {} }: Pod): NamedSecret[] {
 /** Our own copy of a folder doesn't count, because its files are updated. */
 export function hasSubPath({ subPath, subPathExpr }: VolumeMount): boolean {
   return Boolean(subPath || subPathExpr) && subPath !== COPY_FOLDER;
-}
-
-/** A container that logs in by itself needs no annotation, so its variables also identify it. */
-export function ourContainer(pod: Pod): Container | undefined {
-  const named = annotationsOf(pod)[ANNOTATION.initContainer];
-  return allContainers(pod.spec).find((one) => {
-    const has = (pattern: RegExp) => one.env?.some(({ name }) => pattern.test(name));
-    return (
-      one.name === named ||
-      (has(/^VAULT_ROLE/) && has(/^(VAULT_SECRETS|TEMPLATES_PATH|ANNOTATIONS_PATH)$/))
-    );
-  });
 }
 
 export function settingOf(container: Container | undefined, variable: string): string | undefined {

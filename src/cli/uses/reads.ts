@@ -12,6 +12,7 @@ import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { inOwnNamespace } from '../../writer/restored-entry.ts';
 import { parseSources, type Source } from '../../writer/sources.ts';
 import { restoreReferences } from '../common/admission/restore-references.ts';
+import { ourContainer } from '../common/model/our-container.ts';
 import { annotationsOf } from '../common/model/workloads.ts';
 import type { App, Cluster } from './cluster.ts';
 import {
@@ -19,7 +20,6 @@ import {
   asksAgent,
   hasSubPath,
   type NamedSecret,
-  ourContainer,
   planApp,
   referencesOf,
   secretsNamedBy,

@@ -5,8 +5,9 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { parseVersions } from '../../shared/wire/versions.ts';
+import { ourContainer } from '../common/model/our-container.ts';
 import type { App, Cluster } from './cluster.ts';
-import { ourContainer, referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
+import { referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
 import { findReads, type Read } from './reads.ts';
 
 /** The pods of one workload that use one version of a secret in the same way. */

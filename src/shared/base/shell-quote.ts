@@ -2,3 +2,8 @@
 export function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
+
+/** Joins words into a shell command, with quotes where they are needed. */
+export function shellCommand(...words: readonly string[]): string {
+  return words.map((word) => (/^[\w./-]+$/.test(word) ? word : quoted(word))).join(' ');
+}

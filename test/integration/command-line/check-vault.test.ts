@@ -122,6 +122,12 @@ test('--show tells apart the entries whose Secrets have the same name', async ()
   assert.match(await check(writer, '--show=shop.db/a'), /^0 hunter2\|/);
 });
 
+test("--show prints a field of from and a constant, by the entry's key or the Secret's name", async () => {
+  const writer = writerWith({ key: 'shop.db', from: ['./db'], constants: { next: 'fixed' } });
+  assert.match(await check(writer, '--show=db/password'), /^0 hunter2\|/);
+  assert.match(await check(writer, '--show=shop.db/next'), /^0 fixed\|/);
+});
+
 const elsewhere = webWith({ env: 'A = database/creds/web#password' });
 
 test('a bad login or address does not pass, even if no path is in the own folder', async () => {

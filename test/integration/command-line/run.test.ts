@@ -1,12 +1,12 @@
 /** `kubernetes-vault run` on a real Vault, with the developer's policy of its guide. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { webWith } from '../../support/check.ts';
+import { webWith, writerWith } from '../../support/check.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../support/installation/programs.ts';
 import { shared } from '../../support/installation/shared.ts';
@@ -189,6 +189,156 @@ test('a name in --skip that matches nothing gets a warning', async () => {
   const flags = '--skip A --skip file --skip settings --skip volume --skip typo';
   const { stderr, ending } = await run(app, 'true', { flags });
   assert.deepEqual([ending, stderr.match(/warning: --skip \w+/g)], [0, ['warning: --skip typo']]);
+});
+
+test('it reports a replaced variable, an --env without effect, and a path in the pod', async () => {
+  const values = { DB_HOST: 'hunter-db', ONE: '/secrets/a', TWO: '/etc/a' };
+  const app = webWith(
+    { secrets: 'a = ./db#password', folder: '/secrets' },
+    {
+      env: Object.entries(values).map(([name, value]) => ({ name, value })),
+      volumeMounts: [{ name: 'kubernetes-vault', subPath: 'a', mountPath: '/etc/a' }],
+    },
+  );
+  const variables = { DB_HOST: 'hunter-local' };
+  const plain = await run(app, 'echo $DB_HOST $ONE', { variables, flags: '--env DB_HOST=hunter' });
+  assert.equal(plain.stdout, 'hunter-db /secrets/a\n', plain.stderr);
+  assert.match(plain.stderr, /ONE names.*--local-paths\n.*TWO names/);
+  assert.match(plain.stderr, /DB_HOST from your shell.*--skip DB_HOST\n.*--env DB_HOST .*--skip/);
+  const flags = '--skip DB_HOST --local-paths';
+  const advised = await run(app, 'echo $DB_HOST; cat $ONE $TWO', { variables, flags });
+  assert.equal(advised.stdout, 'hunter-local\nhunter2hunter2');
+  assert.doesNotMatch(advised.stderr, /--/);
+});
+
+test('the variables that prevent the start become one command, which works in a shell', async () => {
+  const env = [
+    ...['ENV', 'JAVA_OPTS', "it's;$(echo)"].map((name) => ({ name, value: 'hunter' })),
+    ...['IP', '--wait'].map((name) => ({
+      name,
+      valueFrom: { fieldRef: { fieldPath: 'status.podIP' } },
+    })),
+    { name: 'URL', value: '$(IP)' },
+  ];
+  const app = webWith({ env: 'A = ./db#password' }, { env });
+  const { stderr } = await run(app, `echo "it's $A$ENV"`);
+  assert.match(stderr, /not started\n {2}ENV, JAVA_OPTS, .*\n {2}IP, --wait: .*\n.*\n.*\n$/);
+  const pasted = stderr.split('\n').at(-2)?.replace('kubernetes-vault run', "printf '%s\\n'");
+  const args = execFileSync('sh', ['-c', pasted ?? ''])
+    .toString()
+    .trim()
+    .split('\n');
+  const end = args.indexOf('--');
+  const again = await start(app, args.slice(end + 1), { input: args.slice(0, end).join(' ') })
+    .ended;
+  assert.equal(again.stdout, "it's hunter2\n", again.stderr);
+  assert.match(again.stderr, /URL refers to IP, which is skipped/);
+});
+
+/** A manifest with a shared writer, and an app that has no annotation. */
+function withWriter(secrets: object, container: Record<string, unknown>, volumes: object[]) {
+  const entries = Object.entries(secrets).map(([key, entry]) => ({ key, name: key, ...entry }));
+  const writer = writerWith(...entries);
+  for (const { metadata } of writer) Object.assign(metadata ?? {}, { namespace: 'platform' });
+  const app = webWith({}, container);
+  Object.assign(app.spec.template.spec, { volumes });
+  return [...writer, app];
+}
+const keyOf = (name: string, key: string) => ({
+  name: key,
+  valueFrom: { secretKeyRef: { name, key } },
+});
+
+test("the command gets the keys of a writer's Secrets, and unused sources aren't read", async () => {
+  await put('apps/shop/settings', { A: "it's", B: { a: '<' }, C: 'replaced' });
+  const unused = 'secret/apps/bank/db';
+  const secrets = {
+    'shop.settings': {
+      name: 'settings',
+      namespaces: ['shop'],
+      from: ['secret/apps/shop/settings'],
+      keys: { C: '{{ env "POD_NAMESPACE" }}' },
+      constants: { D: 'fixed' },
+      valuesLike: 'vault-secrets-operator',
+    },
+    'bank.settings': { name: 'settings', namespaces: ['bank'], from: [unused] },
+    db: {
+      namespaces: ['shop'],
+      from: [unused],
+      keys: { E: 'secret/apps/shop/db#password' },
+      binaryKeys: { raw: 'secret/apps/shop/db#raw' },
+    },
+  };
+  const container = {
+    envFrom: [{ secretRef: { name: 'settings' }, prefix: 'S_' }],
+    env: [keyOf('db', 'E'), { name: 'RAW', value: '/some/in/raw' }],
+    volumeMounts: ['all', 'some'].map((name) => ({ name, mountPath: `/${name}` })),
+  };
+  const items = [{ key: 'raw', path: 'in/raw', mode: 0o400 }];
+  const manifest = withWriter(secrets, container, [
+    { name: 'all', secret: { secretName: 'settings' } },
+    { name: 'some', projected: { sources: [{ secret: { name: 'db', items } }] } },
+  ]);
+  const script =
+    'printenv S_A S_B S_C S_D E; base64 $RAW; stat -c %a $RAW; cat $CREDENTIALS_PATH/all/[CD]';
+  const { stdout, stderr } = await run(manifest, script, { flags: '--local-paths' });
+  assert.equal(
+    stdout,
+    `it's\n{"a":"\\u003c"}\nplatform\nfixed\nhunter2\n/wA=\n400\nplatformfixed`,
+    stderr,
+  );
+  assert.equal(stderr.match(/reading/g)?.length, 2);
+});
+
+test("a writer's Secrets have the restrictions of the app's namespace", async () => {
+  await put('apps/shop/risky', { LD_PRELOAD: 'hunter' });
+  await put('apps/shop/empty-hunter2', {});
+  const namespaces = ['shop'];
+  const empty =
+    '{{ $a := secret (print "secret/apps/shop/empty-" (secret "secret/apps/shop/db").Data.data.password) }}';
+  const secrets = {
+    own: { namespaces, from: ['./db'] },
+    optional: { namespaces, from: ['secret/apps/bank/db'] },
+    risky: { namespaces, from: ['secret/apps/shop/risky'], keys: { A: empty } },
+    tls: { namespaces, keys: { crt: 'pki/issue/web#certificate common_name=a.test' } },
+  };
+  const container = {
+    envFrom: ['own', 'optional', 'risky'].map((name) => ({
+      secretRef: { name, optional: name === 'optional' },
+    })),
+    env: [keyOf('risky', 'typo')],
+    volumeMounts: [{ name: 'tls', mountPath: '/tls' }],
+  };
+  const volumes = [{ name: 'tls', secret: { secretName: 'tls' } }];
+  const manifest = withWriter(secrets, container, volumes);
+  const { stderr, ending } = await run(manifest, 'true', { variables: root });
+  for (const expected of [
+    /\n {2}own\/from: secret\/apps\/platform\/db is outside secret\/apps\/shop/,
+    /warning: optional is left out: .*--allow-read secret\/apps\/bank\/db/,
+    /warning: the volume tls is left out: .*--allow-write pki\/issue\/web/,
+    /risky: the writer would reject it \(no-fields\)/,
+    /the Secret risky has no key typo/,
+    /--allow-variable LD_PRELOAD/,
+  ])
+    assert.match(stderr, expected);
+  assert.doesNotMatch(stderr, /writing|reading secret\/apps\/(bank|platform)/);
+  assert.equal(ending, 2);
+});
+
+test("a pod's own init container delivers its VAULT_SECRETS", async () => {
+  const app = webWith(
+    { 'init-container': 'vault', approle: 'web' },
+    { env: [{ name: 'A', value: '/in/a' }], volumeMounts: [{ name: 'files', mountPath: '/in' }] },
+  );
+  const env = [
+    { name: 'CREDENTIALS_PATH', value: '/out' },
+    { name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
+    { name: 'VAULT_SECRETS', value: 'a = secret/apps/$(NS)/db#password' },
+  ];
+  const volumeMounts = [{ name: 'files', mountPath: '/out' }];
+  Object.assign(app.spec.template.spec, { initContainers: [{ name: 'vault', env, volumeMounts }] });
+  const { stdout, stderr } = await run(app, 'cat "$A"', { flags: '--local-paths' });
+  assert.equal(stdout, 'hunter2', stderr);
 });
 
 test('an unreadable kubeconfig stops the run, unless -n names the namespace', async () => {

@@ -147,6 +147,8 @@ export interface PolicyVariables {
     readonly hasAnnotatedSecrets: boolean;
     /** The containers that get the annotations' files and variables. */
     readonly apps: readonly { readonly name: string }[];
+    /** The directory in which those containers find the files. */
+    readonly folder: string;
     readonly loginMethod: string;
     readonly referenceProblems: readonly string[];
     readonly projectedAnnotations: readonly string[];

@@ -18,6 +18,10 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import { ask } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
+import { EntryError } from '../../../writer/entry-error.ts';
+import type { Entry } from '../../../writer/list.ts';
+import { readEntry } from '../../../writer/read-entry.ts';
+import type { Source } from '../../../writer/sources.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { Caller } from './login.ts';
 
@@ -68,6 +72,48 @@ export class CallerRenderer {
   ): Promise<Output[]> {
     const deps = { plan: { files }, reader: this.#reader, environment: this.#environment };
     return renderOutputs(deps, guard);
+  }
+
+  /** Renders a real Secret with the writer's code. Returns one output with a file for each key, or the failed outputs. */
+  async renderEntry(
+    guard: (requested: RequestedSecret) => Promise<void>,
+    entry: Entry,
+    selected: readonly Source[],
+  ): Promise<Output[]> {
+    // The writer stops at the first failure. This finds all of them, and the writer then reuses the answers.
+    const outputs = await this.render(
+      guard,
+      selected.map(({ file }) => file),
+    );
+    if (outputs.some(({ error }) => error)) return outputs.filter(({ error }) => error);
+    const sources = outputs.flatMap((output) => output.sources);
+    const output = { name: entry.key ?? entry.name, isVariable: false, sources };
+    const { clock } = this.#caller;
+    const deps = { clock, guard, reader: this.#reader, environment: this.#environment };
+    try {
+      const { data } = await readEntry(
+        { ...deps, kvVersions: new Map() },
+        entry,
+        selected,
+        undefined,
+      );
+      const files = Object.entries(data).map(([path, base64]) => ({
+        path,
+        mode: undefined,
+        content: Buffer.from(base64, 'base64'),
+      }));
+      return [{ ...output, files }];
+    } catch (thrown) {
+      if (!(thrown instanceof EntryError)) throw thrown;
+      // The writer's message can quote a path or a key that a template has computed from a secret.
+      const error = sources.some(({ inTemplate }) => inTemplate)
+        ? new InitError(
+            thrown.reason,
+            `the writer would reject it (${thrown.details.cause ?? thrown.reason})`,
+          )
+        : thrown;
+      return [{ ...output, files: [], error }];
+    }
   }
 
   /** Whether the path may be printed, because the manifest spells it out. */

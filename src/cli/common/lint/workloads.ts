@@ -5,8 +5,7 @@ import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
-import { type Entry, LIST_KEY } from '../../../writer/list.ts';
-import { parseSources } from '../../../writer/sources.ts';
+import { LIST_KEY } from '../../../writer/list.ts';
 import { type Admission, admit } from '../admission/admit.ts';
 import { InputError } from '../manifests/input-error.ts';
 import type { Origin } from '../manifests/origins.ts';
@@ -20,6 +19,7 @@ import {
   type Workload,
   workloadsIn,
 } from '../model/workloads.ts';
+import { type PlannedEntry, planEntries } from '../model/writer-entries.ts';
 import { type Excuse, excusesFor } from './excuses.ts';
 import { type Finding, mistake, warning } from './finding.ts';
 import { Locator } from './locator.ts';
@@ -63,6 +63,8 @@ export interface CheckedWorkload extends OwnFolder, Pick<WrittenPod, 'original' 
   /** The variables of our container. */
   readonly environment: Environment;
   readonly files: readonly PlannedFile[];
+  /** Set only for a writer of real Secrets. */
+  readonly entries?: readonly PlannedEntry[] | undefined;
   /** As they were found. The report applies the excuses and `--accept`. */
   readonly findings: readonly Finding[];
   readonly excuses: readonly Excuse[];
@@ -142,7 +144,10 @@ export function checkWorkloads(
 function applyRules(
   written: WrittenPod,
   isListed: boolean,
-): Pick<CheckedWorkload, 'admission' | 'environment' | 'files' | 'findings' | 'isServed'> {
+): Pick<
+  CheckedWorkload,
+  'admission' | 'environment' | 'files' | 'entries' | 'findings' | 'isServed'
+> {
   const { target, folder, layout } = written;
   const findings = notStrings(written);
   const unplanned = { environment: {}, files: [], findings, isServed: false };
@@ -154,7 +159,8 @@ function applyRules(
     // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
     findings.push(...RULES.flatMap((rule) => rule(planned)));
     const { environment } = admission.inputs;
-    return { admission, environment, files: planned.files, findings, isServed: isServed(planned) };
+    const { files, entries } = planned;
+    return { admission, environment, files, entries, findings, isServed: isServed(planned) };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (isListed || namesSecretFromVault(written.pod))
@@ -179,16 +185,20 @@ function originOfProblem(setting: string, problem: string, locate: Locator): Ori
 }
 
 /** @param folder the namespace's folder in Vault */
-function checkPlan(model: WrittenPod, inputs: ContainerInputs, folder: string): Plan {
+function checkPlan(
+  model: WrittenPod,
+  inputs: ContainerInputs,
+  folder: string,
+): Plan & Pick<CheckedWorkload, 'entries'> {
   const { ANNOTATIONS_PATH, TEMPLATES_PATH } = inputs.environment;
   if (!ANNOTATIONS_PATH) return { files: [], mistakes: [] };
   const name = inputs.templates;
   const configMap = model.configMaps.get(name);
   const list = text(configMap?.data?.[LIST_KEY]);
   if (list !== undefined) {
-    const { files, mistakes } = checkWriter(list, folder);
+    const { files, entries, mistakes } = checkWriter(list, folder, model.namespace);
     const origin = model.locate.template(LIST_KEY);
-    return { files, mistakes: mistakes.map((one) => ({ ...one, origin })) };
+    return { files, entries, mistakes: mistakes.map((one) => ({ ...one, origin })) };
   }
 
   // The probes are left out, because a placeholder may still stand for a port.
@@ -217,21 +227,26 @@ function checkPlan(model: WrittenPod, inputs: ContainerInputs, folder: string): 
 }
 
 /** Each key of a real Secret is planned as the file `ENTRY/KEY`, because Secrets in different namespaces can share a name. */
-function checkWriter(list: string, folder: string): Plan {
+function checkWriter(
+  list: string,
+  folder: string,
+  namespace: string,
+): Plan & Pick<CheckedWorkload, 'entries'> {
+  const entries: PlannedEntry[] = [];
   const files: PlannedFile[] = [];
   const mistakes: string[] = [];
   try {
-    for (const entry of JSON.parse(list) as Entry[]) {
-      const { key = entry.name } = entry;
-      const sources = parseSources(entry, folder);
-      if (sources instanceof Error) mistakes.push(`the entry ${key}, ${sources.message}`);
-      else files.push(...sources.map(({ file }) => ({ ...file, path: `${key}/${file.path}` })));
+    entries.push(...planEntries(list, folder, namespace));
+    for (const { id, sources } of entries) {
+      if (sources instanceof Error) mistakes.push(`the entry ${id}, ${sources.message}`);
+      else files.push(...sources.map(({ file }) => file));
     }
   } catch {
     mistakes.push(`${LIST_KEY} is not a list of entries: let the chart vault-secrets write it`);
   }
   return {
     files,
+    entries,
     mistakes: mistakes.map((one) => mistake('invalid-entry', withOwnExample(one, folder))),
   };
 }

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Choice, chooseApp } from '../../../../src/cli/run/choose.ts';
 import { variablesOf } from '../../../../src/cli/run/variables.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
-import { webWith } from '../../../support/check.ts';
+import { webWith, writerWith } from '../../../support/check.ts';
 
 const choose = (objects: Fields[], choice: Choice = {}) =>
   chooseApp(objects, { namespace: 'shop', ...choice });
@@ -55,4 +55,25 @@ test('other variables come from the input, or are unavailable', () => {
     variablesOf(app, []).map((one) => ('value' in one ? one.value : one.kind)),
     ['vault', 'text', 'shop', 'unavailable', 'unavailable'],
   );
+});
+
+const importing = { envFrom: [{ secretRef: { name: 'db' } }] };
+const writer = (name: string, namespaces = ['shop']) =>
+  writerWith({ namespaces }).map((one, index) => (index ? one : { ...one, metadata: { name } }));
+
+test("a writer's Secret counts only in its namespaces, and the writer is never chosen", () => {
+  const app = webWith({}, importing);
+  assert.equal(choose([app, ...writer('writer')]).title, 'Deployment shop/web');
+  assert.throws(() => choose([app, ...writer('writer', ['bank'])]), /no workload uses a Secret/);
+  assert.throws(() => choose([app]), /add its writer/);
+  const { realSecrets } = choose([app, ...writer('one'), ...writer('two')]);
+  assert.ok(realSecrets.get('db')?.sources instanceof Error);
+});
+
+test("a Secret in the input, and a container that reads Vault, come before a writer's", () => {
+  const app = webWith({ env, containers: 'web' }, importing);
+  app.spec.template.spec.containers.push({ name: 'worker', ...importing });
+  const secret = { kind: 'Secret', metadata: { name: 'db' }, stringData: { B: 'b' } };
+  const chosen = choose([app, secret, ...writer('writer')]);
+  assert.deepEqual([chosen.container.name, variablesOf(chosen, [])[0]?.kind], ['web', 'copied']);
 });

@@ -1,0 +1,72 @@
+/** Explains which variables prevent the start, and builds the command that skips them. People paste it into a shell. */
+import { sanitize } from '../../shared/base/sanitize.ts';
+import { shellCommand } from '../../shared/base/shell-quote.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+
+export interface Refused {
+  /** A variable, or a source of `envFrom`. */
+  readonly name: string;
+  /** Why it has no value. Undefined for a variable that requires `--allow-variable`. */
+  readonly reason?: string;
+}
+
+/** @param args from `repeatable` */
+export function explainRefused(
+  refused: readonly Refused[],
+  args: readonly string[] | undefined,
+): string[] {
+  const namesOf = (some: readonly Refused[]) => [...new Set(some.map(({ name }) => name))];
+  const causes = [...Map.groupBy(refused, ({ reason }) => reason)].map(
+    ([reason, some]) => `${namesOf(some).join(', ')}: ${reason ?? riskOf(namesOf(some))}`,
+  );
+  const flags = flagFor('--skip', ...namesOf(refused));
+  const purpose = "To skip these, and use your shell's values if it has any,";
+  if (args === undefined) return [...causes, `${purpose} add this before the --:`, `  ${flags}`];
+  const end = args.indexOf('--');
+  return [
+    ...causes,
+    `${purpose} run this. Repeat any NAME=VALUE that you typed before the command.`,
+    `  kubernetes-vault ${shellCommand(...args.slice(0, end))} ${flags} ${shellCommand(...args.slice(end))}`,
+  ];
+}
+
+export function riskOf(names: readonly string[]): string {
+  return `such a variable can load code or redirect traffic. If you trust its value, add ${flagFor('--allow-variable', ...names)}`;
+}
+
+/** Repeats the flag for each name, which may come from a stranger's manifest. */
+export function flagFor(flag: string, ...names: readonly string[]): string {
+  const words = names
+    .map((name) => (isQuotable(name) ? name : 'NAME'))
+    .flatMap((name) => (name.startsWith('-') ? [`${flag}=${name}`] : [flag, name]));
+  return shellCommand(...words);
+}
+
+/** In fish, a backslash can escape the closing quote. Control characters are printed as escapes. */
+function isQuotable(word: string): boolean {
+  return !sanitize(word, [], Infinity).includes('\\');
+}
+
+const SENSITIVE = /pass|[_.-]pwd|secret|token|key|credential|auth/i;
+/** Shorter values, such as `true`, occur in ordinary arguments. */
+const MIN_SECRET_LENGTH = 6;
+/** A flag that sets a value, an assignment, a URL with a login, or a header. */
+const WITH_VALUE = /^--(set|env)\b|(^|\s)\w[\w.]*=|:\/\/[^/]*@|^[\w-]+: /;
+const PIPE = /(^|=|^-f)(-$|\/dev\/(stdin|fd\/)|\/proc\/)|\.psub/;
+
+/** Returns the arguments, unless one of them may hold a secret, or would not work if it were pasted. */
+export function repeatable(
+  args: readonly string[],
+  shell: Environment,
+): readonly string[] | undefined {
+  const secrets = Object.entries(shell).flatMap(([name, value = '']) =>
+    SENSITIVE.test(name) && value.length >= MIN_SECRET_LENGTH ? value : [],
+  );
+  const mayBeSecret = (word: string) =>
+    WITH_VALUE.test(word) ||
+    (word !== '--pass-token' && SENSITIVE.test(word.match(/(^|\s)-[\w.-]+/g)?.join() ?? '')) ||
+    secrets.some((secret) => word.includes(secret));
+  return args.some((word) => mayBeSecret(word) || PIPE.test(word) || !isQuotable(word))
+    ? undefined
+    : args;
+}

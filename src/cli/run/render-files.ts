@@ -1,0 +1,109 @@
+/** Renders a container's files and volumes, and records where the pod has each file. */
+import { dirname, join, resolve } from 'node:path/posix';
+import type { RenderedFile } from '../../pod/secrets/write/render.ts';
+import { listOf } from '../../shared/base/json.ts';
+import type { Volume, VolumeMount } from '../../shared/wire/kubernetes.ts';
+import { providing } from '../common/model/writer-entries.ts';
+import type { App } from './app.ts';
+import { projectionsOf } from './real-secrets.ts';
+import { type RenderContext, warnLeftOut } from './values.ts';
+import { expand } from './variables.ts';
+
+export interface Files {
+  readonly files: readonly RenderedFile[];
+  /** For each delivered file or directory, its path in the pod and its path under the private directory. */
+  readonly paths: ReadonlyMap<string, string>;
+}
+
+/** The default of Kubernetes for a Secret's files. */
+const DEFAULT_MODE = 0o644;
+
+export async function renderFiles(
+  app: App,
+  variables: ReadonlyMap<string, string>,
+  context: RenderContext,
+): Promise<Files> {
+  const { values, skip, problems } = context;
+  const files: RenderedFile[] = [];
+  const paths = new Map<string, string>();
+  const mountsOf = (volume: string) =>
+    app.container.volumeMounts?.filter(({ name }) => name === volume && !skip.includes(name)) ?? [];
+  const addVolume = (name: string, content: readonly RenderedFile[]) => {
+    for (const mount of mountsOf(name)) {
+      for (const file of content) {
+        const inPod = pathsInPod(file.path, mount, variables).map(([path]) => path);
+        if (inPod[0]) files.push({ ...file, path: inPod[0] });
+        for (const path of inPod) paths.set(path, path);
+      }
+    }
+  };
+  const addFile = (file: RenderedFile) => {
+    files.push(file);
+    for (const pair of app.fileMounts.flatMap((one) => pathsInPod(file.path, one, variables)))
+      paths.set(...pair);
+  };
+
+  for (const file of app.files) {
+    const { path, source } = file;
+    const isWanted =
+      source.kind === 'volume'
+        ? mountsOf(source.name).length > 0
+        : source.kind !== 'variables' && app.fileMounts.length > 0 && !skip.includes(path);
+    if (!isWanted) continue;
+    const rendered = await values.renderFile(file);
+    problems.push(...rendered.problems);
+    if (source.kind === 'volume') addVolume(source.name, rendered.files.map(withoutVolumeName));
+    else rendered.files.forEach(addFile);
+  }
+  for (const volume of app.volumes.filter(({ name }) => mountsOf(name).length > 0))
+    addVolume(volume.name, await renderRealSecrets(volume, app, context));
+  return { files, paths };
+}
+
+function withoutVolumeName(file: RenderedFile): RenderedFile {
+  return { ...file, path: file.path.replace(/^\/[^/]+/, '') };
+}
+
+/** A failure is only a warning, because 1.0.0-rc.5 starts the command without these volumes. */
+async function renderRealSecrets(
+  volume: Volume,
+  { realSecrets }: App,
+  context: RenderContext,
+): Promise<RenderedFile[]> {
+  const byPath = new Map<string, RenderedFile>();
+  const problems: string[] = [];
+  for (const { secret, optional, defaultMode, ...rest } of projectionsOf(volume, realSecrets)) {
+    const items = listOf(rest, 'items');
+    const keys = items.map(({ key }) => String(key));
+    const select = keys.length > 0 ? providing(secret.entry, keys) : () => true;
+    const rendered = await context.values.renderSecret(secret, select);
+    problems.push(...rendered.problems);
+    if (rendered.problems.length > 0) continue;
+    const wanted =
+      keys.length > 0 ? items : rendered.files.map((one) => ({ ...one, key: one.path }));
+    for (const item of wanted) {
+      const [key, path] = [String(item.key), String(item.path)];
+      const file = rendered.files.find((one) => one.path === key);
+      const mode = Number(item.mode ?? defaultMode ?? DEFAULT_MODE);
+      if (file) byPath.set(path, { ...file, path, mode });
+      else if (!optional) problems.push(`the Secret ${secret.entry.name} has no key ${key}`);
+    }
+  }
+  warnLeftOut(`the volume ${volume.name}`, problems, context);
+  return problems.length > 0 ? [] : [...byPath.values()];
+}
+
+/** Lists a volume's file and then its directories, as far as the mount shows them. */
+function pathsInPod(
+  file: string,
+  { mountPath, subPath, subPathExpr }: VolumeMount,
+  variables: ReadonlyMap<string, string>,
+): [inPod: string, inVolume: string][] {
+  const root = join(`/${subPath || expand(String(subPathExpr ?? ''), variables)}/`);
+  const pairs: [string, string][] = [];
+  for (let path = resolve('/', file); `${path}/`.startsWith(root); path = dirname(path)) {
+    pairs.push([resolve(`/${mountPath}`, path.slice(root.length)), path]);
+    if (path === '/') break;
+  }
+  return pairs;
+}

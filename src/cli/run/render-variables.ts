@@ -1,0 +1,122 @@
+/** Gives a container's variables their values. */
+import { isUtf8 } from 'node:buffer';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { listedKeys, providing } from '../common/model/writer-entries.ts';
+import type { App } from './app.ts';
+import { isRiskyVariable } from './guards.ts';
+import { type Refused, riskOf } from './refusal.ts';
+import { type RenderContext, type Rendered, warnLeftOut } from './values.ts';
+import { expand, type Variable, variablesOf } from './variables.ts';
+
+interface Context extends RenderContext {
+  /** The variables that the command inherits. */
+  readonly shell: Environment;
+  readonly allowVariable: readonly string[];
+}
+
+type OfKind<Kind> = Extract<Variable, { kind: Kind }>;
+
+export async function renderVariables(
+  app: App,
+  context: Context,
+): Promise<{ variables: Map<string, string>; names: string[]; refused: Refused[] }> {
+  const { skip, allowVariable } = context;
+  const planned: Variable[] = [];
+  for (const one of variablesOf(app, skip))
+    planned.push(...(one.kind === 'all-keys' ? await keysOf(one, context) : [one]));
+  const variables = new Map<string, string>();
+  const refused: Refused[] = [];
+  for (const variable of planned) {
+    const { name } = variable;
+    let value: string | undefined;
+    if (skip.includes(name)) value = inherited(name, context);
+    else if (variable.kind === 'unavailable') refused.push(variable);
+    else if (!isRiskyVariable(name) || allowVariable.includes(name))
+      value = await renderVariable(variable, variables, context);
+    else if (isDispensable(variable)) warnLeftOut(name, [riskOf([name])], context);
+    else refused.push({ name });
+    if (value !== undefined) variables.set(name, value);
+  }
+  return { variables, names: planned.map(({ name }) => name), refused };
+}
+
+/** Only Vault knows which keys the sources in `from` add. */
+async function keysOf(all: OfKind<'all-keys'>, context: Context): Promise<Variable[]> {
+  const { secret, prefix, isOptional } = all;
+  const from = await context.values.renderSecret(secret, ({ key }) => key === undefined);
+  report(all, from.problems, context);
+  const keys = new Set([...from.files.map(({ path }) => path), ...listedKeys(secret.entry)]);
+  if (isOptional && from.problems.length > 0) return [];
+  return [...keys].map((key) => ({ name: prefix + key, kind: 'key', secret, key, isOptional }));
+}
+
+async function renderVariable(
+  variable: Variable,
+  earlier: ReadonlyMap<string, string>,
+  context: Context,
+): Promise<string | undefined> {
+  const { name } = variable;
+  switch (variable.kind) {
+    case 'copied':
+      return variable.value;
+    case 'literal':
+      return expand(variable.value, earlier, (other) => {
+        if (context.skip.includes(other))
+          context.say(
+            `warning: ${name} refers to ${other}, which is skipped: set it in your shell`,
+          );
+      });
+    case 'key':
+      return textOf(variable, await renderKey(variable, context), context);
+    case 'vault': {
+      const source = { kind: 'variables', variables: [{ ...variable.file, path: name }] } as const;
+      const rendered = await context.values.renderFile({ path: name, mode: undefined, source });
+      const value = textOf(variable, rendered, context);
+      // The kubelet skips an empty value, and only a required variable is defined as empty beforehand.
+      return value === '' && variable.isOptional && !rendered.isNotIssued ? undefined : value;
+    }
+    default:
+      return undefined;
+  }
+}
+
+async function renderKey(
+  { name, secret, key, isOptional }: OfKind<'key'>,
+  { values }: Context,
+): Promise<Rendered> {
+  const rendered = await values.renderSecret(secret, providing(secret.entry, [key]));
+  if (rendered.problems.length > 0) return rendered;
+  const failure = (why: string) => ({ ...rendered, files: [], problems: [`${name}: ${why}`] });
+  const files = rendered.files.filter(({ path }) => path === key);
+  if (files.length === 0 && !isOptional)
+    return failure(`the Secret ${secret.entry.name} has no key ${key}`);
+  const bytes = Buffer.from(files[0]?.content ?? '');
+  if (bytes.includes(0) || !isUtf8(bytes)) return failure("a variable can't hold binary data");
+  return { ...rendered, files };
+}
+
+function textOf(variable: Variable, rendered: Rendered, context: Context): string | undefined {
+  const { name } = variable;
+  const { files, problems, isNotIssued } = rendered;
+  if (isNotIssued && inherited(name, context) !== undefined) {
+    context.say(`${name} keeps its value from your shell, in place of a new credential`);
+    return inherited(name, context);
+  }
+  const advised = problems.map((one) => (isNotIssued ? `${one}, or set ${name} yourself` : one));
+  report(variable, advised, context);
+  return files[0]?.content.toString();
+}
+
+function report(variable: Variable, problems: readonly string[], context: Context): void {
+  if (isDispensable(variable)) warnLeftOut(variable.name, problems, context);
+  else context.problems.push(...problems);
+}
+
+/** A pod also starts if the writer can't create a Secret that is optional. */
+function isDispensable(variable: Variable): boolean {
+  return 'secret' in variable && variable.isOptional;
+}
+
+function inherited(name: string, { shell }: Context): string | undefined {
+  return Object.hasOwn(shell, name) ? shell[name] : undefined;
+}
