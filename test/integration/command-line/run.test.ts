@@ -432,7 +432,7 @@ test('a signal while Helm renders leaves no copy of piped values', async () => {
   // It prints until its parent is gone.
   tools.write('helm', '#!/bin/sh\nkill -INT $PPID; while echo; do :; done');
   chmodSync(`${tools.path}/helm`, 0o755);
-  const options = { input: 'web ./chart -f -', variables: { PATH: tools.path } };
+  const options = { input: 'web repo/chart -f -', variables: { PATH: tools.path } };
   const { child, ended } = start(web, ['true'], options);
   child.stdin.end('password: hunter2');
   assert.equal((await ended).ending, 'SIGINT');
