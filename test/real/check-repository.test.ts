@@ -159,6 +159,17 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     '-R .',
     /^2 .*parse error/s,
   ],
+  [
+    "a discovered chart's lookups are traced",
+    {
+      ...CHART,
+      'chart/templates/b.yaml': configMap(
+        'a{{ if lookup "v1" "Secret" "shop" "from-vault.db" }}b{{ end }}',
+      ),
+    },
+    '-R .',
+    /^1 from-vault.db: needs a real Secret/,
+  ],
   ['an empty file fails', { 'out.yaml': '' }, 'out.yaml', /^2 .*has no objects/s],
   [
     'further values are applied',

@@ -16,7 +16,7 @@ export interface Operands extends Pick<Release, 'chartFlags' | 'valueFlags'> {
 }
 
 /** A URL, or REPOSITORY/CHART. */
-const REMOTE_CHART = /^\w+:\/\/|^[^./][^/]*\/[^/]+$/;
+const REMOTE_CHART = /^\w+:\/\/|^[^./][^/]*\/./;
 const RELEASE_NAME = /^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/;
 
 /** For a chart that is given without a release's name. */

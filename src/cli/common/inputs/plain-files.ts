@@ -30,9 +30,11 @@ const TOP_LEVEL_TYPE_KEY = /^(apiVersion\s*:|kind\s*:\s*[A-Z])/m;
 /** An estimate from the text alone, for a file that hasn't been parsed or rendered. */
 export const asksForSecrets = (text: string): boolean => REQUEST.test(text);
 
-export function fileAsksForSecrets(file: string): boolean {
+export const fileAsksForSecrets = (file: string): boolean => fileMatches(file, REQUEST);
+
+export function fileMatches(file: string, pattern: RegExp): boolean {
   try {
-    return statSync(file).size <= MAX_FILE_BYTES && asksForSecrets(textOf(file));
+    return statSync(file).size <= MAX_FILE_BYTES && pattern.test(textOf(file));
   } catch {
     return false;
   }

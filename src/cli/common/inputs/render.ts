@@ -94,7 +94,7 @@ export async function renderOnce(release: Release, variables: Environment): Prom
   return {
     values: {},
     objects,
-    sources: source ? [source] : [],
+    sources: source ? [source, ...valuesOf(chart, valueFlags)] : [],
     lookups: [],
     deadValues: [],
     failure,

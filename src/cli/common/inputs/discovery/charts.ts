@@ -7,7 +7,7 @@ import { InputError } from '../../manifests/input-error.ts';
 import type { Limits } from '../limits.ts';
 import { releaseNameFor } from '../operands.ts';
 import { hasChart, isFile, isFolder, isWithin, shown } from '../paths.ts';
-import { asksForSecrets, type Broken, fileAsksForSecrets } from '../plain-files.ts';
+import { asksForSecrets, type Broken, fileAsksForSecrets, fileMatches } from '../plain-files.ts';
 import { type Rendering, render, renderOnce } from '../render.ts';
 import type { Skipped } from '../skipped.ts';
 import { parentsOf, targetIn } from './tree.ts';
@@ -28,6 +28,7 @@ export interface RenderOptions {
 
 const PART =
   /^((templates|charts|crds)\/|(Chart|values|requirements)\.yaml$|values\.schema\.json$)/;
+const STATEFUL = /\b(lookup|IsUpgrade|IsInstall)\b/;
 /** No values can repair these. */
 const SYNTAX_ERROR = /^Error: (parse error at |cannot load values\.yaml)/m;
 
@@ -64,7 +65,6 @@ export async function renderChart(
     limits,
     foundValues: values && shown(values),
   };
-  // Tracing lookups takes at least five runs of Helm, and matters only if the chart uses our secrets.
   const asks = files.some(fileAsksForSecrets);
   if (values && !asks)
     return {
@@ -72,8 +72,11 @@ export async function renderChart(
       kind: 'not-a-manifest',
       reason: 'neither these values nor their chart ask for secrets',
     };
-  let rendering = await (asks ? render : renderOnce)(release, variables);
-  if (!asks && rendering.sources?.some(({ text }) => asksForSecrets(text)))
+  // Tracing values, lookups and upgrades takes at least five runs of Helm. Most charts need only one.
+  const mayVary = files.some((file) => file.endsWith('.tgz') || fileMatches(file, STATEFUL));
+  const isTraced = asks && (mayVary || values !== undefined);
+  let rendering = await (isTraced ? render : renderOnce)(release, variables);
+  if (mayVary && !isTraced && rendering.sources?.some(({ text }) => asksForSecrets(text)))
     rendering = await render(release, variables);
 
   const { failure } = rendering;
