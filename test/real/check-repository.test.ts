@@ -170,6 +170,12 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     '-R .',
     /^1 from-vault.db: needs a real Secret/,
   ],
+  [
+    'excluded paths are skipped',
+    { ...PLANTED, 'a/testdata/.b.yaml': BROKEN },
+    '-R . --exclude ./chart/ --exclude overlays/dev --exclude **/testdata',
+    /^1 Pod prod\/web(?!.*Pod )/s,
+  ],
   ['an empty file fails', { 'out.yaml': '' }, 'out.yaml', /^2 .*has no objects/s],
   [
     'further values are applied',

@@ -26,6 +26,11 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     .addOption(new Option('--kube-context <name>', "Helm's name for --context").hideHelp())
     // Helm has further formats, which must not be rejected.
     .addOption(outputOption().argParser((format) => format.replace(/^=/, '')))
+    .option(
+      '--exclude <pattern>',
+      'skip this path or glob pattern when searching directories; can be repeated',
+      collect,
+    )
     .option('--strict', 'also fail on warnings')
     .option(
       '--accept <name>',
@@ -49,7 +54,16 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     .addHelpText('after', NOTES)
     .action((operands: string[], options: CheckCommand) => {
       const { strict, accept, controllerNamespace, vault, show, output } = options;
-      choose({ ...inputOf(operands), strict, accept, controllerNamespace, vault, show, output });
+      choose({
+        ...inputOf(operands),
+        exclude: options.exclude,
+        strict,
+        accept,
+        controllerNamespace,
+        vault,
+        show,
+        output,
+      });
     });
 }
 
@@ -59,6 +73,7 @@ Other flags of helm install, such as --wait and --username, are also accepted.
 
 Examples:
   kubernetes-vault check web.yaml
+  kubernetes-vault check -R . -n shop --strict
   kubernetes-vault check overlays/prod -n shop --strict --vault
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db

@@ -56,7 +56,7 @@ export function addInput(command: Command): (operands: readonly string[]) => Inp
       parseNamespace,
     )
     .option('-k, --kustomize <folder>', 'a kustomization; can be repeated', collect)
-    .option('-R, --recursive', 'also read the manifests in subfolders')
+    .option('-R, --recursive', 'read directories recursively')
     .option(
       '--folder <path>',
       `the namespaces' folders in Vault, such as secret/teams/{namespace} (default: ${DEFAULT_LAYOUT})`,

@@ -7,6 +7,7 @@ import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Target } from '../model/target.ts';
 import { discover, isComponent, subfoldersWithRequests } from './discovery/discover.ts';
 import { type Result, renderFound, type Supervision } from './discovery/render-found.ts';
+import { isExcluded } from './discovery/tree.ts';
 import {
   type Input,
   manifestsIn,
@@ -57,10 +58,13 @@ export async function readInputs(
           variables,
         ),
       ]);
-    else if (isFolder(path)) named.push(readFolder(path));
+    else if (isFolder(path)) named.push(readFolder(path, input));
     else searched.push(path);
   }
-  const found = await renderFound(discover(searched, { isRecursive }), options);
+  const found = await renderFound(
+    discover(searched, { isRecursive, exclude: input.exclude }),
+    options,
+  );
   const folder = searched.find(isFolder);
   if (folder !== undefined && found.every(isOtherFile)) throw noObjectsIn(folder);
   return inputsOf([
@@ -72,7 +76,9 @@ export async function readInputs(
 
 /** The subdirectories that ask for secrets, and that were left out because `-R` is missing. */
 export function unreadSubfolders(input: Input): string[] {
-  return shallowFolders(input).flatMap(subfoldersWithRequests);
+  return shallowFolders(input)
+    .flatMap(subfoldersWithRequests)
+    .filter((path) => !isExcluded(resolve(path), input.exclude));
 }
 
 /**
@@ -84,7 +90,11 @@ export async function readSubfolders(
   variables: Environment,
   supervision: Supervision,
 ): Promise<Inputs> {
-  const found = discover(shallowFolders(input), { isRecursive: true, skipsHidden: true });
+  const found = discover(shallowFolders(input), {
+    isRecursive: true,
+    skipsHidden: true,
+    exclude: input.exclude,
+  });
   const results = await renderFound(found, {
     ...input,
     ...supervision,
@@ -102,8 +112,10 @@ function shallowFolders(input: Input): string[] {
 }
 
 /** @throws InputError if the directory is probably not the one that the user means */
-function readFolder(folder: string): Result[] {
-  const results = manifestsIn(folder).map(readPlainFile);
+function readFolder(folder: string, { exclude }: Input): Result[] {
+  const results = manifestsIn(folder)
+    .filter((file) => !isExcluded(resolve(file), exclude))
+    .map(readPlainFile);
   if (results.every((one) => 'reason' in one) && subfoldersWithRequests(folder).length === 0)
     throw noObjectsIn(folder, ', or add -R');
   return results;

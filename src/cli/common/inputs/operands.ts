@@ -12,6 +12,8 @@ export interface Operands extends Pick<Release, 'chartFlags' | 'valueFlags'> {
   /** Paths, or the name of a release and its chart. */
   readonly operands: readonly string[];
   readonly kustomize?: readonly string[] | undefined;
+  /** Paths or glob patterns that discovery leaves out. */
+  readonly exclude?: readonly string[] | undefined;
   readonly recursive?: boolean | undefined;
 }
 

@@ -20,7 +20,7 @@ import {
 import type { Skipped } from '../skipped.ts';
 import { chartAround, type FoundChart, isPartOf, isValuesFile } from './charts.ts';
 import { type Kustomization, Kustomizations } from './kustomizations.ts';
-import { filesUnder, parentsOf, rootOf, targetIn } from './tree.ts';
+import { filesUnder, isExcluded, parentsOf, rootOf, targetIn } from './tree.ts';
 
 export interface FoundOverlay {
   readonly overlay: string;
@@ -33,6 +33,7 @@ interface Options {
   /** Without it, a named file with complete objects is checked as it is written, even if an overlay changes it. */
   readonly isRecursive: boolean;
   readonly skipsHidden?: boolean;
+  readonly exclude: readonly string[] | undefined;
 }
 
 /** @param paths regular files, and directories to search */
@@ -49,6 +50,7 @@ export function discover(paths: readonly string[], options: Options): Found[] {
 
 function discoverIn(root: string, paths: readonly string[], options: Options): Found[] {
   const unreadable: Skipped[] = [];
+  const isIncluded = (path: string): boolean => !isExcluded(path, options.exclude);
   const named = new Set(paths.filter(isFile));
   const listed = paths.filter(isFolder).flatMap((folder) =>
     filesUnder(folder, (one) => unreadable.push(one))
@@ -58,7 +60,10 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
   const kustomizations = new Kustomizations(root);
   // An overlay can be anywhere in the tree, but kustomize loads a file only from under a kustomization.
   const needsAll = [...named].some((file) => parentsOf(file).some(isKustomization));
-  const folders = (needsAll ? filesUnder(root) : listed).filter(isKustomizationFile).map(dirname);
+  const folders = (needsAll ? filesUnder(root) : listed)
+    .filter(isKustomizationFile)
+    .filter(isIncluded)
+    .map(dirname);
   const users = overlaysByFile(folders, kustomizations);
   const resources = new Set(folders.flatMap((folder) => kustomizations.at(folder).resources));
 
@@ -76,7 +81,9 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
       const asWritten = options.isRecursive ? undefined : readPlainFile(shown(file));
       if (asWritten && 'source' in asWritten && !asWritten.source.text.includes('{{'))
         return [asWritten];
-      return isNamed ? withEachValuesFile(root, chart) : [{ root, chart }];
+      return isNamed
+        ? withEachValuesFile(root, chart).filter(({ values }) => isIncluded(values ?? chart))
+        : [{ root, chart }];
     }
     const overlays = users.get(target) ?? [];
     if (overlays.length > 0 && (options.isRecursive || !resources.has(target)))
@@ -96,7 +103,10 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
     if (!isLeftOver) return [plain];
     return [notRead(file, "the kustomization in its directory doesn't use it")];
   };
-  return [...new Set([...named, ...listed])].flatMap(classify).concat(unreadable);
+  return [...new Set([...named, ...listed])]
+    .filter(isIncluded)
+    .flatMap(classify)
+    .concat(unreadable);
 }
 
 /** An overlay is a kustomization that no other one uses. Only its output is complete. */

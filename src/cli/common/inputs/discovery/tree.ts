@@ -1,6 +1,6 @@
 /** The directory tree that discovery never leaves. All paths are absolute, and directories are without symlinks. */
 import { readdirSync, realpathSync } from 'node:fs';
-import { dirname, join, relative, sep } from 'node:path';
+import { dirname, isAbsolute, join, matchesGlob, relative, resolve, sep } from 'node:path';
 import { codeOf } from '../../../../shared/base/errors.ts';
 import { has, isFolder, isWithin, shown } from '../paths.ts';
 import type { Skipped } from '../skipped.ts';
@@ -11,6 +11,17 @@ const IGNORED = ['.git', 'node_modules'];
 export function parentsOf(path: string): string[] {
   const parent = dirname(path);
   return parent === path ? [] : [...parentsOf(parent), parent];
+}
+
+/** @param patterns match a path, relative to the current directory, or one of the directories around it */
+export function isExcluded(path: string, patterns: readonly string[] = []): boolean {
+  return patterns
+    .map((pattern) => shown(resolve(pattern)))
+    .some((pattern) =>
+      [...parentsOf(path), path]
+        .map(shown)
+        .some((one) => isAbsolute(one) === isAbsolute(pattern) && matchesGlob(one, pattern)),
+    );
 }
 
 /** The Git repository of a path on the command line. Without one, it is that directory, or for a file the current one. */
