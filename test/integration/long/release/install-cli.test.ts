@@ -115,6 +115,7 @@ test('the launcher works through relative links and without a PATH, and a copy o
 
 test("run's command gets its arguments and the environment unchanged", async () => {
   assert.equal(await type(`${RUN} printf '[%s]' '' 'a  b' '*'`), '[][a  b][*]');
+  assert.doesNotMatch(await type(`export SHELLOPTS; ${RUN} printenv SHELLOPTS`), /privileged/);
   const odd = {
     'spring.profiles.active': 'dev',
     'BASH_FUNC_nvm%%': '() { :; }',
