@@ -127,6 +127,13 @@ test("Helm's flags enable neither downloads nor DNS for a discovered chart", asy
   assert.equal(await read(resolving, false, {}, flags), 'a127.0.0.1');
 });
 
+test("neither the name nor the keys of a values file become a URL in Helm's flags", async () => {
+  const values = JSON.stringify({ a: 'from-vault.db', [`b=${REMOTE},c`]: 'from-vault.db' });
+  const path = repositoryWith({ ...CHART, 'values-a.yaml': values, 'values,b.yaml': values });
+  assert.match(await read(path, true), /^rendered\nit asks for secrets, but has no[^\n]*$/);
+  assert.equal(requests, 0);
+});
+
 const OUTSIDE: Files = {
   '../out/kustomization.yaml': 'resources: [a.yaml]',
   '../out/a.yaml': configMap('leaked'),
