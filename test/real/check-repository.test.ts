@@ -56,7 +56,12 @@ const PLANTED: Files = {
 const BROKEN = `${configMap('broken')} data: [`;
 
 /** Returns the exit code, followed by the output. */
-async function check(files: Files, words: string, showsProgress = false): Promise<string> {
+async function check(
+  files: Files,
+  words: string,
+  showsProgress = false,
+  PATH = RENDERERS_PATH,
+): Promise<string> {
   process.chdir(repositoryWith(files));
   const program = new Command();
   const { promise, resolve } = Promise.withResolvers<CheckCommand>();
@@ -66,7 +71,7 @@ async function check(files: Files, words: string, showsProgress = false): Promis
   const print = (text: string | Buffer) => {
     output += text.toString();
   };
-  const variables = { PATH: RENDERERS_PATH, HOME: `${process.cwd()}/..` };
+  const variables = { PATH, HOME: `${process.cwd()}/..` };
   const code = await runCheck(await promise, {
     variables,
     print,
@@ -92,6 +97,14 @@ test('a repository with a chart, two overlays and the files of other tools passe
   assert.match(output, /^0 /);
   assert.equal(podsIn(output), 'dev/web prod/web shop/api');
   assert.doesNotMatch(output, /Rendering/);
+});
+
+test('a missing Helm or kubectl fails the check only if what it would render asks for secrets', async () => {
+  const withoutPrograms = (files: Files) => check(files, '-R .', false, '/nonexistent');
+  assert.match(await withoutPrograms(CHART), /^2 .*put Helm/s);
+  assert.match(await withoutPrograms(OVERLAYS), /^2 .*put kubectl/s);
+  const unrelated = { 'a/Chart.yaml': chartFile('a'), 'b/kustomization.yaml': 'resources: []' };
+  assert.match(await withoutPrograms({ ...unrelated, 'web.yaml': pod('web', RIGHT) }), /^0 /);
 });
 
 test('an error in the chart and in each overlay is located', async () => {

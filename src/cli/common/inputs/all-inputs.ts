@@ -101,7 +101,7 @@ export async function readSubfolders(
     variables,
     valueFlags: capabilitiesIn(input),
   });
-  return inputsOf(results.filter((one) => !('error' in one) || one.asksForSecrets));
+  return inputsOf(results.filter((one) => !('error' in one) || one.breaksSecrets));
 }
 
 function shallowFolders(input: Input): string[] {

@@ -2,11 +2,14 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import type { Environment } from '../../../shared/base/user-text.ts';
+import { MissingProgramError } from '../manifests/input-error.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { Source } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
 import { exceededLimit, type Limits, optionsFor } from './limits.ts';
 import type { TemporaryFolder } from './temporary-folder.ts';
+
+const INSTALL_HELM = 'put Helm 3.13 or later on the PATH';
 
 export interface Output {
   readonly source?: Source;
@@ -52,6 +55,8 @@ export function helmTemplate(
     const helm = execFile('helm', all, { env, ...optionsFor(limits) }, (error, stdout, stderr) => {
       const exceeded = exceededLimit(error);
       if (exceeded) return reject(exceeded);
+      if (error?.code === 'ENOENT')
+        return reject(new MissingProgramError(`cannot find helm: ${INSTALL_HELM}`));
       // The error's own message is not used, because it has the values of --set.
       if (error === null) resolve([stdout]);
       else
@@ -59,7 +64,7 @@ export function helmTemplate(
           '',
           // Helm's advice to use --debug would change nothing here.
           stderr.replace(/^Use --debug flag.*/m, '').trim() ||
-            `cannot run helm (${error.code ?? error.signal}): put Helm 3.13 or later on the PATH`,
+            `cannot run helm (${error.code ?? error.signal}): ${INSTALL_HELM}`,
         ]);
     });
     helm.stdin?.end();

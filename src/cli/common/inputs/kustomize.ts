@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { fields } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { InputError } from '../manifests/input-error.ts';
+import { InputError, MissingProgramError } from '../manifests/input-error.ts';
 import type { Source } from '../manifests/origins.ts';
 import { exceededLimit, type Limits, optionsFor } from './limits.ts';
 
@@ -38,5 +38,7 @@ export async function buildKustomization(
       );
     }
   }
-  throw new InputError(`${folder} is a kustomization: put kubectl or kustomize on the PATH`);
+  throw new MissingProgramError(
+    `${folder} is a kustomization: put kubectl or kustomize on the PATH`,
+  );
 }

@@ -18,7 +18,8 @@ export interface PlainFile {
 /** A manifest or a chart with a syntax error. It fails the check. */
 export interface Broken {
   readonly error: string;
-  readonly asksForSecrets: boolean;
+  /** Whether the error is in a file that asks for secrets, rather than in another file or in this machine. */
+  readonly breaksSecrets: boolean;
 }
 
 export const MAX_FILE_BYTES = 64 * 2 ** 20;
@@ -45,7 +46,7 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
   try {
     text = textOf(file);
   } catch (error) {
-    return { error: `cannot read ${file} (${codeOf(error)})`, asksForSecrets: false };
+    return { error: `cannot read ${file} (${codeOf(error)})`, breaksSecrets: false };
   }
   // A kustomization may omit its kind.
   const typeKeys = TYPE_KEYS.filter((key) => isKustomizationFile(file) || key.test(text)).length;
@@ -60,7 +61,7 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
       if (isForeignTemplate(text))
         return notRead("it is another tool's template. Check that tool's output");
       if (!isManifestName(file)) return notRead(error.message);
-      return { error: error.message, asksForSecrets: asksForSecrets(text) };
+      return { error: error.message, breaksSecrets: asksForSecrets(text) };
     }
   }
   return isManifestName(file) && asksForSecrets(text)

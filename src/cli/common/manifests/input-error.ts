@@ -13,6 +13,9 @@ export function formatInputError(outcome: string, { message }: InputError): stri
   return `error: ${outcome}\n${lines.join('')}`;
 }
 
+/** The program that renders an input is not installed. */
+export class MissingProgramError extends InputError {}
+
 /** A file that would fill Node's heap. */
 export class TooLargeError extends InputError {
   readonly bytes: number;

@@ -53,7 +53,7 @@ export async function renderChart(
   { namespace, valueFlags, variables }: RenderOptions,
   limits: Limits,
 ): Promise<Rendering | Skipped | Broken> {
-  const { files, mayHaveSchema, isLibrary } = inspect(root, chart);
+  const { files, mayHaveSchema, isLibrary } = inspectChart(root, chart);
   if (isLibrary) throw new InputError('it is a library chart, which only other charts can render');
   const release = {
     name: releaseNameFor(chart),
@@ -82,7 +82,7 @@ export async function renderChart(
   const { failure } = rendering;
   if (failure === undefined) return rendering;
   if (asks && SYNTAX_ERROR.test(failure))
-    return { error: `${shown(chart)}: ${failure}`, asksForSecrets: true };
+    return { error: `${shown(chart)}: ${failure}`, breaksSecrets: true };
   throw new InputError(reasonFor(failure));
 }
 
@@ -104,7 +104,7 @@ function reasonFor(failure: string): string {
  * Visits all that Helm may load. Helm follows every symlink, even in `node_modules`.
  * @throws InputError
  */
-function inspect(
+export function inspectChart(
   root: string,
   chart: string,
 ): { files: string[]; mayHaveSchema: boolean; isLibrary: boolean } {

@@ -1,14 +1,14 @@
 /** Renders the discovered overlays and charts, several at a time. One that can't be rendered becomes a note. */
 import { availableParallelism } from 'node:os';
 import type { Clock } from '../../../../shared/base/clock.ts';
-import { InputError } from '../../manifests/input-error.ts';
+import { InputError, MissingProgramError } from '../../manifests/input-error.ts';
 import { readKustomization } from '../inputs.ts';
 import type { Limits } from '../limits.ts';
 import { isKustomizationFile, shown } from '../paths.ts';
-import { type Broken, type PlainFile, readPlainFile } from '../plain-files.ts';
+import { type Broken, fileAsksForSecrets, type PlainFile, readPlainFile } from '../plain-files.ts';
 import type { Rendering } from '../render.ts';
 import type { Skipped } from '../skipped.ts';
-import { type FoundChart, type RenderOptions, renderChart } from './charts.ts';
+import { type FoundChart, inspectChart, type RenderOptions, renderChart } from './charts.ts';
 import type { Found, FoundOverlay } from './discover.ts';
 
 export type Result = Rendering | PlainFile | Skipped | Broken;
@@ -77,6 +77,9 @@ async function renderJob(
     ];
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
+    // With only a note, a pipeline without Helm would pass forever, and check nothing.
+    if (error instanceof MissingProgramError && filesOf(job).some(fileAsksForSecrets))
+      return [{ error: error.message, breaksSecrets: false }];
     const note = { kind: 'not-rendered', reason: error.message } as const;
     if ('chart' in job) return [{ path: shown(job.values ?? job.chart), ...note }];
     return [{ path: shown(job.overlay), ...note }, ...checkableParts(job)];
@@ -115,13 +118,17 @@ function checkableParts({ overlay, kustomizations }: FoundOverlay): Found[] {
     kustomizations.at(overlay);
   const read = (file: string): Found => readPlainFile(shown(file));
   const brokenAmong = (files: string[]): Found[] => files.map(read).filter((one) => 'error' in one);
-  if (changesResources || isComponent)
-    return brokenAmong(
-      kustomizations.withBases(overlay).flatMap((one) => [...one.resources, ...one.otherFiles]),
-    );
+  if (changesResources || isComponent) return brokenAmong(filesOf({ overlay, kustomizations }));
   return [
     ...brokenAmong(otherFiles.filter(isKustomizationFile)),
     ...resources.map(read),
     ...bases.map((base) => ({ overlay: base, kustomizations })),
   ];
+}
+
+function filesOf(job: Job): string[] {
+  if ('chart' in job) return inspectChart(job.root, job.chart).files;
+  return job.kustomizations
+    .withBases(job.overlay)
+    .flatMap((one) => [...one.resources, ...one.otherFiles]);
 }
