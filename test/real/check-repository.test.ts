@@ -152,7 +152,7 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     'each broken manifest fails',
     { 'a/a.yaml': BROKEN, 'b.json': '{"apiVersion": "v1", "kind": "Pod"' },
     '-R .',
-    /^2 .*a.yaml is not valid.*b.json is not valid/s,
+    /^2 .*a.yaml is not valid.*b.json is not valid.*add --exclude/s,
   ],
   [
     'a broken base fails',

@@ -67,11 +67,10 @@ export async function readInputs(
   );
   const folder = searched.find(isFolder);
   if (folder !== undefined && found.every(isOtherFile)) throw noObjectsIn(folder);
-  return inputsOf([
-    ...named.flat(),
-    ...found,
-    ...(isNamedPipe(input) ? takenForRelease(input) : []),
-  ]);
+  return inputsOf(
+    [...named.flat(), ...found, ...(isNamedPipe(input) ? takenForRelease(input) : [])],
+    isRecursive ? ["To skip a file or directory that you don't deploy, add --exclude PATH."] : [],
+  );
 }
 
 /** The subdirectories that ask for secrets, and that were left out because `-R` is missing. */
@@ -140,9 +139,9 @@ function takenForRelease({ operands }: Input): Skipped[] {
 }
 
 /** @throws InputError with all broken files */
-function inputsOf(results: readonly Result[]): Inputs {
+function inputsOf(results: readonly Result[], advice: readonly string[] = []): Inputs {
   const errors = new Set(results.flatMap((one) => ('error' in one ? one.error : [])));
-  if (errors.size > 0) throw new InputError([...errors].join('\n'));
+  if (errors.size > 0) throw new InputError([...errors, ...advice].join('\n'));
   const plain = results.filter((one) => 'source' in one);
   const rendered = results.filter((one) => 'lookups' in one);
   return {

@@ -1,6 +1,6 @@
 /** Decides how each file is checked: through its chart, through the overlays that use it, by itself, or not at all. */
 import { realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { isManifestName } from '../../manifests/manifest-files.ts';
 import {
   isFile,
@@ -71,7 +71,9 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
     const isNamed = named.has(file);
     const target = targetIn(root, file) ?? (isNamed ? file : undefined);
     if (target === undefined)
-      return [notRead(file, "it is a symlink that leads outside the repository's files")];
+      return [
+        notRead(file, "it is a symlink that is broken or leads outside the repository's files"),
+      ];
     if (!isFile(target)) {
       const isSearched = isFolder(target) && paths.some((path) => isWithin(path, target));
       return isSearched ? [] : [notRead(file, 'it is not a regular file')];
@@ -106,7 +108,7 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
   return [...new Set([...named, ...listed])]
     .filter(isIncluded)
     .flatMap(classify)
-    .concat(unreadable);
+    .concat(unreadable.filter(({ path }) => isIncluded(resolve(path))));
 }
 
 /** An overlay is a kustomization that no other one uses. Only its output is complete. */
