@@ -67,7 +67,13 @@ export function vaultPlacesIn(
       /vault/i.test(text) ||
       (typeof step === 'string' &&
         (step.endsWith(ANNOTATION.asSecret) || (/(secret|name)$/i.test(step) && isDefined(text)))),
-  );
+  ).filter(({ parents }) => !parents.some(isAdmissionPolicy));
+}
+
+/** Its expressions and messages can contain a name, as those of our own policies do, but they read no Secret. */
+function isAdmissionPolicy(object: unknown): boolean {
+  const { kind } = fields(object);
+  return kind === 'MutatingAdmissionPolicy' || kind === 'ValidatingAdmissionPolicy';
 }
 
 /** Finds the names also in a flag or a configuration file. A mount's path that is named after the Secret is harmless. */

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import type { Fields } from '../../../../src/shared/base/json.ts';
-import { reportOn } from '../../../support/check-report.ts';
+import { renderingFrom, reportOn } from '../../../support/check-report.ts';
 import { inject, policyWith } from '../../../support/inject/inject.ts';
 import { LOGINS, numbered } from '../../../support/inject/pods.ts';
 
@@ -249,6 +250,24 @@ test('a volume that no container mounts reaches no pod', () => {
     { values: { name } },
   );
   assert.match(text, /reaches no pod/);
+});
+
+test("the installation's own admission policies name no Secret", () => {
+  const sources = ['policy', 'warnings'].map((file) => ({
+    file,
+    text: readFileSync(
+      new URL(
+        `../../../../deploy/helm/kubernetes-vault/files/injection/${file}.yaml`,
+        import.meta.url,
+      ),
+      'utf8',
+    ),
+  }));
+  const { text, isServed } = reportOn(renderingFrom(...sources), {
+    namespace: 'shop',
+    strict: true,
+  });
+  assert.ok(isServed, text);
 });
 
 test('an older cluster has no variables', () => {
