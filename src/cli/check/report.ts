@@ -40,7 +40,12 @@ export function report(
     assertRendered(input, own.filter(needsAdvice));
     return notesOn(input, own, options);
   });
-  const secrets = distinct(verdicts.flat().map((verdict) => resultOf(verdict, accept)));
+  const secrets = distinct(
+    verdicts
+      .flat()
+      .filter((one) => !one.isOnlyUsedElsewhere)
+      .map((verdict) => resultOf(verdict, accept)),
+  );
 
   // A Secret may have the name of a finding. Accepting it must not accept more.
   const acceptedFindings = accept.filter((one) => !secrets.some(({ name }) => name === one));
@@ -108,7 +113,12 @@ function notesOn(
   verdicts: readonly Verdict[],
   { kubeVersion }: ReportOptions,
 ): string[] {
-  const notes: string[] = [];
+  const notes = verdicts
+    .filter((one) => one.isOnlyUsedElsewhere)
+    .map(({ name, origin }) => {
+      const place = printable(origin.input?.path ?? origin.file ?? 'the plain files');
+      return `Note: ${sanitize(name)} reaches no pod in ${place}, although another input uses it.`;
+    });
   if (lookups === undefined && verdicts.length > 0) {
     notes.push(
       "Note: manifests don't show whether a chart reads a Secret with lookup. If they come from a chart, check the chart too.",

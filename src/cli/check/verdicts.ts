@@ -34,8 +34,11 @@ export interface Verdict {
   readonly uses: readonly Use[];
   /** Whether the annotation vault-as-secret defines the name. */
   readonly isDefined: boolean;
+  /** Whether these manifests leave the Secret unused, while another input uses it. That is not an alarm. */
+  readonly isOnlyUsedElsewhere: boolean;
 }
 
+const REACHES_NO_POD = 'reaches no pod';
 const NEEDS_REAL_SECRET = 'needs a real Secret';
 const MAY_NEED_REAL_SECRET = 'may need a real Secret';
 
@@ -62,12 +65,15 @@ export function judgeNames(inputs: readonly ScopedInput[], target: Target): Verd
           origin,
         }));
         const origin = reasons[0]?.origin ?? named.origin;
-        return { ...named, origin, result, reasons: [...reasons, ...notes] };
+        // In a chart, an unused name is the sign of a mistyped key in the values.
+        const isOnlyUsedElsewhere =
+          result === REACHES_NO_POD && used.has(named.name) && input.origin.input?.kind !== 'chart';
+        return { ...named, origin, result, isOnlyUsedElsewhere, reasons: [...reasons, ...notes] };
       }),
   );
 }
 
-interface Named extends Omit<Verdict, 'result' | 'reasons'> {
+interface Named extends Omit<Verdict, 'result' | 'reasons' | 'isOnlyUsedElsewhere'> {
   readonly mentions: readonly Use[];
   readonly isOnlyMentioned: boolean;
 }
@@ -183,7 +189,7 @@ function judge(
       unknown.size > 0,
       `a lookup is not ruled out, because the chart depends on what your cluster has at ${sanitize([...unknown].join(', '))}`,
     ),
-    'reaches no pod': ifSo(uses.length === 0, switchOn),
+    [REACHES_NO_POD]: ifSo(uses.length === 0, switchOn),
     'a value reaches no pod': deadValues.flatMap(({ secret, key }) =>
       ifSo(secret === name, `${sanitize(key)}: ${switchOn}`),
     ),

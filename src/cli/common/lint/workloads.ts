@@ -110,12 +110,15 @@ export function checkWorkloads(
     original,
     copy: JSON.parse(json) as ManifestObject,
   }));
+  const together = new Set(given);
   return copies.flatMap(({ original, copy }) =>
     workloadsIn(copy, () => target.namespace).map((workload) => {
       const { title, namespace, pod } = workload;
       const layout = target.folder ?? DEFAULT_LAYOUT;
       const folder = namespaceFolder(layout, namespace);
-      const configMaps = templateConfigMap(workload, scope);
+      // A copy that is checked separately is for another cluster, which has its own ConfigMap.
+      const isRepeated = scope.copiesOf(original).some((one) => !together.has(one));
+      const configMaps = templateConfigMap(workload, scope, isRepeated ? original : undefined);
       const locate = new Locator(original, workload, configMaps.values().next().value);
       const written = { ...workload, original, scope, locate, configMaps, target, folder, layout };
       const isListed = annotationsAskingFor('secrets').some((key) => key in annotationsOf(pod));

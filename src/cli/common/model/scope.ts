@@ -48,6 +48,11 @@ export class Scope {
     return [...this.own(index, key), ...this.others(index, key).flatMap(({ found }) => found)];
   }
 
+  /** The workload and its copies in this input. Plain files for several clusters have such copies. */
+  copiesOf(workload: ManifestObject): Objects {
+    return this.#catalog.keysOf(byIdentity, workload).flatMap((key) => this.own(byIdentity, key));
+  }
+
   /** A kustomization or chart that has one of this input's workloads is deployed instead of it, as dev is instead of prod. */
   #isVariant(input: Objects): boolean {
     if (inputOf(input[0]) === undefined) return false;

@@ -96,6 +96,43 @@ for (const [what, prod, other, passes] of [
   });
 }
 
+test('a Secret that only another overlay uses gets a note, but fails alone', () => {
+  const dev = overlay('dev', [webWith({ 'as-secret': 'db/ = ./db' })]);
+  const both = report({ renderings: [dev, overlay('prod', [defining])], skipped: [] }, OPTIONS);
+  assert.ok(both.ok, formatReport(both));
+  assert.match(formatReport(both), /Note: db reaches no pod in dev,/);
+  assert.ok(!report({ renderings: [dev], skipped: [] }, OPTIONS).ok);
+});
+
+function failingFiles(contents: Record<string, readonly object[]>): (string | undefined)[] {
+  const rendering = renderingFrom(
+    ...Object.entries(contents).map(([file, items]) => ({ file, text: JSON.stringify({ items }) })),
+  );
+  const { workloads } = report({ renderings: [rendering], skipped: [] }, OPTIONS);
+  return workloads.filter(({ ok }) => !ok).map(({ location }) => location.file);
+}
+
+const broken = configMap('files', '{{ if }}');
+
+test('each copy of a workload in plain files gets the nearest ConfigMap', () => {
+  const directories = {
+    'dev/apps/web.yaml': [templated],
+    'dev/config/files.yaml': [broken],
+    'prod/apps/web.yaml': [templated],
+    'prod/config/files.yaml': [files],
+  };
+  assert.deepEqual(failingFiles(directories), ['dev/apps/web.yaml']);
+  const siblings = { 'dev.yaml': [templated, files], 'prod.yaml': [templated, broken] };
+  assert.deepEqual(failingFiles(siblings), ['prod.yaml']);
+});
+
+test('a workload without a copy gets the last ConfigMap, as it does from kubectl', () => {
+  assert.deepEqual(
+    failingFiles({ 'a/web.yaml': [templated, broken], 'b/files.yaml': [files] }),
+    [],
+  );
+});
+
 test('twice as many apps take twice as many reads of their objects', () => {
   const readsFor = (length: number) => {
     let reads = 0;
