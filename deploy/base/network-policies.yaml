@@ -1,5 +1,5 @@
 # Who can connect to the controllers. Where the controllers can connect to is not limited: the ports of the API
-# server and of DNS differ between clusters. docs/how-to/limit-egress.md has a policy that limits it.
+# server and of DNS differ between clusters. docs/how-to/hardening.md#limit-the-controllers-outgoing-connections has a policy that limits it.
 # This has no effect if the network plugin of the cluster does not enforce policies.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -21,7 +21,10 @@ export function firstApp(team: Team): void {
     );
     assert.match(await type('The first app'), /DB_PASSWORD: +7 characters/);
     assert.match(await type('Add a file'), /^api-key$/m);
-    assert.match(await type('Give a chart its Secret'), /^password\nusername$/m);
+    assert.match(
+      await developer.types(guide('how-to/charts', 'Try a sample chart')),
+      /^password\nusername$/m,
+    );
     await developer.typed('helm uninstall reports -n shop');
   });
 
@@ -38,7 +41,7 @@ export function firstApp(team: Team): void {
     );
     developer.substitutes(/web-6c9f-x2x7k/g, 'stuck');
     assert.match(
-      await developer.types(guide('how-to/stuck-in-init', 'Find the cause')),
+      await developer.types(guide('how-to/troubleshooting', 'Find out why the pod waits')),
       /VaultSecretFailed/,
     );
     await team.put('mail', { token: 'example' });

@@ -27,7 +27,10 @@ export function staleSecret(team: Team): void {
     const text = messageFor('VaultSecretStale', 'unusable', 'PASSWORD');
     for (const reason of ['ProbeWarning', 'VaultSecretStale']) await warningOf(pod, reason, text);
     developer.substitutes(/web-6c9f-x2x7k/g, pod.metadata.name);
-    assert.match(await developer.types(guide('how-to/old-secret', 'Find the cause')), text);
+    assert.match(
+      await developer.types(guide('how-to/troubleshooting', 'Find out why the secret is old')),
+      text,
+    );
     assert.match(await reader.typed(`${DOCTOR} pod shop/${pod.metadata.name} || true`), text);
     assert.equal(
       await inApp(pod, "fs.readFileSync('/var/run/secrets/boostport.com/key', 'utf8')"),

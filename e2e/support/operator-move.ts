@@ -6,7 +6,7 @@ import { kubectlJson } from './kubectl.ts';
 import { passage, type Reader } from './reader.ts';
 import { guide } from './shop.ts';
 
-/** The steps of from-external-secrets.md and writers-from-git.md, by their headings. */
+/** The steps of from-external-secrets.md, by their headings. */
 export class OperatorMove {
   readonly #reader: Reader;
 
@@ -15,8 +15,7 @@ export class OperatorMove {
   }
 
   section(heading: string): string {
-    const page = heading.startsWith('With ') ? 'writers-from-git' : 'from-external-secrets';
-    return passage(guide(`how-to/${page}`, heading));
+    return passage(guide('how-to/from-external-secrets', heading));
   }
 
   /** With a namespace, they name its file wherever they have a folder or a pattern, as the page says. */

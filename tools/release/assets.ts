@@ -27,7 +27,7 @@ await runTool('release-assets', async () => {
   console.log('The files for GitHub are in dist/assets');
 });
 
-/** The pages come along as Markdown too, because messages name them by paths such as docs/how-to/inject.md. */
+/** The pages come along as Markdown too, because messages name them by paths such as docs/how-to/rollouts.md. */
 async function packManual(): Promise<void> {
   const [{ time }] = (await readReleaseSettings(process.env, CHECKOUT)).platforms;
   const folder = join(ASSETS, 'manual');

@@ -23,19 +23,36 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'how-to/add-namespace-roles.md': 'how-to/named-approles.md#add-namespace-roles',
   'how-to/approle-rollouts.md': 'how-to/named-approles.md#turn-on-rollouts',
   'how-to/argo-cd.md': 'how-to/gitops.md',
+  'how-to/back-to-operator.md':
+    'how-to/from-external-secrets.md#give-a-namespace-back-to-its-operator',
+  'how-to/close-port.md': 'how-to/hardening.md#close-the-init-containers-port-to-other-pods',
+  'how-to/folder-layout.md': 'how-to/access.md#use-your-own-folder-layout',
+  'how-to/from-leased-secrets.md':
+    'how-to/from-external-secrets.md#move-a-database-user-or-certificate-from-an-operator',
   'how-to/from-vault-secrets-operator.md': 'how-to/from-external-secrets.md',
   'how-to/gitops-upgrade.md': 'how-to/gitops.md#upgrade',
-  'how-to/inject-helm.md': 'how-to/inject.md#inject-into-a-helm-chart',
+  'how-to/inject-helm.md': 'how-to/older-clusters.md#inject-into-a-helm-chart',
+  'how-to/inject.md': 'how-to/older-clusters.md#inject-into-manifests-and-helm-charts',
   'how-to/istio-ambient.md': 'how-to/meshes.md#istios-ambient-mode',
   'how-to/kustomize-rollouts.md': 'how-to/kustomize.md#turn-on-rollouts',
   'how-to/kustomize-upgrade.md': 'how-to/kustomize.md#upgrade',
+  'how-to/limit-egress.md': 'how-to/hardening.md#limit-the-controllers-outgoing-connections',
+  'how-to/metrics-https.md': 'how-to/hardening.md#serve-the-metrics-over-https',
+  'how-to/no-secret.md': 'how-to/troubleshooting.md#fix-an-app-that-has-no-secret',
+  'how-to/old-secret.md': 'how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret',
   'how-to/raft-key.md': 'how-to/raft.md#rotate-the-raft-key',
   'how-to/remove-operator.md': 'how-to/from-external-secrets.md#remove-the-operator',
   'how-to/restore-vault.md': 'how-to/restore.md#recover-after-a-restore-of-vault',
   'how-to/shared-secrets.md': 'how-to/access.md',
+  'how-to/stuck-in-init.md': 'how-to/troubleshooting.md#fix-a-pod-that-is-stuck-in-init',
+  'how-to/teams.md': 'how-to/access.md#add-or-remove-a-team',
   'how-to/terraform-import.md': 'how-to/terraform.md#import-the-scripts-setup',
+  'how-to/upgrade-cluster.md':
+    'how-to/older-clusters.md#switch-to-the-admission-policies-of-kubernetes-136',
   'how-to/upgrade-writers.md': 'how-to/upgrading.md#upgrade-a-writer',
   'how-to/without-controllers.md': 'how-to/from-agent-injector.md#install-without-controllers',
+  'how-to/writers-from-git.md':
+    'how-to/from-external-secrets.md#install-the-converted-writers-from-git',
 };
 
 const onSite = (page: string): string => page.replace('.md', '.html');

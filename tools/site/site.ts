@@ -1,6 +1,6 @@
 /**
  * The configuration of VitePress. Every Markdown file of the repository becomes a page at its own path, so that an
- * address in a message, such as docs/how-to/inject.md, is also found on the site. The README is the home page.
+ * address in a message, such as docs/how-to/rollouts.md, is also found on the site. The README is the home page.
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

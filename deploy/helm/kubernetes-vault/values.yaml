@@ -414,7 +414,7 @@ networkPolicy:
             kubernetes.io/metadata.name: monitoring
         podSelector: {}
     # Where the controllers can connect to, as in `egress` of a NetworkPolicy. The default is everywhere.
-    # They can always connect to each other. docs/how-to/limit-egress.md has an example.
+    # They can always connect to each other. docs/how-to/hardening.md#limit-the-controllers-outgoing-connections has an example.
     egress: []
   # For the namespaces of apps: only the controllers can connect to the port of the init containers. The namespaces must
   # exist. Without `ports`, the policy uses port ranges. Some network plugins ignore those, and then only the most common

@@ -171,7 +171,7 @@ for (const [tool, count, writers] of [
       await cluster.commit({ [fileOf(first)]: objectsOf(first) });
       await assertUnharmed();
       const [, wait = ''] = blocksIn(
-        passage(guide('how-to/back-to-operator', 'Restore the objects')),
+        passage(guide('how-to/from-external-secrets', 'Restore the objects')),
         'sh',
       );
       await reader.typed(wait);
@@ -180,7 +180,7 @@ for (const [tool, count, writers] of [
         'the writer is gone',
         async () => (await namesOf('deployments', '-n', first)).length === 0,
       );
-      await reader.types(guide('how-to/back-to-operator', 'Release the Secrets'));
+      await reader.types(guide('how-to/from-external-secrets', 'Release the Secrets'));
       await afterSync('ESO owns the Secrets', async () => (await move.owned()).length === 2);
       await assertUnharmed();
 

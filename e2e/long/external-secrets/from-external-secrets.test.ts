@@ -209,7 +209,9 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   });
 
   test('a namespace goes back to the operator, and moves again', async () => {
-    await reader.types({ page: 'docs/how-to/back-to-operator.md' });
+    await reader.types(
+      guide('how-to/from-external-secrets', 'Give a namespace back to its operator'),
+    );
     await kubectl(
       'annotate',
       `--filename=${reader.path('converted/_objects/shop.yaml')}`,

@@ -129,7 +129,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
 
   test('`inject` serves an app as the guide says', async () => {
     reader.writes('web.yaml', manifestOf(shownIn(FIRST_APP)));
-    await reader.types(guide('how-to/inject', 'Take the policies from a file'));
+    await reader.types(guide('how-to/older-clusters', 'Take the policies from a file'));
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, PASSWORD);
   });
 

@@ -89,7 +89,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('without the operator, Prometheus scrapes all controllers and has the alerts', async () => {
-    reader.saves(guide('start/production', 'Without the operator'));
+    reader.saves(guide('how-to/monitoring', 'Without the operator'));
     await startPrometheus();
     const api = '/api/v1/namespaces/monitoring/pods/prometheus:9090/proxy/api/v1';
     const ask = async (path: string) =>
@@ -105,7 +105,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   test('the operator gets the same alerts, and a ServiceMonitor for the controllers’ port', async () => {
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await established('crd', '--all');
-    await reader.types(guide('start/production', 'With the Prometheus Operator'));
+    await reader.types(guide('how-to/monitoring', 'With the Prometheus Operator'));
     const specOf = async (kind: string, labels = 'release=prometheus') =>
       (await kubectlJson<KubeObject>('get', kind, '-n', CONTROLLERS, '-l', labels)).items[0].spec;
     assert.deepEqual(await specOf('prometheusrules'), parse(passage({ page: ALERTS })));

@@ -136,7 +136,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     const type = (heading: string) => reader.types(guide('start/production', heading));
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await type('Keep the controllers running');
-    await type('Turn on alerts');
+    await reader.types(guide('how-to/monitoring', 'With the Prometheus Operator'));
     await reader.types(guide('start/install', 'The access file'));
     await type('Decide who may read what');
     for (const heading of ['Update Vault', 'Upgrade the controllers'])

@@ -213,7 +213,7 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
   test('the guide’s networkPolicy.apps closes port 50000 to all but the controllers', async () => {
     reader.writes(
       'apps.yaml',
-      stringify(shownIn(guide('how-to/close-port', 'List the namespaces'))),
+      stringify(shownIn(guide('how-to/hardening', 'List the namespaces'))),
     );
     await reader.typed(`kubectl create namespace web\n${UPGRADE} -f apps.yaml`);
     await enforcer.sync();
@@ -252,7 +252,7 @@ describe('with NetworkPolicies, the quick start', ON_OUR_NODE, () => {
   });
 
   test('works with the guide’s limits on the controllers’ outgoing connections', async () => {
-    const limits = shownIn(guide('how-to/limit-egress', 'Apply the policy'));
+    const limits = shownIn(guide('how-to/hardening', 'Apply the policy'));
     // The guide says to add the port of the cluster's DNS pods.
     limits.spec.egress[0].ports.push({ port: DNS_POD_PORT, protocol: 'UDP' });
     await enforce(limits);

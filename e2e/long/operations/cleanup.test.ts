@@ -90,7 +90,7 @@ async function comeAndGo(admin: Reader, vault: OpenBao, postgres: Postgres) {
   const operator = await withDocumentedPolicy(admin);
   await assert.rejects(operator.typed('kubernetes-vault cleanup shop --yes'), /have pods/);
   operator.substitutes(/^kubernetes-vault cleanup$/m, 'echo y | $&');
-  const cleanUp = () => operator.types(guide('how-to/teams', 'Clean up after deleted namespaces'));
+  const cleanUp = () => operator.types(guide('how-to/access', 'Clean up after deleted namespaces'));
   assert.match(await cleanUp(), /Removed 20 roles, 5 tokens and 40 entities of 20 namespaces/);
   assert.match(await cleanUp(), /Vault has no roles, tokens or entities/);
   await operator.typed('vault token revoke -self');

@@ -106,7 +106,7 @@ metadata:
   annotations: {{- tpl (toYaml .Values.podAnnotations) . | nindent 4 }}
 spec: { containers: [${JSON.stringify(IDLE_APP)}] }`,
     );
-    const recipe = commandsIn(passage(guide('how-to/inject', 'With Helm 3')));
+    const recipe = commandsIn(passage(guide('how-to/older-clusters', 'With Helm 3')));
     await reader.typed(recipe.replace('helm template', 'helm install'));
     const [charted] = await readyPods('shop', 'app=charted', 1);
     const url = await inApp(charted ?? assert.fail(), fileIn('db-url'));

@@ -17,7 +17,7 @@ export function readerIn(namespace: string, admin: Reader): Reader {
 export async function developerOf(namespace: string, admin: Reader): Promise<Reader> {
   const reader = readerIn(namespace, admin);
   await kubectl('create', 'namespace', namespace);
-  await reader.types(guide('how-to/teams', 'Write a Vault policy for developers'));
+  await reader.types(guide('how-to/access', 'Write a Vault policy for developers'));
   reader.vaultToken = await reader.typed(
     'vault token create -policy=shop-developers -no-default-policy -field=token',
   );

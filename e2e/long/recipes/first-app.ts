@@ -13,7 +13,8 @@ const OWN_SETTINGS = String.raw`kubectl get deployments keeps-true keeps-false -
 
 export async function firstApp(developer: Reader): Promise<void> {
   rmSync(developer.path('deploy'), { recursive: true });
-  const printed = await developer.types({ page: 'docs/start/first-app.md' });
+  await developer.types({ page: 'docs/start/first-app.md' });
+  const printed = await developer.types(guide('how-to/charts', 'Try a sample chart'));
   assert.match(printed, /^password\nusername$/m);
   assert.equal(
     (await environmentOf(await readyPod('0 0', NEWCOMERS))).DB_PASSWORD,

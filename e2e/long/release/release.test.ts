@@ -159,11 +159,8 @@ describe('a user without a clone', {
     await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
     await follow('how-to/private-registry', 'Add a pull secret');
     assert.match(await type(deploy), /DB_PASSWORD: +7 characters/);
-    reader.saves(guide('start/first-app', 'Give a chart its Secret'));
-    assert.match(
-      await follow('start/first-app', 'Give a chart its Secret'),
-      /^password\nusername$/m,
-    );
+    reader.saves(guide('how-to/charts', 'Try a sample chart'));
+    assert.match(await follow('how-to/charts', 'Try a sample chart'), /^password\nusername$/m);
   });
 
   test('installs both charts from the registry without naming it, and has the page that their notes name', async () => {

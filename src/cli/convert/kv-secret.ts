@@ -81,7 +81,7 @@ export class KvSecret {
 }
 
 export const FOR_LEASES =
-  'give its pods vault-as-secret (docs/how-to/from-leased-secrets.md), or write an entry for a static role';
+  'give its pods vault-as-secret (docs/how-to/from-external-secrets.md#move-a-database-user-or-certificate-from-an-operator), or write an entry for a static role';
 
 const OTHER_ENGINE =
   /^(?:ad|alicloud|aws|azure|consul|cubbyhole|database|gcp|gcpkms|kubernetes|ldap|mongodbatlas|nomad|openldap|pki|rabbitmq|ssh|terraform|totp|transit)(?:[_-]|$)/;

@@ -11,15 +11,14 @@ const folder = new ScratchFolder('chart-guide');
 
 const pages = [
   read('reference/chart'),
-  read('how-to/close-port'),
+  read('how-to/hardening'),
   read('how-to/named-approles'),
   read('reference/controller-logins'),
   read('reference/connection'),
   read('how-to/monitoring'),
-  read('how-to/metrics-https'),
 ];
-const isManifest = (text: string) => 'apiVersion' in parse(text);
-const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter((text) => !isManifest(text));
+const isValues = (text: string) => !/^(apiVersion|scrape_configs):/m.test(text);
+const blocks = pages.flatMap((page) => blocksIn(page, 'yaml')).filter(isValues);
 
 for (const [index, text] of blocks.entries()) {
   const [first = ''] = text.split('\n');

@@ -13,7 +13,10 @@ import { findBinary } from '../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
 test('`inject` is a post-renderer of Helm, as the guide says', async () => {
-  const guide = readFileSync(new URL('../../../docs/how-to/inject.md', import.meta.url), 'utf8');
+  const guide = readFileSync(
+    new URL('../../../docs/how-to/older-clusters.md', import.meta.url),
+    'utf8',
+  );
   const section = sectionOf(guide, 'With Helm 4');
   const folder = new ScratchFolder('post-renderer');
   const { namespace: _, ...metadata } = SERVED.token.metadata;

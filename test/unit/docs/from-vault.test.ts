@@ -14,7 +14,7 @@ import { aPod } from '../../support/secrets/started-pod.ts';
 const read = (name: string) =>
   readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8');
 const page = read('how-to/charts') + read('reference/from-vault');
-const operators = read('how-to/from-leased-secrets');
+const operators = read('how-to/from-external-secrets');
 
 const AS_SECRET = 'pod.boostport.com/vault-as-secret';
 const policy = policyWith({ ...LOGINS, fromVault: 'secret/apps/{namespace}' });

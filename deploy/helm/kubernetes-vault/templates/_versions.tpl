@@ -27,12 +27,12 @@ v1beta1
 {{- $knowsGroup := .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingWebhookConfiguration" -}}
 {{- $lacksPolicies := and (not $api) (or $knowsGroup (include "kubernetes-vault.isBefore" (list . "1.36"))) -}}
 {{- if and (include "kubernetes-vault.injection.isUsed" .) (include "kubernetes-vault.isBefore" (list . "1.30")) -}}
-{{- $problems = append $problems (printf "injection: enabled needs Kubernetes 1.36 and manual 1.30, and this cluster has %s; turn both off, and give kubernetes-vault inject the policies in a file: docs/how-to/inject.md#take-the-policies-from-a-file" $version) -}}
+{{- $problems = append $problems (printf "injection: enabled needs Kubernetes 1.36 and manual 1.30, and this cluster has %s; turn both off, and give kubernetes-vault inject the policies in a file: docs/how-to/older-clusters.md#take-the-policies-from-a-file" $version) -}}
 {{- else if and $injection.enabled $lacksPolicies -}}
 {{- $problems = append $problems (printf "injection.enabled: needs Kubernetes 1.36, or 1.35 with the beta API of the mutating admission policies, and this cluster (%s) is neither; set injection.enabled=false and injection.manual=true, and pass each app through kubernetes-vault inject: docs/how-to/older-clusters.md" $version) -}}
 {{- else if and $injection.enabled .Release.IsUpgrade (not (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1beta1/MutatingAdmissionPolicy")) -}}
 {{- if eq (include "kubernetes-vault.installedPolicyApi" .) "v1beta1" -}}
-{{- $problems = append $problems (printf "injection.enabled: the release has its policies as v1beta1, which this cluster (%s) no longer serves, so Helm cannot upgrade it. The policies still work. Keep your values, delete the release's history with `kubectl -n %s delete secret -l owner=helm,name=%s`, and run helm upgrade --install (with Helm 3, add --force), which takes the objects over: docs/how-to/upgrade-cluster.md" $version .Release.Namespace .Release.Name) -}}
+{{- $problems = append $problems (printf "injection.enabled: the release has its policies as v1beta1, which this cluster (%s) no longer serves, so Helm cannot upgrade it. The policies still work. Keep your values, delete the release's history with `kubectl -n %s delete secret -l owner=helm,name=%s`, and run helm upgrade --install (with Helm 3, add --force), which takes the objects over: docs/how-to/older-clusters.md#switch-to-the-admission-policies-of-kubernetes-136" $version .Release.Namespace .Release.Name) -}}
 {{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
@@ -60,7 +60,7 @@ v1beta1
 {{- if and $injection.enabled (eq (include "kubernetes-vault.policyApi" .) "v1beta1") }}
 
 !! The admission policies are v1beta1. Keep that API on until you have run helm upgrade on Kubernetes 1.36:
-   docs/how-to/upgrade-cluster.md
+   docs/how-to/older-clusters.md#switch-to-the-admission-policies-of-kubernetes-136
 {{- end }}
 {{- if and (include "kubernetes-vault.injection.isUsed" .) (include "kubernetes-vault.isBefore" (list . "1.35")) }}
 

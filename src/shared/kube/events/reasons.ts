@@ -26,7 +26,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      "The pod [can't get its credential or its secrets](../how-to/stuck-in-init.md), or someone may have intercepted the credential",
+      "The pod [can't get its credential or its secrets](../how-to/troubleshooting.md#fix-a-pod-that-is-stuck-in-init), or someone may have intercepted the credential",
     isAboutDelivery: true,
   },
   VaultAnnotationIgnored: {
@@ -50,7 +50,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'A secret of a running pod is [stale](../how-to/old-secret.md). For a missing writer of real Secrets, the Event is on its Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)',
+      'A secret of a running pod is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). For a missing writer of real Secrets, the Event is on its Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)',
   },
   VaultSecretCurrent: {
     type: 'Normal',

@@ -9,7 +9,7 @@ import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
-const PAGE = readFileSync(new URL('../../../../docs/how-to/teams.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../../../docs/how-to/access.md', import.meta.url), 'utf8');
 const [VARIABLES = ''] = blocksIn(sectionOf(PAGE, 'Remove a namespace'), 'sh');
 /** Leaves out the two commands that need a whole cluster, and answers the question of `cleanup`. */
 const commandsOf = (heading: string): string =>

@@ -31,7 +31,7 @@ const planOf = (name: string, changes: Partial<SetupPlan> = {}) => ({
   ...planFor(vault, cluster, name),
   ...changes,
 });
-const pages = ['reference/setup', 'how-to/folder-layout']
+const pages = ['reference/setup', 'how-to/access']
   .map((name) => readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('');
 const guide = (heading: string, name: string) =>

@@ -74,7 +74,7 @@ export const OPTIONS = {
     default: 'apps',
     help: "the parent of the namespaces' folders, or a path with {namespace}",
     reference:
-      "[The layout](../how-to/folder-layout.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment, which requires `namespaces`",
+      "[The layout](../how-to/access.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment, which requires `namespaces`",
     flag: { argument: '<path>', later: 'remembered' },
     key: { example: "'teams/{namespace}/prod'", limitsAccess: true },
   }),

@@ -183,7 +183,7 @@ for (const [text, says] of MISTAKES) {
   });
 }
 
-const page = ['access', 'folder-layout', 'teams', 'terraform', 'vault-connection']
+const page = ['access', 'terraform', 'vault-connection']
   .map((name) => read(`docs/how-to/${name}.md`))
   .concat(read('docs/reference/setup.md'))
   .join('');
