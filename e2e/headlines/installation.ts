@@ -32,7 +32,7 @@ const { architecture } = platformOf(undefined, process.arch);
 /** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
 const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
 
-export const [ACCESS_FILE = '', PULL_SECRET = '', FIVE_COMMANDS = ''] = blocksIn(
+export const [ACCESS_FILE = '', FIVE_COMMANDS = ''] = blocksIn(
   passage({ page: 'README.md', heading: 'Install' }),
   'sh',
 );
@@ -65,7 +65,7 @@ export class Installation implements AsyncDisposable {
     await Promise.all([this.#startVault(), this.#startRegistry()]);
     this.#undo.defer(() => uninstall(admin));
     await admin.typed(ACCESS_FILE);
-    await admin.typed(PULL_SECRET);
+    await admin.types(guide('start/install', 'The cluster needs a login for your registry'));
     await applyObjects(DENY_ALL);
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
     await this.#setValues({
