@@ -8,7 +8,7 @@ const CASES: Readonly<Record<Case, string>> = {
   change: 'a changed value',
   correction: 'a corrected value',
   rollout: 'a rollout',
-  'paced-rollout': "any rollout but a parallel StatefulSet's",
+  'paced-rollout': 'a rollout (except that of a parallel StatefulSet)',
   'planned-rotation': 'a rollout for an expiring secret',
   down: 'a pod that is down',
   expired: 'a pod whose secret has expired',
@@ -27,6 +27,9 @@ export function withDisruptionRules(page: string): string {
 function exceptionsOf({ except = {} }: Rule): string {
   const list = new Intl.ListFormat('en', { type: 'disjunction' });
   return [...Map.groupBy(Object.keys(except) as Case[], (one) => except[one])]
-    .map(([why, cases]) => `Not for ${list.format(cases.map((one) => CASES[one]))}: ${why}`)
+    .map(
+      ([why, cases]) =>
+        `Doesn't apply to ${list.format(cases.map((one) => CASES[one]))}, because ${why}`,
+    )
     .join('. ');
 }

@@ -32,16 +32,16 @@ export interface Rule {
 /** A shorter life would leave a pod hardly any time to serve. A lease of a minute has a little less when it arrives. */
 const MIN_LIFETIME_MS = 50_000;
 
-const KUBERNETES_WAITS = 'Kubernetes waits by itself';
-const ALWAYS_CHECKED = 'every rollout checks that, even one that stops no pod first';
-const COSTS_NOTHING = 'stopping it costs nothing';
-const IS_THE_REPAIR = 'it repairs the pod that is down';
-const LIKE_A_RELEASE = 'like a release, it must also reach a lone pod';
+const KUBERNETES_WAITS = 'Kubernetes itself pauses the rollout';
+const ALWAYS_CHECKED = 'every rollout makes this check separately';
+const COSTS_NOTHING = 'stopping it does not reduce availability';
+const IS_THE_REPAIR = 'the deletion repairs the pod that is down';
+const LIKE_A_RELEASE = 'the update must also reach a workload with one replica, as a release does';
 
 export const RULES: readonly Rule[] = [
   {
     reasons: ['not-recreated'],
-    when: 'It belongs to an operator, or to nothing',
+    when: 'It is owned by an operator, or has no owner',
     test: ({ pod }) => !recreatesPods(pod.owner) && { kind: 'not-recreated' },
     isAboutPod: true,
   },
@@ -54,17 +54,17 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['same-end', 'too-short'],
-    when: "A newer pod's secret expires at the same time, as when a CA is about to expire; or its secret lasts less than a minute",
+    when: "A newer pod's secret expires at the same time, as when a CA is about to expire; or the secret's lifetime is under a minute",
     test: ({ plan, life }) =>
       plan?.hasFixedEnd
         ? { kind: 'same-end' }
         : life && life.lifetimeMs < MIN_LIFETIME_MS && { kind: 'too-short' },
     isAboutPod: true,
-    except: { rollout: 'a secret with a short lifetime starts none' },
+    except: { rollout: 'a secret with a short lifetime never starts a rollout' },
   },
   {
     reasons: ['other-release', 'bad-version'],
-    when: 'It would come back with another release, as under `OnDelete` or below a raised partition; or with a secret that is deleted or has failed',
+    when: 'Its replacement would run a different release, for example with `OnDelete` or an ordinal below a raised partition; or would read a secret version that is deleted or has failed',
     test: replacementWouldDiffer,
     isAboutPod: true,
     except: { rollout: ALWAYS_CHECKED },
@@ -83,11 +83,11 @@ export const RULES: readonly Rule[] = [
     reasons: ['missed-again'],
     when: 'The admission policy has missed the replacement of a deleted pod. A new leader tries once more',
     test: ({ history }) => history?.isMissedAgain && { kind: 'missed-again' },
-    except: { rollout: 'it happens only once for each change' },
+    except: { rollout: 'each change starts only one rollout' },
   },
   {
     reasons: ['too-often'],
-    when: 'It is under 10 minutes old and its lease was revoked, and that has happened 20 times',
+    when: 'It is under 10 minutes old and its lease was revoked, and 20 such pods have already been deleted',
     test: ({ history }) => history?.isThrottled && { kind: 'too-often' },
     except: { rollout: 'rollouts have a rate limit of their own' },
   },
@@ -96,11 +96,11 @@ export const RULES: readonly Rule[] = [
     when: 'It is the only pod of a Deployment with `Recreate`, and its app has started, so the app would run twice',
     test: ({ pod, facts }) =>
       facts?.neverRunsTwice && (pod.missed?.started ?? 'app') === 'app' && { kind: 'recreate' },
-    except: { rollout: 'it stops the old pod first' },
+    except: { rollout: 'a rollout stops the old pod first' },
   },
   {
     reasons: ['in-progress', 'no-replacement'],
-    when: 'The pod that was deleted last has no replacement yet',
+    when: 'The most recently deleted pod has no replacement yet',
     test: others.lastDeletionIsUnreplaced,
     except: { rollout: KUBERNETES_WAITS },
   },
@@ -119,7 +119,10 @@ export const RULES: readonly Rule[] = [
     reasons: ['not-ready'],
     when: "A newer pod isn't ready",
     test: others.newPodIsNotReady,
-    except: { rollout: KUBERNETES_WAITS, down: 'the pods may become ready only together' },
+    except: {
+      rollout: KUBERNETES_WAITS,
+      down: 'the pods may depend on each other to become ready',
+    },
   },
   {
     reasons: ['not-ready', 'no-replacement'],
@@ -129,7 +132,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['last-attempt'],
-    when: 'Its Job has no attempt left',
+    when: 'Its Job has no retries left',
     test: ({ facts }) => facts?.isLastAttempt && { kind: 'last-attempt' },
   },
   {
@@ -141,7 +144,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['not-checked', 'changed', 'refused'],
-    when: 'The leader has no current copy of the workload, or a request for any of these rules has failed',
+    when: 'The leader has no current copy of the workload, or a request that one of these rules depends on has failed',
     test: ({ plan, facts }) =>
       facts
         ? (plan?.generation ?? facts.generation) !== facts.generation && { kind: 'changed' }
@@ -149,7 +152,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['bad-version', 'no-vault'],
-    when: "Vault no longer has [a version that its paths name](rollouts.md#named-versions), or doesn't respond to that check",
+    when: "Vault no longer has [a version that the pod's paths specify](rollouts.md#named-versions), or doesn't respond to that check",
     needs: 'namedVersions',
     test: ({ limits: { namedVersions } }) =>
       namedVersions !== 'readable' && {
@@ -159,7 +162,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['no-policy'],
-    when: 'Its replacement needs the admission policy, which is not in effect',
+    when: 'Its replacement requires the admission policy, which is not in effect',
     needs: 'lacksPolicy',
     test: ({ limits }) => limits.lacksPolicy && { kind: 'no-policy' },
   },
@@ -168,7 +171,7 @@ export const RULES: readonly Rule[] = [
     when: "Its DaemonSet doesn't tolerate a `NoSchedule` taint of its node",
     needs: 'isNodeTainted',
     test: ({ limits }) => limits.isNodeTainted && { kind: 'tainted-node' },
-    except: { rollout: 'one node would hold up all the others' },
+    except: { rollout: 'one tainted node would block the update of all other nodes' },
   },
   {
     reasons: ['over-quota'],
@@ -200,17 +203,17 @@ export const RULES: readonly Rule[] = [
   // The rules about time come last, so that any other reason is reported while there is time to act.
   {
     reasons: ['last-replica', 'last-call', 'last-pod'],
-    when: 'It is [the last pod that works](#the-last-pod)',
+    when: 'It is [the last working pod](#the-last-pod)',
     test: stopsLastPod,
     except: { change: LIKE_A_RELEASE, correction: LIKE_A_RELEASE },
   },
   {
     reasons: ['later'],
-    when: 'Its secret [still has time](#expiring-pods)',
+    when: 'Its secret [is not yet close to expiry](#expiring-pods)',
     test: ({ plan: { replaceAt = 0 } = {}, now }) =>
       now < replaceAt && { kind: 'later', detail: formatTime(replaceAt) },
     except: {
-      rollout: 'an early start leaves time for a repair',
+      rollout: 'starting early leaves time to fix a failure',
       revocation: 'the secret may have stopped working',
       down: COSTS_NOTHING,
     },

@@ -64,7 +64,7 @@ function deliveryCounts() {
     ]),
     mintFailures: counter(
       'vault_secret_id_requests_failures_total',
-      "Failed requests for a wrapped secret_id. An app's mistake, such as a mistyped AppRole, does not count",
+      "Failed requests for a wrapped secret_id. Excludes errors in an app's configuration, such as a mistyped AppRole",
       ['approle'],
     ),
     pushes: counter(
@@ -74,17 +74,17 @@ function deliveryCounts() {
     ),
     pushFailures: counter(
       'server_secret_push_failures_total',
-      "Pushes that the init container refused or did not answer, or that expired. An app's mistake or a problem with a secret does not count",
+      "Pushes that the init container rejected or did not respond to, or that expired. Excludes errors in an app's configuration and problems with a secret",
       ['approle'],
     ),
     initFailures: counter(
       'init_container_failures_total',
-      'Init containers that failed and said why',
+      'Init containers that failed and reported a reason',
       ['reason'],
     ),
     missingContainers: counter(
       'missing_init_containers_total',
-      'Pods that were found to ask for secrets without an init container of ours. Each new leader counts them again',
+      'Pods that were found to request secrets without having the kubernetes-vault init container. Each new leader counts them again',
     ),
     replacedPods: counter(
       'missed_pods_replaced_total',
@@ -92,7 +92,7 @@ function deliveryCounts() {
     ),
     replacedExpiringPods: counter(
       'expiring_pods_replaced_total',
-      'Pods that this controller has deleted because their lease or certificate was running out, and no rollout replaced them',
+      'Pods that this controller has deleted because their lease or certificate was about to expire, and no rollout replaced them',
     ),
     replacedFailedPods: counter(
       'failed_pods_replaced_total',
@@ -111,12 +111,12 @@ function waitMetrics() {
   return {
     duration: histogram(
       'delivery_duration_seconds',
-      'From the start of the init container until the controller sees its successful end',
+      'Time from the start of the init container until the controller observes that it has succeeded',
       DELIVERY_BUCKETS,
     ),
     steps: histogram(
       'delivery_step_duration_seconds',
-      "The steps of a delivery. seen: until the controller saw the container's start; minted: until Vault created the secret_id; pushed: until the init container was connected; exchanged: until it answered; confirmed: until its end was seen",
+      "Duration of each step of a delivery. seen: until the controller saw the container's start; minted: until Vault created the secret_id; pushed: until the init container was connected; exchanged: until the init container responded; confirmed: until the controller saw it finish",
       DELIVERY_BUCKETS,
       ['step'],
     ),
@@ -138,7 +138,7 @@ function waitMetrics() {
     ]),
     withoutContainer: unknownGauge(
       'pods_without_init_container',
-      'Pods that ask for secrets, and get none because they have no init container of ours',
+      'Pods that request secrets, but receive none because they are missing the kubernetes-vault init container',
     ),
   };
 }
@@ -152,11 +152,11 @@ function credentialMetrics() {
     ),
     vaultUp: unknownGauge(
       'vault_up',
-      '1 if Vault answered the last request, even with a refusal, otherwise 0',
+      '1 if Vault responded to the last request, even by rejecting it, otherwise 0',
     ),
     vaultRateLimited: unknownGauge(
       'vault_rate_limited',
-      '1 if a request to Vault was refused or held back because of a rate limit in the last minute, otherwise 0',
+      '1 if a request to Vault was rejected or delayed because of a rate limit in the last minute, otherwise 0',
     ),
     tokenRenewals: counter(
       'vault_token_renewal_requests_total',
@@ -217,7 +217,7 @@ function secretMetrics() {
   return {
     withProblems: gauge(
       'pods_with_stale_secrets',
-      'Running pods with a secret that is not kept current. broken: it no longer works; at-risk: it may still work; notice: all works as the pod is set up',
+      'Running pods with a secret that is not kept current. broken: it no longer works; at-risk: it may still work; notice: the pod works as configured',
       ['reason', 'impact'],
     ),
     appMistakes: gauge(
@@ -233,11 +233,11 @@ function secretMetrics() {
     ),
     stranded: unknownGauge(
       'pods_expiring_unreplaced',
-      'Pods with rollouts whose lease or certificate is in the last sixth of its life, and which the controllers cannot replace',
+      'Pods with rollouts whose lease or certificate is in the last sixth of its lifetime, and which the controllers cannot replace',
     ),
     notReplaced: gauge(
       'pods_not_replaced',
-      'Pods with rollouts that the controllers keep although a secret is expiring, expired or revoked, with the reason, and the pod, budget or quota that it is about. The first 50 workloads are named',
+      'Pods with rollouts that the controllers keep although a secret is expiring, expired or revoked, with the reason. subject: the pod, budget or quota that the reason refers to. The first 50 workloads are named',
       ['app_namespace', 'workload', 'secret', 'reason', 'subject'],
     ),
     unchecked: unknownGauge(
@@ -252,7 +252,7 @@ function rolloutMetrics() {
   return {
     started: counter(
       'rollouts_started_total',
-      'Rollouts that this controller has started. version: a KV secret has changed; secret: a real Secret has; certificate or lease: it will expire',
+      'Rollouts that this controller has started. version: a KV secret has changed; secret: a real Secret has changed; certificate or lease: it will expire',
       ['cause'],
     ),
     workloads: gauge(
@@ -262,7 +262,7 @@ function rolloutMetrics() {
     ),
     held: gauge(
       'rollout_held_workloads',
-      'Workloads that get no rollout because it would bring a halted version, with that secret and the command to go ahead. The first 50 are named',
+      'Workloads whose rollout is blocked because it would deliver a halted version, with that secret and the command to proceed anyway. The first 50 are named',
       ['app_namespace', 'workload', 'secret', 'command'],
     ),
     outages: gauge(
@@ -296,7 +296,7 @@ function memoryMetrics() {
   return {
     used: gauge(
       'memory_used_bytes',
-      "The lowest use of the last minute. container: anonymous memory, if the container has a limit; heap: Node's heap after a full garbage collection",
+      "The lowest memory usage in the last minute. container: anonymous memory, if the container has a limit; heap: Node's heap after a full garbage collection",
       ['kind'],
     ),
     limit: gauge('memory_limit_bytes', "The memory limit of the container, or of Node's heap", [
@@ -326,7 +326,7 @@ function electionMetrics() {
     ),
     termEnds: counter(
       'election_terms_ended_total',
-      'How often this controller stopped being the leader. lapsed: it could not renew the Lease in time; taken: another one holds it; deposed: it is no longer the Raft leader; handed-over: it shut down',
+      'How often this controller stopped being the leader. lapsed: it could not renew the Lease in time; taken: another controller holds the Lease; deposed: it is no longer the Raft leader; handed-over: it shut down',
       ['end'],
     ),
     renewals: histogram(
@@ -364,7 +364,7 @@ function clusterMetrics() {
     gossipReaped: counter('gossip_nodes_reaped_total', 'Nodes that were reaped', ['node']),
     epoch: unknownGauge(
       'cluster_epoch',
-      'Epoch of the Raft cluster. It increases when a new cluster replaces one that lost its quorum for good',
+      'Epoch of the Raft cluster. It increases when a new cluster replaces one that permanently lost its quorum',
     ),
     raftTerm: unknownGauge('raft_term', "Raft's term"),
     raftVoters: unknownGauge('raft_voters', 'Voters of the Raft cluster'),
