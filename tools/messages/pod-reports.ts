@@ -42,11 +42,14 @@ const MISTAKES: Readonly<
     { name, path },
     { name: 'from-vault.db', path },
     { name: 'password', path: 'secret/show/apps/shop/db', suggestion: path },
+    { name, path, secret: path, version: '2' },
   ],
+  'folder-path': [{ path: `${folder}mail/` }],
   'missing-field': [
     { path, field: 'token' },
     { path, field: 'pasword', suggestion: 'password' },
     { path, field: 'USER', name: 'USER', suggestion: 'user' },
+    { path, field: 'data' },
   ],
   'missing-key': [{ path, field: 'admin-password', suggestion: 'password' }],
   'missing-role': [{ path: creds }],
@@ -174,7 +177,10 @@ export const POD_REPORTS: readonly Section[] = [
       ...keysOf(MISTAKES).flatMap((kind) =>
         MISTAKES[kind].flatMap((details) => reported(kind, mistaken({ kind, ...details }), POD)),
       ),
-      ...reported('in a Job', new InitError('secret-missing', diagnose(missing('api')))),
+      ...reported(
+        'in a Job, or with rollouts',
+        new InitError('secret-missing', diagnose(missing('api'))),
+      ),
       ...reported(
         'three mistakes',
         mistaken(missing('api'), missing('mail'), {

@@ -10,6 +10,7 @@ import {
   type Pipe,
 } from '../../pod/secrets/template/parse.ts';
 import { type Action, scan } from '../../pod/secrets/template/scan.ts';
+import { SPRIG_NAMES } from '../../pod/secrets/template/sprig-names.ts';
 import { fromByteString, TemplateProblem } from '../../pod/secrets/template/values.ts';
 import type { KeySource } from './kv-secret.ts';
 import { UnconvertibleError } from './objects.ts';
@@ -20,31 +21,9 @@ const SAME_NAME =
 /** Each of ours gives the same result as Sprig's, or fails. The arguments follow the first word. */
 const FUNCTIONS: ReadonlyMap<string, string> = new Map([
   ...SAME_NAME.split(' ').map((name) => [name, name] as const),
-  ...Object.entries({
-    atoi: 'parseInt',
-    b64dec: 'base64Decode',
-    b64enc: 'base64Encode',
-    coalesce: 'or | sprig_default nil',
-    default: 'sprig_default',
-    empty: 'not',
-    fromJson: 'parseJSON',
-    indent: 'nindent | trimPrefix "\\n"',
-    lower: 'toLower',
-    mustFromJson: 'parseJSON',
-    mustToJson: 'toJSON',
-    mustToPrettyJson: 'toJSONPretty',
-    mustToRawJson: 'toUnescapedJSON',
-    quote: 'sprig_quote',
-    replace: 'replaceAll',
-    sha256sum: 'sha256Hex',
-    toJson: 'toJSON',
-    toPrettyJson: 'toJSONPretty',
-    toRawJson: 'toUnescapedJSON',
-    toString: 'print',
-    trim: 'trimSpace',
-    trimAll: 'trim',
-    upper: 'toUpper',
-  }),
+  ...SPRIG_NAMES,
+  ['coalesce', 'or | sprig_default nil'],
+  ['indent', 'nindent | trimPrefix "\\n"'],
 ]);
 
 /** Replaces `$`, which is the operator's data. */

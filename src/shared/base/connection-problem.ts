@@ -71,8 +71,13 @@ export function failedConnection(error: unknown): FailedConnection {
   return { problem, detail: sanitize(messageOf(told) || code || 'unknown error') };
 }
 
+/** A TLS port answers plain HTTP with the status 400, or just closes the connection. */
+export const TRY_HTTPS = 'try https:// in case the port requires TLS';
+
 /** What to check if a server cannot be reached. */
-export function connectionRemedy(problem: ConnectionProblem): string {
+export function connectionRemedy(problem: ConnectionProblem, address = ''): string {
+  if (problem === 'reset' && address.startsWith('http:'))
+    return `${TRY_HTTPS}, or ${REMEDIES.reset}`;
   return isTimeout(problem) ? timeoutRemedy(problem) : REMEDIES[problem];
 }
 

@@ -23,6 +23,9 @@ const NO_DETAILS = {
   role: '',
   /** The path in a rule for a Vault policy. */
   rule: '',
+  /** If a secret is missing because it was deleted: its path for `vault kv`, and the deleted version. */
+  secret: '',
+  version: '',
 };
 
 type Details = Readonly<typeof NO_DETAILS>;
@@ -74,15 +77,40 @@ const lacksField =
     remedy: name ? forApp`${remedy}, or write ${name} = ${path}#${suggestion || 'FIELD'}` : remedy,
   });
 
-const WORDINGS = {
-  'missing-secret': ({ name, path }) => ({
-    // At the start of a sentence, a plain word without quotes would get a capital.
-    subject: `${name.replace(/^[a-z]+$/, '"$&"') || 'the pod'} needs ${path}`,
+/** Vault's API wraps all fields in `data`, which users mistake for a field. */
+function meansAllFields({ kind, name, field }: Mistake): boolean {
+  return field === 'data' && !name && kind !== 'missing-key';
+}
+
+const REMOVE_DATA = forApp`replace #data with the name of a field, or remove it to get all fields in a file (in a template, use .Data.data.NAME for KV version 2, and otherwise .Data.NAME)`;
+
+function missingSecret({ name, path, secret, version }: Details): Wording {
+  // At the start of a sentence, a plain word without quotes would get a capital.
+  const subject = `${name.replace(/^[a-z]+$/, '"$&"') || 'the pod'} needs ${path}`;
+  const otherVersion = NAMED_VERSION.test(path) && 'change or remove ?version= in the path';
+  // The pod must not be able to add a flag to the command.
+  if (/^\d+$/.test(version) && /^\w/.test(secret)) {
+    return {
+      subject,
+      predicate: `, whose version ${version} is deleted`,
+      remedy: forApp`restore it with "vault kv undelete -versions=${version} ${secret}" or ${otherVersion || 'write a new version'}`,
+    };
+  }
+  return {
+    subject,
     predicate: ", which doesn't exist in Vault",
     plural: ", which don't exist in Vault",
-    remedy: NAMED_VERSION.test(path)
-      ? forApp`name a version that exists, or remove ?version= from the path`
-      : forApp`create it`,
+    remedy: forApp`${otherVersion || 'create it'}`,
+  };
+}
+
+const WORDINGS = {
+  'missing-secret': missingSecret,
+  'folder-path': ({ path }) => ({
+    subject: path,
+    predicate: ' ends with a slash, so it refers to a folder rather than a secret',
+    plural: ' end with a slash, so they refer to folders rather than secrets',
+    remedy: forApp`add a secret's name to the path, and request each secret separately`,
   }),
   'missing-field': lacksField(forApp`add it`),
   /** The field stands for a key of a Secret, whose name a chart may have fixed. */
@@ -170,8 +198,12 @@ const NAMED_VERSION = /[?&]version=[1-9]/;
 
 /** A write makes a new version, which doesn't help a path that names an old one. */
 function canBeCreated(mistake: Mistake): boolean {
-  return isMissing(mistake) && !NAMED_VERSION.test(mistake.path ?? '');
+  return isMissing(mistake) && !meansAllFields(mistake) && !NAMED_VERSION.test(mistake.path ?? '');
 }
+
+/** The kubelet restarts an init container that has exited, unless the pod's `restartPolicy` is `Never`. */
+const AFTER_RESTART =
+  ' at its next retry, within five minutes (rerun a Job or pod whose status is already Failed)';
 
 interface Circumstances {
   /** The number of further mistakes, which are not listed. */
@@ -197,22 +229,28 @@ export function describeMistakes(
   });
   if (more > 0) clauses.push(`the init container's log has ${more} more`);
   const remedies = worded.flatMap(({ mistake, remedy }) =>
-    !only && canBeCreated(mistake) ? forApp`create what is missing` : (remedy ?? []),
+    !only && canBeCreated(mistake) && !mistake.version
+      ? forApp`create what is missing`
+      : (remedy ?? []),
   );
   const [first, ...others] = new Map(remedies.map((one) => [one.text, one])).values();
   const remedy = first && others.reduce((all, one) => forApp`${all}, and ${one}`, first);
-  const next = waits ? ', and the pod will start' : ', and then replace the pod or rerun its Job';
+  const next = `, and the pod will start${waits ? '' : AFTER_RESTART}`;
   const outlook = waits !== undefined && mistakes.every(canBeCreated) ? next : '';
   return { message: clauses.join('; '), remedy: remedy && forApp`${remedy}${outlook}` };
 }
 
-function wordingOf({ kind, ...given }: Mistake): Wording & { readonly question: string } {
+function wordingOf(mistake: Mistake): Wording & { readonly question: string } {
   const details = { ...NO_DETAILS };
-  for (const key of DETAIL_KEYS) details[key] = sanitize(given[key] ?? '');
+  for (const key of DETAIL_KEYS) details[key] = sanitize(mistake[key] ?? '');
   const { suggestion, field, name } = details;
   const meant = field && !suggestion.includes('/') ? `"${suggestion}"` : suggestion;
   const asks = suggestion !== '' && !(field && name);
-  return { ...WORDINGS[kind](details), question: asks ? `did you mean ${meant}?` : '' };
+  return {
+    ...WORDINGS[mistake.kind](details),
+    ...(meansAllFields(mistake) && { remedy: REMOVE_DATA }),
+    question: asks ? `did you mean ${meant}?` : '',
+  };
 }
 
 function listOf(items: readonly string[]): string {

@@ -73,6 +73,31 @@ test('a field that is asked of the metadata, or in the place of KV version 1, ge
   assert.ok(container.says(/in KV version 2, write \.Data\.data\.NAME/));
 });
 
+test('a deleted version, a folder and #data each get advice that works', async () => {
+  for (const name of ['deleted', 'destroyed', 'mail/smtp'])
+    await rig.put(`shop/${name}`, { key: 'k' });
+  await rig.vault.request('DELETE', 'secret/data/shop/deleted');
+  await rig.vault.request('POST', 'secret/destroy/shop/destroyed', { versions: [1] });
+  const log = await failure(`a = secret/data/shop/deleted#key
+    b = secret/shop/mail/
+    c = secret/shop/mail/smtp#data
+    d = secret/shop/destroyed`);
+  assert.match(log, /vault kv undelete -versions=1 secret\/shop\/deleted/);
+  assert.match(log, /secret\/shop\/mail\/ .* a folder/);
+  assert.match(log, /replace #data/);
+  assert.match(log, /destroyed, which doesn't exist/);
+
+  await rig.vault.request('POST', 'secret/undelete/shop/deleted', { versions: [1] });
+  await using container = await served(`a = secret/data/shop/deleted#key
+    b = secret/shop/mail/smtp
+    c = {{ with secret "secret/shop/mail/smtp/" }}{{ .Data.data.key | base64Encode }}{{ end }}`);
+  assert.equal(await container.ended(), 0);
+  assert.deepEqual(
+    ['a', 'b', 'c'].map((name) => container.file(name)),
+    ['k', '{"key":"k"}', btoa('k')],
+  );
+});
+
 test('a line and a template share one new token', async () => {
   const tokens = await rig.tokens();
   await using container = await served(`a = auth/token/create#client_token policies=default

@@ -1,5 +1,6 @@
 /** Plans each workload's secrets as its pod would, and applies the rules to it. */
 
+import { TEMPLATES_CONFIG_MAP } from '../../../pod/secrets/plan/grammar.ts';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import { text } from '../../../shared/base/json.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
@@ -174,7 +175,8 @@ function applyRules(
 
 /** The name of the finding for a problem in this part of the init container's settings. */
 function findingNameFor(origin: string): string {
-  if (/^(TEMPLATES_PATH|the template)/.test(origin)) return 'invalid-template';
+  if (origin.includes(TEMPLATES_CONFIG_MAP) || origin.startsWith('the template'))
+    return 'invalid-template';
   if (/^[A-Z_]+$/.test(origin)) return 'invalid-annotation';
   return origin.startsWith('a reference') ? 'invalid-reference' : 'invalid-line';
 }
@@ -182,7 +184,7 @@ function findingNameFor(origin: string): string {
 /** The init container begins a problem in a template or in a path with the name of its file or variable. */
 function originOfProblem(setting: string, problem: string, locate: Locator): Origin | undefined {
   const [name = ''] = problem.replace(/^for /, '').split(/:? /, 1);
-  if (setting.startsWith('TEMPLATES_PATH'))
+  if (setting.includes(TEMPLATES_CONFIG_MAP))
     return locate.template(name, problem) ?? locate.annotation(ANNOTATION.templates);
   return problem.startsWith('for ') ? locate.output(name) : undefined;
 }
@@ -218,7 +220,9 @@ function checkPlan(
     mistakes: problems
       .filter(({ variable }) => variable !== 'ANNOTATIONS_PATH')
       .map(({ variable, problem }) => {
-        const subject = variable.replace(/^TEMPLATES_PATH.*/, `the ConfigMap ${name}:`);
+        const subject = variable.includes(TEMPLATES_CONFIG_MAP)
+          ? `the ConfigMap ${name}:`
+          : variable;
         const message = withOwnExample(`${subject} ${problem}`, folder);
         return mistake(
           findingNameFor(variable),

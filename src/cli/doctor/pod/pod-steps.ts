@@ -11,9 +11,10 @@ import { explainIneligible } from '../../../controller/delivery/explain/ineligib
 import { type PolicyStates, withCause } from '../../../controller/delivery/missing-container.ts';
 import { warningLines } from '../../../controller/delivery/reporters/manifest-warnings.ts';
 import type { PodWithTokenClaim } from '../../../controller/tokens/claim.ts';
-import { advise, runnable } from '../../../shared/base/advice.ts';
+import { type Advice, advise, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { unfitPodIp } from '../../../shared/base/ip.ts';
+import { text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { PodScope } from '../../../shared/kube/follow-pods.ts';
 import {
@@ -201,12 +202,28 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
       reason: 'init-container-not-running',
       detail: name,
     });
-    return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}${said}`, remedy);
+    return it.failed(
+      `${message}${kubeletsReason(json, pod.initContainer)}${said}`,
+      failure ? remedyAfterExit(pod, json, name) : remedy,
+    );
   }
   if (initState.exitCode === 0) return it.ok('it has succeeded: the pod has its credential');
+  return it.failed(
+    `it ended with exit code ${initState.exitCode}${said}`,
+    remedyAfterExit(pod, json, name),
+  );
+}
+
+function remedyAfterExit(pod: PodFacts, json: Pod, container: string): Advice {
   const previous = hasEnded(pod) ? '' : ' --previous';
-  const remedy = advise`check its log: ${runnable(`kubectl logs -n ${pod.namespace} ${pod.name} -c ${name}${previous}`)}`;
-  return it.failed(`it ended with exit code ${initState.exitCode}${said}`, remedy);
+  const checkLog = advise`check its log: ${runnable(`kubectl logs -n ${pod.namespace} ${pod.name} -c ${container}${previous}`)}`;
+  const reason = pod.failure?.reason;
+  if (reason !== 'bad-settings' && reason !== 'secret-unusable') return checkLog;
+  const configMap = text(json.metadata?.annotations?.[ANNOTATION.templates]);
+  const place = configMap
+    ? ` (the pod's templates are in the ConfigMap ${sanitize(configMap)})`
+    : '';
+  return advise`correct that error${place}; for details, ${checkLog}`;
 }
 
 /** @param said the last words of the previous start, if that has failed */

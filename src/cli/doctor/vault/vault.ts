@@ -4,7 +4,7 @@ import type { X509Certificate } from 'node:crypto';
 import { advise } from '../../../shared/base/advice.ts';
 import { chainOf, readCertificates } from '../../../shared/base/certificate-chain.ts';
 import type { Clock } from '../../../shared/base/clock.ts';
-import { connectionRemedy } from '../../../shared/base/connection-problem.ts';
+import { connectionRemedy, TRY_HTTPS } from '../../../shared/base/connection-problem.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { type Fields, fieldsIn, text } from '../../../shared/base/json.ts';
@@ -169,7 +169,7 @@ function checkHealth(
 ): Finding[] {
   if (probe.kind === 'failed') {
     const reason = `${address} cannot be reached: ${probe.detail}`;
-    return [reachable.failed(reason, connectionRemedy(probe.problem))];
+    return [reachable.failed(reason, connectionRemedy(probe.problem, address))];
   }
   const health = fieldsIn(probe.body);
   const findings = [checkNode(address, probe.status, health)];
@@ -195,7 +195,8 @@ function checkNode(address: string, status: number, health: Fields): Finding {
       status >= 500
         ? 'check that Vault is running, and that the proxy in front of it reaches it'
         : 'correct vault.addr: scheme, host, port and path';
-    return reachable.failed(reason, remedy);
+    const mayRequireTls = status === 400 && address.startsWith('http:');
+    return reachable.failed(reason, mayRequireTls ? `${TRY_HTTPS}, or ${remedy}` : remedy);
   }
   if (health['replication_dr_mode'] === 'secondary') {
     const reason = `${address} is a disaster recovery secondary, which serves no requests`;

@@ -14,7 +14,9 @@ import {
   type RequestedSecret,
   requestProblem,
   type SecretRequest,
+  slashOf,
 } from '../read/request.ts';
+import { multilineTemplates } from './multiline-templates.ts';
 
 /** One parsed line of `VAULT_SECRETS`: a file or a folder of files, and the source of its content. */
 export interface SecretFile {
@@ -55,6 +57,8 @@ export interface OutputFolder {
   readonly reserved: readonly string[];
 }
 
+/** How messages refer to the ConfigMap, whose name the init container doesn't know. */
+export const TEMPLATES_CONFIG_MAP = 'the ConfigMap of vault-templates';
 export const MAX_LINES = 100;
 const CREDENTIALS_FOLDER: OutputFolder = {
   setting: 'CREDENTIALS_PATH',
@@ -90,7 +94,11 @@ export function parseSecrets(
   delimiter: string,
   folder = CREDENTIALS_FOLDER,
 ): ParsedSecrets {
-  return parseLines(text, 'file', (line) => [parseLine(line, delimiter, folder)]);
+  const templates = folder === CREDENTIALS_FOLDER ? 'TEMPLATES_PATH' : TEMPLATES_CONFIG_MAP;
+  return parseLines(text, 'file', (line) => [parseLine(line, delimiter, folder)], {
+    delimiter,
+    templates,
+  });
 }
 
 /**
@@ -101,14 +109,24 @@ export function parseLines(
   text: string,
   noun: 'file' | 'variable',
   parse: (line: string) => readonly SecretFile[],
+  { delimiter = '{{', templates = TEMPLATES_CONFIG_MAP } = {},
 ): ParsedSecrets {
   const files: SecretFile[] = [];
   const problems: string[] = [];
   const mistakes = new Map<string, Mistake>();
-  for (const [index, raw] of text.split(/\r?\n/).entries()) {
+  const lines = text.split(/\r?\n/);
+  const spans = multilineTemplates(delimiter === '{{' ? lines : []);
+  let last = -1;
+  for (const [index, raw] of lines.entries()) {
     const trimmed = raw.trim();
-    if (trimmed === '' || trimmed.startsWith('#')) continue;
+    if (index <= last || trimmed === '' || trimmed.startsWith('#')) continue;
+    last = spans.get(index) ?? index;
     try {
+      if (last > index) {
+        throw new LineError(
+          `the template spans several lines: write it on one line, or move it to ${templates} to get a file`,
+        );
+      }
       for (const file of parse(raw.trimEnd())) {
         const other = files.find(({ path }) => overlap(path, file.path))?.path;
         if (other !== undefined) {
@@ -255,7 +273,7 @@ function parseSource(
       name,
     });
   }
-  const request = { path, query, args: parseArguments(path, words) };
+  const request = { path, query, args: parseArguments(path, words), ...slashOf(rawPath) };
   const problem = requestProblem(request);
   if (problem !== undefined) throw new LineError(problem);
   if (words.length > 0 && query !== '')

@@ -15,7 +15,13 @@ import {
   type ReportProblem,
   readAnnotations,
 } from './annotations.ts';
-import { fileProblem, overlap, parseSecrets, type SecretFile } from './grammar.ts';
+import {
+  fileProblem,
+  overlap,
+  parseSecrets,
+  type SecretFile,
+  TEMPLATES_CONFIG_MAP,
+} from './grammar.ts';
 import { ownFolderOf, withFullPaths } from './own-folder.ts';
 import { NO_REFERENCES, type PlannedReferences, planReferences } from './plan-references.ts';
 import type { PlannedFile } from './planned-file.ts';
@@ -134,11 +140,11 @@ function planFiles(
   }
   const planned = annotated ?? planLines({ left, right }, deps);
   const linesSettingName = annotated ? 'vault-secrets' : 'VAULT_SECRETS';
-  const templatesSettingName = annotated
-    ? 'TEMPLATES_PATH (the ConfigMap of vault-templates)'
-    : 'TEMPLATES_PATH';
+  const templatesSettingName = annotated ? TEMPLATES_CONFIG_MAP : 'TEMPLATES_PATH';
   const output = annotated ? ANNOTATED_FOLDER : undefined;
   const reportTemplates = (problem: string) => report(templatesSettingName, problem);
+  const reportFile = (problem: string) =>
+    report(annotated ? `in ${TEMPLATES_CONFIG_MAP},` : templatesSettingName, problem);
   const folder = reader.text('TEMPLATES_PATH');
   const emptyMessage = annotated
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
@@ -148,11 +154,8 @@ function planFiles(
     const isTaken = planned.some(({ path }) => overlap(path, file.path));
     const problem =
       fileProblem(file.path, output) ?? (isTaken && `is written by ${linesSettingName}, too`);
-    if (problem) reportTemplates(`${sanitize(file.path)} ${problem}`);
-    else
-      planned.push(
-        ...planFile(file, environment, reportTemplates, { delimiters: { left, right } }),
-      );
+    if (problem) reportFile(`${sanitize(file.path)} ${problem}`);
+    else planned.push(...planFile(file, environment, reportFile, { delimiters: { left, right } }));
   }
   return planned;
 }

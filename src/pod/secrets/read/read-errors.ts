@@ -7,6 +7,7 @@ import { failedConnection } from '../../../shared/base/connection-problem.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { isTimeout, timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import {
+  DeletedVersionError,
   isEngineError,
   saysOverRateQuota,
   saysSealed,
@@ -14,8 +15,8 @@ import {
 } from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../shared/wire/diagnosis.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
-import { explainDenial, type LoginInfo } from './denial.ts';
-import { type Engine, suggestPath } from './engine.ts';
+import { explainDenial, type LoginInfo, withoutDataSegment } from './denial.ts';
+import { type Engine, kvPathOf, pathsToRead, suggestPath } from './engine.ts';
 import { needsArguments, type SecretRequest, typedPath } from './request.ts';
 
 /** Thrown when the engine of a secret that a running pod uses has been moved, removed or upgraded. */
@@ -74,13 +75,29 @@ export function explainReadError(
 ): InitError {
   const { kind, detail } = error;
   const path = typedPath(request);
+  const folderHint =
+    request.hadTrailingSlash && diagnose({ kind: 'folder-path', path: `${request.path}/` });
   if (kind === 'denied') {
+    // The policy covers what is in the pod's folder, but not the folder itself. A grant wouldn't help.
+    const isOwnFolder =
+      `${withoutDataSegment(request.path, engine)}/` === loginInfo.serviceAccountLogin?.folder;
+    if (folderHint && isOwnFolder) return new InitError('secret-denied', folderHint);
     const denial = explainDenial(request, engine, loginInfo);
     const isWriteOnly = engine?.kvVersion === undefined && needsArguments(request);
     const hints = isWriteOnly ? [diagnose({ kind: 'write-only', path })] : [];
+    if (folderHint) hints.push(folderHint);
     return new InitError('secret-denied', mergeDiagnoses([...hints, denial]));
   }
+  if (error instanceof DeletedVersionError) {
+    const kvPath = kvPathOf(pathsToRead(request.path, engine)[0], engine);
+    const deleted = kvPath && {
+      secret: kvPath.mount + kvPath.name,
+      version: String(error.version),
+    };
+    return new InitError('secret-missing', diagnose({ kind: 'missing-secret', path, ...deleted }));
+  }
   if (kind === 'missing') {
+    if (folderHint && !engineMismatch(error)) return new InitError('secret-missing', folderHint);
     const suggestion = suggestPath(request.path, engine);
     const mistake = engineMismatch(error)?.mistake ?? 'missing-secret';
     return new InitError('secret-missing', diagnose({ kind: mistake, path, suggestion }));

@@ -8,6 +8,12 @@ export interface SecretRequest {
   readonly query: string;
   /** The arguments to send. If this is defined, the request is a write instead of a read. */
   readonly args: Readonly<Record<string, string>> | undefined;
+  /** The user wrote a slash after the path. Only error messages depend on this. */
+  readonly hadTrailingSlash?: true;
+}
+
+export function slashOf(typed: string): Pick<SecretRequest, 'hadTrailingSlash'> {
+  return typed.endsWith('/') ? { hadTrailingSlash: true } : {};
 }
 
 /** A request, together with how the pod's files and variables depend on it. */

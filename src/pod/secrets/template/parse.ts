@@ -3,6 +3,7 @@
 import { unquote } from './format.ts';
 import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { type Action, type Token, unexpectedToken } from './scan.ts';
+import { SPRIG_NAMES } from './sprig-names.ts';
 import { TemplateProblem, toByteString, type Value } from './values.ts';
 
 export type Node =
@@ -280,10 +281,14 @@ function parseWord(name: string, offset: number, isFunction: typeof isOurFunctio
   if (name === 'true' || name === 'false') return { kind: 'value', value: name === 'true' };
   if (name === 'nil') return { kind: 'value', value: null };
   if (isFunction(name)) return { kind: 'function', name };
-  const reason = Object.hasOwn(UNSUPPORTED_FUNCTIONS, name)
-    ? `: ${UNSUPPORTED_FUNCTIONS[name]}`
-    : '';
-  throw new TemplateProblem(`there is no function ${name} here${reason}`, offset);
+  throw new TemplateProblem(`there is no function ${name} here${hintFor(name)}`, offset);
+}
+
+function hintFor(name: string): string {
+  if (Object.hasOwn(UNSUPPORTED_FUNCTIONS, name)) return `: ${UNSUPPORTED_FUNCTIONS[name]}`;
+  // Vault Agent has Sprig's functions under this prefix.
+  const ourName = SPRIG_NAMES.get(name.replace(/^sprig_/, ''));
+  return ourName === undefined ? '' : `: use ${ourName} instead`;
 }
 
 const NO_DEFINITIONS = 'a template cannot define another: write the text where it is needed';

@@ -7,6 +7,7 @@ import {
   requestKey,
   requestProblem,
   type SecretRequest,
+  slashOf,
 } from '../read/request.ts';
 import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
@@ -214,7 +215,12 @@ export function requestOf(values: readonly Value[]): SecretRequest {
     if (offset > 0) return [pair.slice(0, offset).trim(), pair.slice(offset + 1).trim()];
     throw new TemplateProblem('takes "NAME=VALUE" after the path');
   });
-  const request = { path, query, args: pairs.length === 0 ? undefined : Object.fromEntries(args) };
+  const request = {
+    path,
+    query,
+    args: pairs.length === 0 ? undefined : Object.fromEntries(args),
+    ...slashOf(target),
+  };
   const problem = requestProblem(request);
   if (problem !== undefined) throw new TemplateProblem(`is refused, because ${problem}`);
   return request;

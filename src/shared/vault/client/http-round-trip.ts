@@ -199,7 +199,7 @@ function explainFailure(error: Error, address: string): string {
     return `the certificate of ${address} ${certificate}${namesOf(error)}`;
   }
   const { problem, detail } = failedConnection(error);
-  return `${address}: ${detail}${problem === 'other' ? '' : `; ${connectionRemedy(problem)}`}`;
+  return `${address}: ${detail}${problem === 'other' ? '' : `; ${connectionRemedy(problem, address)}`}`;
 }
 
 /** The names of a certificate that is for another host. */

@@ -1,6 +1,7 @@
 import { shortened } from '../../base/bounded.ts';
+import { TRY_HTTPS } from '../../base/connection-problem.ts';
 import { RequestError } from '../../base/errors.ts';
-import { elements, fieldsIn } from '../../base/json.ts';
+import { count, elements, fields, fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { HttpAnswer } from './http-round-trip.ts';
@@ -46,6 +47,16 @@ export class RetryableVaultError extends RequestError<RetryableKind> {
 export class FinalVaultError extends RequestError<FinalKind> {
   override readonly name = 'FinalVaultError';
   override readonly retryable = false;
+}
+
+/** The requested version of a KV secret is deleted but not destroyed, so it can be undeleted. */
+export class DeletedVersionError extends FinalVaultError {
+  readonly version: number;
+
+  constructor(request: string, detail: string, version: number) {
+    super('missing', request, detail);
+    this.version = version;
+  }
 }
 
 export type VaultError = RetryableVaultError | FinalVaultError;
@@ -133,12 +144,23 @@ export function errorOfAnswer(
   const isOutsideApi = status === 404 && errors === '' && ALWAYS_THERE.test(path);
   // A proxy's own 403 or 404 says nothing about a role: only an answer of Vault's is final.
   if (status < 400 || errors === undefined || isOutsideApi) {
-    const problem = `${detail} (not an answer from Vault; check scheme, host, port and path)`;
+    const mayRequireTls = status === 400 && origin.startsWith('http:');
+    const remedy = `${mayRequireTls ? `${TRY_HTTPS}, or ` : ''}check scheme, host, port and path`;
+    const problem = `${detail} (not an answer from Vault; ${remedy})`;
     return new RetryableVaultError('malformed', name, problem);
   }
   if (status === 403) return new FinalVaultError('denied', name, detail);
-  if (status === 404) return new FinalVaultError('missing', name, detail);
+  if (status === 404) return missingError(name, detail, body);
   return new FinalVaultError('rejected', name, detail);
+}
+
+/** The 404 for a deleted or destroyed version includes that version's metadata. */
+function missingError(name: string, detail: string, body: string): FinalVaultError {
+  const metadata = fields(fields(fieldsIn(body)['data'])['metadata']);
+  const version = count(metadata['version']);
+  return version && metadata['destroyed'] === false
+    ? new DeletedVersionError(name, detail, version)
+    : new FinalVaultError('missing', name, detail);
 }
 
 /** A database's driver names the cause last, after the user, the host and its addresses. */

@@ -47,8 +47,11 @@ test('http to an https port: the error has the server’s message, and says what
   await using peer = await tcpPeer((socket) => socket.once('data', () => socket.end(answer)));
   assert.match(
     await detailOf(`http://127.0.0.1:${peer.port}`),
-    /^HTTP 400 from http:\S+: Client sent .* HTTPS server\. \(.*; check scheme, host, port and path\)$/,
+    /^HTTP 400 from http:\S+: Client sent .* HTTPS server\. \(.*; try https:.*check scheme, host, port and path\)$/,
   );
+  await using silent = await tcpPeer((socket) => socket.once('data', () => socket.destroy()));
+  assert.match(await detailOf(`http://127.0.0.1:${silent.port}`), /; try https:/);
+  assert.doesNotMatch(await detailOf(`https://127.0.0.1:${silent.port}`), /try https:/);
 });
 
 test('a port without a listener, and one with another protocol, are explained', async () => {

@@ -10,3 +10,10 @@ test('a pod that names a lost version is not told that writing the secret will s
     assert.doesNotMatch(remedy, /create|will start/);
   }
 });
+
+test('a pod cannot add a flag to the command that undeletes a version', () => {
+  const remedyFor = (secret: string) =>
+    String(describeMistakes([{ kind: 'missing-secret', secret, version: '2' }]).remedy);
+  assert.match(remedyFor('secret/api'), /undelete/);
+  assert.doesNotMatch(remedyFor('-mount=other'), /undelete/);
+});

@@ -103,6 +103,17 @@ const STEPS: Record<string, readonly [PodBuilder, says: RegExp, more?: Partial<F
       DENIED.restarted(),
       /^warning .* it has been running for .* after a failure; it said: the policy needs … →/,
     ],
+    [
+      POD,
+      /^failed .* it said: no end → correct that error .* ConfigMap web-templates/,
+      {
+        pod: {
+          ...POD.waiting().facts(),
+          failure: { reason: 'bad-settings', message: 'no end', containerId: undefined },
+        },
+        json: asPod({ metadata: { annotations: { [ANNOTATION.templates]: 'web-templates' } } }),
+      },
+    ],
     [POD.ended(0), /^ok .* the pod has its credential/],
     [POD.asSidecar(true), /^ok .* sidecar/],
     [POD.deleting(), /^failed .* being deleted/],

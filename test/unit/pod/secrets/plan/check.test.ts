@@ -160,7 +160,12 @@ test('an annotated pod can have templates, alone or beside its lines', () => {
   const environment = { ANNOTATIONS_PATH: annotations.path, TEMPLATES_PATH: templates.path };
   assert.match(
     checkSecrets(environment).text,
-    /ConfigMap of vault-templates\) is missing or empty/,
+    /^the ConfigMap of vault-templates is missing or empty/,
+  );
+  templates.write('ca.crt', '{{ end }}');
+  assert.match(
+    checkSecrets(environment).text,
+    /^in the ConfigMap of vault-templates, ca\.crt: line 1/,
   );
   templates.write('ca.crt', '{{with secret "kv/data/ca"}}{{.Data.data.pem}}{{end}}');
   assert.match(checkSecrets(environment).text, /^Files:\n {2}ca\.crt {2}kv\/data\/ca\n\n/);
@@ -170,7 +175,7 @@ test('an annotated pod can have templates, alone or beside its lines', () => {
   annotations.write('pod.boostport.com/vault-secrets', 'ca.crt = kv/data/a#a');
   templates.write('.vault-env', '');
   const { text } = checkSecrets(environment);
-  assert.match(text, /vault-templates\) ca.crt is written by vault-secrets, too/);
+  assert.match(text, /vault-templates, ca.crt is written by vault-secrets, too/);
   assert.match(text, /\.vault-env has the name of a file that the init container writes/);
 });
 

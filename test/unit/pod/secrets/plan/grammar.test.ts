@@ -29,7 +29,11 @@ const PLAIN = {
 const LINES: readonly [line: string, path: string, source: object, mode?: number][] = [
   ['db.json = database/creds/shop', 'db.json', { request: reading('database/creds/shop') }],
   ['api-key = secret/data/shop#key', 'api-key', { field: 'key' }],
-  ['slashes = /secret/shop/', 'slashes', { request: reading('secret/shop') }],
+  [
+    'slashes = /secret/shop/',
+    'slashes',
+    { request: { ...reading('secret/shop'), hadTrailingSlash: true } },
+  ],
   ['port = secret/data/shop#/db/ports/0', 'port', { field: '/db/ports/0' }],
   [
     'old = secret/data/shop?version=3#key',
@@ -190,4 +194,24 @@ test('any line has a result, and no file is outside of its folder', async () => 
     }),
     { numRuns: 2_000 },
   );
+});
+
+test('a template of several lines causes one error, and the lines after it are still read', () => {
+  for (const start of ['a = ', 'a =\n', 'a = |\n  ']) {
+    const template = '{{- with secret "a/b" }}\nuser={{ .Data.user }}\ntext\n{{- end }}';
+    const { files, problems } = parseSecrets(`${start}${template}\nb = a/b`, '{{');
+    assert.match(problems.join('\n'), /^line 1: the template spans several lines.*$/);
+    assert.deepEqual(
+      files.map(({ path }) => path),
+      ['b'],
+    );
+  }
+});
+
+test('text that only looks like a template of several lines is accepted', () => {
+  assert.deepEqual(
+    parseSecrets('a = {{ "{{ if x }}" }}\nb = {{ "{{ end }}" }}', '{{').problems,
+    [],
+  );
+  assert.deepEqual(parseSecrets('a = [[ 1 ]]{{ if x }}\nb = [[ 1 ]]{{ end }}', '[[').problems, []);
 });

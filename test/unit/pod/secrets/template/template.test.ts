@@ -50,6 +50,9 @@ const MISTAKES: Readonly<Record<string, string>> = {
     'line 1, column 3: there is no function plugin here: a template cannot start programs',
   '{{"a" | writeToFile "b" "" "" "0644"}}':
     'line 1, column 9: there is no function writeToFile here: a template writes only its own file: make a template for each file',
+  '{{b64enc}}': 'line 1, column 3: there is no function b64enc here: use base64Encode instead',
+  '{{sprig_b64dec}}':
+    'line 1, column 3: there is no function sprig_b64dec here: use base64Decode instead',
   '{{constructor}}': 'line 1, column 3: there is no function constructor here',
   '{{if 1}}{{end valueOf}}': 'line 1, column 15: valueOf is not expected here',
   '{{ .user': 'line 1, column 1: this action is not closed: write }}',
@@ -148,7 +151,7 @@ test('the requests that are known in advance are listed for each template', () =
     requests(`{{with secret "/a/"}}{{with pkiCert "pki/issue/web" "ttl=1h" "common_name= a=b "}}
       {{.Key}}{{(secret "b?version=2").Data.x}}{{end}}{{end}}`),
     [
-      aRead('a'),
+      { ...aRead('a'), hadTrailingSlash: true },
       { path: 'pki/issue/web', query: '', args: { common_name: 'a=b', ttl: '1h' } },
       aRead('b', 'version=2'),
     ],

@@ -1,0 +1,26 @@
+/** Our names for Sprig's functions, which users know from Helm. Each takes the same arguments, and gives the same result or fails. */
+export const SPRIG_NAMES: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    atoi: 'parseInt',
+    b64dec: 'base64Decode',
+    b64enc: 'base64Encode',
+    default: 'sprig_default',
+    empty: 'not',
+    fromJson: 'parseJSON',
+    lower: 'toLower',
+    mustFromJson: 'parseJSON',
+    mustToJson: 'toJSON',
+    mustToPrettyJson: 'toJSONPretty',
+    mustToRawJson: 'toUnescapedJSON',
+    quote: 'sprig_quote',
+    replace: 'replaceAll',
+    sha256sum: 'sha256Hex',
+    toJson: 'toJSON',
+    toPrettyJson: 'toJSONPretty',
+    toRawJson: 'toUnescapedJSON',
+    toString: 'print',
+    trim: 'trimSpace',
+    trimAll: 'trim',
+    upper: 'toUpper',
+  }),
+);
