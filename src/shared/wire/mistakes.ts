@@ -46,9 +46,9 @@ const unfitValue =
   (what: string) =>
   ({ name }: Details): Wording => ({
     subject: `the value of ${name}`,
-    predicate: ` has ${what}, which the kubelet cannot put into a variable`,
-    plural: ` have ${what}, which the kubelet cannot put into a variable`,
-    remedy: forApp`ask for a file with vault-secrets, or use ${A_REAL_SECRET}`,
+    predicate: ` has ${what}, which the kubelet cannot pass in an environment variable`,
+    plural: ` have ${what}, which the kubelet cannot pass in an environment variable`,
+    remedy: forApp`request it as a file with vault-secrets, or use ${A_REAL_SECRET}`,
   });
 
 const pathIs =
@@ -64,7 +64,7 @@ const missingRule =
   (capability: string, caveat = '') =>
   (it: Details): Wording =>
     pathIs(
-      `denied to the role ${it.role}`,
+      `not permitted for the role ${it.role}`,
       forPlatform`add path "${it.rule}" { capabilities = ["${capability}"] } to a Vault policy that only this role has${caveat}`,
     )(it);
 
@@ -120,7 +120,7 @@ const WORDINGS = {
     forPlatform`correct the name or create the role`,
   ),
   /** No write to Vault can add this field, because an engine generates the secret, or the path names a version. */
-  'unknown-field': lacksField(forApp`ask for a field that it has`),
+  'unknown-field': lacksField(forApp`specify a field that the secret contains`),
   /** The controllers advise the grant, because only they know how `setup` is run. */
   'no-grant': (it) =>
     pathIs(`outside the pod's folder${it.folder && `, ${it.folder}`}`, undefined)(it),
@@ -131,13 +131,19 @@ const WORDINGS = {
   'no-read-rule': missingRule('read'),
   'no-kv-rule': missingRule('read', ' (without data/ if the engine is not KV version 2)'),
   'no-update-rule': missingRule('update'),
-  'no-engine': pathIs('in no secrets engine', forPlatform`correct the path, or enable the engine`),
-  'needs-data': pathIs('in an engine of KV version 2', forApp`add data/ after its mount`),
-  'write-only': pathIs(
-    'only for writes',
-    forApp`add an argument, such as ttl=1h (in a template, an empty one will do)`,
+  'no-engine': pathIs(
+    'not in any enabled secrets engine',
+    forPlatform`correct the path, or enable the engine`,
   ),
-  'read-only': pathIs('only for reads', forApp`remove the arguments`),
+  'needs-data': pathIs('in a KV version 2 secrets engine', forApp`add data/ after the mount path`),
+  'write-only': pathIs(
+    'write-only',
+    forApp`add an argument such as ttl=1h, which makes the request a write (in a template, an empty argument is sufficient)`,
+  ),
+  'read-only': pathIs(
+    'read-only',
+    forApp`remove the arguments, because they make the request a write`,
+  ),
   rejected: pathIs('rejected by Vault', forApp`read Vault's reason in the init container's log`),
   'lease-quota': pathIs(
     'over a lease count quota',
@@ -152,11 +158,11 @@ const WORDINGS = {
     forPlatform`read the error in the init container's log, and check the system behind the engine, such as its database`,
   ),
   'engine-timeout': pathIs(
-    'taking Vault too long',
-    forPlatform`check that Vault can reach the system behind the engine, such as its database, and that neither hangs`,
+    'taking too long in Vault',
+    forPlatform`check that Vault can reach the system behind the engine, such as its database, and that both are responding`,
   ),
   'no-answer': pathIs(
-    'unavailable, because Vault does not serve the pod',
+    'unavailable, because Vault is unreachable or not serving requests',
     forPlatform`check Vault, and the network between it and the pod`,
   ),
   'value-too-large': unfitValue('more than 63 KiB'),
@@ -165,20 +171,20 @@ const WORDINGS = {
   'value-with-crlf': unfitValue('Windows line endings'),
   'line-without-field': ({ name, path }) => ({
     subject: `the line for ${name}`,
-    predicate: ' in vault-env names no field',
-    plural: ' in vault-env name no field',
+    predicate: ' in vault-env does not specify a field',
+    plural: ' in vault-env do not specify a field',
     remedy: forApp`write ${name} = ${path}#FIELD`,
   }),
   'line-without-path': ({ name, folder }) => ({
     subject: `the line for ${name}`,
     predicate: ' has no full Vault path',
     plural: ' have no full Vault path',
-    remedy: forApp`write the whole path, as in ${folder}db#password`,
+    remedy: forApp`specify the full path, as in ${folder}db#password`,
   }),
   'port-in-use': () => ({
     subject: "the init container's port is in use",
     predicate: '',
-    remedy: forApp`choose a free one with the annotation pod.boostport.com/vault-init-port, and set LISTEN_PORT to it in an init container of your own`,
+    remedy: forApp`choose a free port with the annotation pod.boostport.com/vault-init-port, and also set LISTEN_PORT to it if you declare the init container yourself`,
   }),
   'no-controller': () => ({
     subject: 'the pod gave up waiting for its Vault credential',

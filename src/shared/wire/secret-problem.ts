@@ -58,16 +58,16 @@ export const AVOID_DELETION =
 const MESSAGES = {
   expired: () => [
     `the secret has expired and could not be replaced, ${APP_CANNOT_RESTART}`,
-    `${FIND_CAUSE}, and check Vault and the role's access`,
+    `${FIND_CAUSE}, and check Vault and the role's permissions`,
   ],
   revoked: () => [
     `the lease was revoked and the secret could not be replaced, ${APP_CANNOT_RESTART}`,
-    `${FIND_CAUSE}, and check the role's access and the secrets engine`,
+    `${FIND_CAUSE}, and check the role's permissions and the secrets engine`,
   ],
   // This tells any caller that the value has a quote somewhere. That is little, and the app is down until someone knows.
   'replacement-has-quote': () => [
-    'the last value no longer works, and the new one has a single quote, which a variable cannot contain',
-    'take the quote out of the password policy in Vault and rotate the secret again, or put the value into a file',
+    'the last value no longer works, and the new one has a single quote, which the kubelet cannot pass in an environment variable',
+    'remove the quote from the password policy in Vault and rotate the secret again, or request the value as a file',
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,
@@ -79,7 +79,7 @@ const MESSAGES = {
   ],
   missing: () => [
     'the secret is no longer in Vault, so the app keeps the last value',
-    'write the secret again, or remove it from the pod. If its path has ?version=, name a newer version instead',
+    'write the secret again, or remove it from the pod. If its path has ?version=, specify a newer version instead',
   ],
   rejected: () => [
     'Vault rejects the request for the secret, so the app keeps the last value',
@@ -87,7 +87,7 @@ const MESSAGES = {
   ],
   // The sidecar does not send the exact cause, which would tell any caller something about the value.
   unusable: () => [
-    'the new value cannot be used (usually a field is gone, or a variable would contain a single quote), so the app keeps the last value and new pods will not start',
+    'the new value cannot be used (usually a field was removed, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
     `${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
   ],
   'vault-unavailable': ({ time }) => [
@@ -96,7 +96,7 @@ const MESSAGES = {
   ],
   'write-failed': () => [
     'the new value cannot be written, so the app keeps the last value',
-    `check that the pod's volume has room, or ${FIND_CAUSE}`,
+    `check that the pod's volume has free space, or ${FIND_CAUSE}`,
   ],
   'engine-changed': () => [
     'the secrets engine was moved, removed or upgraded, so the app keeps the last value',
@@ -107,8 +107,8 @@ const MESSAGES = {
     `allow update on sys/leases/renew in the role's policy, with the rule shown in ${SIDECAR_LOG}`,
   ],
   'notify-failed': () => [
-    'the file has changed, but the app has not confirmed that at NOTIFY_URL, so it may still use the old value',
-    `check that the app answers a POST there with 2xx, or ${FIND_CAUSE}`,
+    'the file has changed, but the app has not acknowledged the notification to NOTIFY_URL, so it may still use the old value',
+    `check that the app responds to a POST to that URL with a 2xx status, or ${FIND_CAUSE}`,
   ],
   'deletion-scheduled': ({ time }) => [
     `Vault will delete the secret's version at ${time} because of delete_version_after, and it can't be read after that`,
@@ -119,7 +119,7 @@ const MESSAGES = {
     `write the secret at the path shown in ${SIDECAR_LOG}, or correct the path in the chart's values`,
   ],
   'entry-unusable': () => [
-    'its entry has a mistake, such as a missing field or a secret with a lease, so the Secret is not written',
+    'its entry has an error, such as a missing field or a secret with a lease, so the Secret is not written',
     `${FIND_CAUSE}, and correct the secret or the chart's values`,
   ],
   'secret-not-owned': () => [
@@ -128,14 +128,14 @@ const MESSAGES = {
   ],
   'secret-not-equal': ({ keys }) => [
     `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,
-    "if the secret has just changed in Vault, have the Secret's present tool refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the chart's values",
+    "if the secret has just changed in Vault, let the tool that currently manages the Secret refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the chart's values",
   ],
   'secret-type-differs': () => [
-    'its entry has another type, so it is not taken over',
-    "give the entry the Secret's type",
+    'its entry specifies a different type, so it is not taken over',
+    'change the type in the entry to that of the existing Secret',
   ],
   'secret-not-written': () => [
-    'the API server refuses the Secret',
+    'the API server rejects the Secret',
     `${FIND_CAUSE} and check the Secret's type and keys, or upgrade the release if the namespace was recreated`,
   ],
   'api-server-unavailable': ({ time }) => [
@@ -143,11 +143,11 @@ const MESSAGES = {
     'if a NetworkPolicy restricts egress, let the writer reach the API server (docs/how-to/network-policies.md)',
   ],
   'secret-contested': ({ keys, editors }) => [
-    `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps undoing that`,
+    `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps reverting the change`,
     "stop the other party from writing the Secret, or remove the entry from the chart's values",
   ],
   'secret-has-owner': () => [
-    'it has an owner reference that the writer may not remove, so deleting that owner would delete the Secret',
+    'it has an owner reference that the writer has no permission to remove, so deleting that owner would delete the Secret',
     'stop the owner from managing the Secret, and remove metadata.ownerReferences with kubectl edit',
   ],
   'ca-expires': ({ time }) => [
@@ -171,8 +171,8 @@ const MESSAGES = {
     `${ADD_ON_CHANGE}, or let the app read the secret from a file instead`,
   ],
   'variable-empty': () => [
-    'the value in Vault is empty, so the variable is not set',
-    "give the secret a value, or set the variable in the container's own env",
+    'the value in Vault is empty, so the environment variable is not set',
+    "write a value in Vault, or set the variable in the container's own env",
   ],
 } satisfies Record<string, (details: Details) => readonly [string, string]>;
 

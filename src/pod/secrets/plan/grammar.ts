@@ -193,9 +193,10 @@ export function parseLine(
   }
   if (FOLDED_AFTER_TEMPLATE.some((pattern) => pattern.test(source)))
     throw new LineError(FOLDED_MESSAGE);
-  if (file.endsWith('/')) throw new LineError('a folder takes a path in Vault, not a template');
+  if (file.endsWith('/'))
+    throw new LineError('a directory requires a path in Vault, not a template');
   if (sourceOptions.base64 || sourceOptions.optional || sourceOptions.only !== undefined) {
-    throw new LineError('a template takes no option but a mode');
+    throw new LineError('a template accepts no option except a file mode');
   }
   return { path: file, mode, source: { kind: 'template', text: source } };
 }
@@ -282,7 +283,9 @@ function parseSource(
     throw new LineError('base64 decodes a single field: add #FIELD to the path');
   }
   if (field !== undefined && (name.endsWith('/') || options.only !== undefined)) {
-    throw new LineError('a folder, and only=, take all fields: leave out #FIELD');
+    throw new LineError(
+      'a single field cannot be combined with a directory or only=: leave out #FIELD',
+    );
   }
   return { kind: 'secret', request, field: field && cleanText(field), ...options };
 }

@@ -113,7 +113,7 @@ export const WOULD_OVERWRITE =
 /** Common mistakes in paths that were copied from other tools, each with its error message. */
 const PATH_MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^https?:|^ui\/vault\//, `is a URL: write only the path, such as ${EXAMPLE_FOLDER}db`],
-  [/^[^/]*:/, 'has the prefix of another tool, such as vault: or <path:, so remove that'],
+  [/^[^/]*:/, 'has the prefix of another tool, such as vault: or <path:, so remove the prefix'],
   [/^v1\/.+\//, 'starts with the v1/ of the HTTP API: remove it'],
   [/^["'`“‘]|["'`”’]$|\p{Cf}/u, 'has a stray quote or an invisible character: remove it'],
   [

@@ -63,7 +63,7 @@ test('whatever a pod answers can be described, on one line', async () => {
 test("a released writer's problem keeps its words, and a newer writer's unknown cause is skipped", () => {
   const sent = { reason: 'entry-unusable', names: ['Secret db'], time };
   const [released = assert.fail()] = parseProblems([sent]);
-  assert.match(describeProblem(released).message, /^Secret db: its entry has a mistake/);
+  assert.match(describeProblem(released).message, /^Secret db: its entry has an error/);
   const entry = { key: 'db', cause: 'constructor', dataKey: 'a). Run this' };
   assert.deepEqual(parseProblems([{ ...sent, entry }]), [{ ...sent, entry: { key: 'db' } }]);
 });

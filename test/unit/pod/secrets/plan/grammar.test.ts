@@ -148,7 +148,7 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'a [only=c] = a/b#c': /leave out #FIELD/,
   'a/ = {{"x"}}': /not a template/,
   'a = secret/$(POD_NAMESPACE)/b': /define the variable \$\(POD_NAMESPACE\) before/,
-  'a [base64] = {{"x"}}': /no option but a mode/,
+  'a [base64] = {{"x"}}': /no option except a file mode/,
 };
 
 for (const [line, problem] of Object.entries(REFUSED)) {
