@@ -1,26 +1,28 @@
 # All values of the chart with their defaults. docs/reference/chart.md has examples for common tasks.
-# You must set vault.addr, watchNamespace, and one of the logins in vault.auth. `kubernetes-vault setup` writes them for you.
+# You must set vault.addr, watchNamespace, and one auth method in vault.auth. `kubernetes-vault setup` generates these
+# values.
 
 # Values that a parent chart shares with its subcharts.
 global:
   # Registry of all images. With `registry.example/team`, the image `kubernetes-vault` is pulled from
   # `registry.example/team/kubernetes-vault`. A pushed chart defaults to the registry that it was pushed to.
   imageRegistry: ''
-  # Secrets for pulling all images: [registry] or [{name: registry}]. They are added to imagePullSecrets and to
-  # injection.imagePullSecrets, so each app's namespace needs them too.
+  # Image pull secrets for all images, as [registry] or [{name: registry}]. They are added to imagePullSecrets and to
+  # injection.imagePullSecrets, so they must also exist in each app's namespace.
   imagePullSecrets: []
 
-# Replaces the chart's name in the names of objects.
+# Overrides the chart's name in object names.
 nameOverride: ''
-# Replaces the names of the Deployment, the Service, the service account and the Leases. Set it if the release's name
-# starts with a digit and the cluster refuses that for a Service.
+# Overrides the names of the Deployment, the Service, the service account and the Leases. Set this if the release name
+# starts with a digit and the cluster rejects such Service names.
 fullnameOverride: ''
 # Labels for all objects.
 commonLabels: {}
 
-# The controllers, with their rights and their monitoring.
+# The controllers, including their RBAC and monitoring resources.
 controllers:
-  # false installs the admission policies alone, for a cluster whose pods all log in with injection.login.
+  # Set to false to install only the admission policies, for a cluster in which all pods authenticate through
+  # injection.login.
   enabled: true
 # Number of controllers. One is the leader, and the others are standbys. With three, one can fail while another is
 # being replaced.
@@ -30,53 +32,56 @@ logLevel: info
 
 # The image of the controllers.
 image:
-  # Registry of this image. Replaces global.imageRegistry.
+  # Registry of this image. Overrides global.imageRegistry.
   registry: ''
   # Name of the image, without registry and tag.
   repository: kubernetes-vault
   # Tag of the image. The default is the chart's appVersion.
   tag: ''
-  # Digest of the image (sha256:…). It decides what is pulled, whatever the tag.
+  # Digest of the image (sha256:…). Takes precedence over the tag.
   digest: ''
   # When the kubelet pulls the image: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
 
 # The image of the init container, which `injection` adds to pods.
 initImage:
-  # Registry of this image. Replaces global.imageRegistry.
+  # Registry of this image. Overrides global.imageRegistry.
   registry: ''
   # Name of the image, without registry and tag.
   repository: kubernetes-vault-init
   # Tag of the image. The default is the chart's appVersion.
   tag: ''
-  # Digest of the image (sha256:…). It decides what is pulled. Also set the tag to the image's version, or a pod's files
-  # change one by one: docs/reference/lines-and-templates.md#symlinks-and-hard-links.
+  # Digest of the image (sha256:…). Takes precedence over the tag. Also set the tag to the image's version. Otherwise, a
+  # pod's secret files are updated one at a time instead of together. See
+  # docs/reference/lines-and-templates.md#symlinks-and-hard-links.
   digest: ''
 
 # Secrets for pulling the controllers' image: [{name: registry}]. The apps' pods use injection.imagePullSecrets.
 imagePullSecrets: []
 
-# How the controllers connect and log in to Vault: docs/reference/controller-logins.md.
+# How the controllers connect and authenticate to Vault. See docs/reference/controller-logins.md.
 vault:
-  # Address of Vault. The pods use it, too, so it must work in their namespaces: https://vault.vault:8200. Required.
+  # Address of Vault, such as https://vault.vault:8200. Pods also use this address, so it must be reachable from their
+  # namespaces. Required.
   addr: ''
-  # How the controllers get their Vault token. Set one of these.
+  # The controllers' auth method. Configure one of the following.
   auth:
-    # A periodic token in a Secret. The controllers read it again when the Secret changes.
+    # Authenticate with a periodic token that is stored in a Secret. The controllers reload the token when the Secret
+    # changes.
     token:
       # Name of the Secret, in the namespace of the release.
       existingSecret: ''
       # Key in the Secret.
       key: token
-    # A login with the controllers' service account. No secret has to be stored.
+    # Authenticate with the controllers' service account. This doesn't require a stored secret.
     kubernetes:
       # Role of Vault's Kubernetes auth method.
       role: ''
-      # Mount path of the auth method, below auth/.
+      # Mount path of the auth method, without the auth/ prefix.
       mount: kubernetes
       # Audience of the service account token, if the role requires one. By default, the pod's usual token is used.
       audience: ''
-    # A login with an AppRole. Use a separate AppRole for the controllers.
+    # Authenticate with an AppRole. Use a dedicated AppRole for the controllers.
     approle:
       # role_id of the AppRole.
       roleId: ''
@@ -84,80 +89,88 @@ vault:
       existingSecret: ''
       # Key in the Secret.
       key: secret-id
-      # Mount path of the auth method, below auth/.
+      # Mount path of the auth method, without the auth/ prefix.
       mount: approle
-  # CA certificates that verify Vault, also sent to the pods. By default, the CAs of the system are used. The controllers
-  # read them again when they change.
+  # CA certificates for verifying Vault's certificate. They are also sent to the pods. By default, the system's CAs are
+  # used. The controllers reload the certificates when they change.
   ca:
     # Name of a ConfigMap in the namespace of the release.
     existingConfigMap: ''
-    # Or name of a Secret in the namespace of the release.
+    # Alternatively, the name of a Secret in the namespace of the release.
     existingSecret: ''
     # Key in the ConfigMap or Secret.
     key: ca.crt
-    # Or the certificates themselves: --set-file vault.ca.pem=ca.crt. The policy then writes them into new pods, too.
+    # Alternatively, the PEM-encoded certificates, for example from --set-file vault.ca.pem=ca.crt. The admission policy
+    # then also adds them to new pods.
     pem: ''
-  # The name in Vault's certificate, if that is not the host of addr. The policy gives it to the pods, too.
+  # The server name to verify in Vault's certificate, if it differs from the host in addr. The admission policy also passes
+  # it to the pods.
   tlsServerName: ''
-  # For a Vault that requires client certificates. The pods need one of their own: docs/reference/connection.md.
+  # The controllers' client certificate, if Vault requires one. Pods need their own. See docs/reference/connection.md.
   clientCertificate:
-    # A Secret of type kubernetes.io/tls in the namespace of the release. A changed one is used without a restart.
+    # Name of a Secret of type kubernetes.io/tls in the namespace of the release. Changes take effect without a restart.
     existingSecret: ''
 
-# Namespaces whose pods get credentials: one namespace, a list ([shop, web]), '*' for all, or ~REGEX. The expression can
-# match any part of the name: use ~^team-. One namespace needs only a Role, and the others a ClusterRole. Required.
+# Namespaces whose pods get credentials: one namespace, a list ([shop, web]), '*' for all, or ~REGEX. A regular expression
+# can match any part of the name, so anchor it, as in ~^team-. A single namespace requires only a Role, and the other forms
+# require a ClusterRole. Required.
 watchNamespace: ''
 
-# Every namespace gets its own AppRole and folder, so an app names only its secrets: docs/explanation/logins.md. Needs
-# the mounts and policies that `kubernetes-vault setup` makes in Vault.
+# Gives every namespace its own AppRole and folder in Vault, so that apps only have to specify their secrets. Requires the
+# auth mounts and policies that `kubernetes-vault setup` creates. See docs/explanation/logins.md.
 namespaceRoles:
-  # The controllers create the role of a namespace for its first pod.
+  # Let the controllers create a namespace's role when the first pod needs it.
   enabled: false
-  # The namespaces that get a role, as in authorization.rules.
+  # The namespaces that get a role, with the same syntax as in authorization.rules.
   namespaces: ['*']
-  # An AppRole mount for this purpose alone.
+  # An AppRole auth mount that is used only for namespace roles.
   mount: pods
-  # The policy that each new role gets.
+  # The Vault policy that is attached to each new role.
   policy: own-folder
-  # That policy lets a namespace read below FOLDER/NAMESPACE/, or below a path such as secret/teams/{namespace}/prod.
-  # Written as for `vault kv get`.
+  # The path to which that policy gives read access, in the form used by `vault kv get`. Each namespace can read under
+  # FOLDER/NAMESPACE/. You can also use a placeholder, as in secret/teams/{namespace}/prod.
   folder: secret/apps
-  # The grants that `setup` has made in Vault: [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts follow their
-  # secrets, and the doctor checks them. This value itself gives no access: docs/how-to/access.md.
+  # The grants that `setup` has created in Vault, such as [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts track
+  # the granted secrets, and the doctor checks the grants. Setting this value doesn't grant any access. See
+  # docs/how-to/access.md.
   grants: []
-  # How the output of `setup` is applied to Vault: script or terraform. Remedies name that way.
+  # How the output of `setup` is applied to Vault: script or terraform. Messages suggest remedies for that method.
   managedBy: script
-  # The JWT mount at which a pod logs in with its service account, to read its namespace's role_id.
+  # The JWT auth mount at which a pod authenticates with its service account, to read its namespace's role_id.
   loginMount: accounts
-  # Audience of the service account token for that login.
+  # Audience of the service account token for loginMount.
   audience: kubernetes-vault
-  # A pod that admits no connections gets its push by connecting to this port of the controllers. 0 turns that off:
-  # docs/reference/network.md.
+  # A pod that can't accept incoming connections receives its credential by connecting to this port on the controllers. Set
+  # to 0 to disable reverse connections. See docs/reference/network.md.
   reversePort: 28200
 
 # Rolls out a workload with `vault-on-change: rollout` when one of its secrets changes: docs/how-to/rollouts.md.
 rollouts:
   # Let the controllers set one annotation in the pod templates of such workloads, and write one ConfigMap in their namespaces.
   enabled: false
-  # How often the leader asks Vault for the version of each secret. At least 5s.
+  # How often the leader checks the version of each secret in Vault. The minimum is 5s.
   interval: 1m
-  # The ceiling for the leader's checks of secrets and leases, from 1 to 1000. The default is 60. Each check is an entry in
-  # Vault's audit log.
+  # Maximum number of secrets and leases that the leader checks per second, from 1 to 1000. The default is 60. Each check
+  # appears in Vault's audit log.
   maxChecksPerSecond: ""
-  # How many workloads one change may update at once, from 1 to 1000. The default is 5. Above five, the pace grows only after
-  # healthy rollouts in three namespaces.
+  # Maximum number of workloads that are updated at once for one change, from 1 to 1000. The default is 5. Concurrency
+  # exceeds five only after healthy rollouts in three namespaces.
   maxConcurrent: ""
-  # A lease with a shorter max TTL gets a warning instead of rollouts. The default is 59m, and the minimum 30s.
+  # A lease whose max TTL is shorter than this causes a warning instead of rollouts. The default is 59m, and the minimum is
+  # 30s.
   minLifetime: ""
-  # What a namespace may follow besides its folder and grants: [{namespaces: [shop], prefixes: [secret/shop]}].
+  # Paths that rollouts can track for a namespace, in addition to its folder and grants. Example: [{namespaces: [shop],
+  # prefixes: [secret/shop]}].
   paths: []
-  # Engines in which each namespace follows the leases of MOUNT/creds/NAMESPACE.*, such as [database]: docs/how-to/database-roles.md.
+  # Secrets engines, such as [database], in which rollouts track each namespace's leases from MOUNT/creds/NAMESPACE.*. See
+  # docs/how-to/database-roles.md.
   leaseMounts: []
 
-# Replaces pods that were created before the admission policy took effect, pods whose lease or certificate no rollout
-# rotates in time, and failed pods that keep a corrected value from their StatefulSet: docs/reference/healing.md.
+# Replaces three kinds of pods: those created before the admission policy took effect, those whose lease or certificate
+# would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value.
+# See docs/reference/healing.md.
 healing:
-  # Let the controllers delete such pods, and no others. It has no effect without injection.enabled.
+  # Allow the controllers to delete these pods, and no others. Has no effect unless injection.enabled is true.
   enabled: false
 
 # Which pods can get which named AppRoles: docs/reference/configuration.md#authorization.
@@ -177,64 +190,69 @@ authorization:
 
 # The status page: docs/how-to/status.md.
 status:
-  # On the pod's loopback address only. 0 turns the page off.
+  # Port of the status page, on the pod's loopback address only. Set to 0 to disable the page.
   port: 9180
 
 # The tokens of the pods: docs/explanation/tokens.md.
 tokens:
-  # Renew each token while its pod lives, and revoke it afterwards. Recommended. Needs three more rules in the
-  # controller's policy.
+  # Renew each token while its pod is running, and revoke it afterwards. Recommended. Requires three additional rules in the
+  # controllers' Vault policy.
   keepAlive: false
 
-# Adds the init container to annotated pods, by an admission policy: docs/reference/annotations.md.
+# Admission policies that inject the init container into annotated pods. See docs/reference/annotations.md.
 injection:
-  # Create the policies. Needs Kubernetes 1.36, or 1.35 with their beta API: docs/how-to/older-clusters.md.
+  # Create the policies. Requires Kubernetes 1.36, or 1.35 with the beta API enabled. See docs/how-to/older-clusters.md.
   enabled: false
-  # While enabled is false, store the policies in the cluster for `kubernetes-vault inject`, through which you then pass
-  # each app's manifests. Needs Kubernetes 1.30.
+  # If injection.enabled is false, store the policies in the cluster for `kubernetes-vault inject` to read. You then run
+  # each app's manifests through that command. Requires Kubernetes 1.30.
   manual: false
-  # Serve each reference to a Secret named from-vault.NAME from the secret NAME in the namespace's folder
-  # (namespaceRoles.folder), without creating a Secret: docs/how-to/charts.md.
+  # Resolve references to a Secret named from-vault.NAME to the Vault secret NAME in the namespace's folder
+  # (namespaceRoles.folder), without creating a Kubernetes Secret. See docs/how-to/charts.md.
   fromVault: false
-  # Also create the policy that serves the annotations of the Vault Agent Injector, in the namespaces that have the label
-  # pod.boostport.com/vault-agent-annotations=enabled: docs/how-to/from-agent-injector.md.
+  # Also create the policy that handles the Vault Agent Injector's annotations in namespaces with the label
+  # pod.boostport.com/vault-agent-annotations=enabled. See docs/how-to/from-agent-injector.md.
   agentAnnotations: true
-  # Lets pods log in with a role of Vault's Kubernetes or JWT auth method, by the annotation vault-role, and apps of the
-  # Vault Agent Injector keep their roles: docs/explanation/logins.md. In namespaces with the label for the injector's
-  # annotations, this also moves the apps that have no entry in roleIds.
+  # Lets pods authenticate with a role of Vault's Kubernetes or JWT auth method by setting the annotation vault-role, and
+  # lets apps that use the Vault Agent Injector keep their roles. In namespaces with the vault-agent-annotations label,
+  # enabling this also migrates the apps that have no entry in roleIds. See docs/explanation/logins.md.
   login:
-    # Mount path of the auth method, below auth/, such as kubernetes. Empty turns this login off.
+    # Mount path of the auth method, without the auth/ prefix, such as kubernetes. Leave empty to disable this method.
     mount: ''
-    # Set this to jwt for a mount of that type. The token for vault-role then lasts ten minutes, instead of up to a year.
+    # Set to jwt for a JWT auth mount. The service account token for vault-role is then valid for ten minutes, instead of up
+    # to a year.
     type: ''
-    # Audience of the token for vault-role, if the roles require one. The default is the API server's own.
+    # Audience of the service account token for vault-role, if the roles require one. The default is the API server's
+    # audience.
     audience: ''
-  # Pods that ask for secrets get a sidecar that renews them, unless their annotation vault-renew says otherwise.
+  # Add a sidecar that renews the secrets to pods that request them. A pod can override this with the annotation
+  # vault-renew.
   renew: true
-  # The shortest time that a pod can ask for with the annotation vault-refresh. It also limits vault-refresh-at.
+  # Minimum interval that a pod can request with the annotation vault-refresh. Also limits the rate of vault-refresh-at.
   minRefresh: 30s
-  # The service mesh of the apps, istio or linkerd. The policies then exclude our container's port and Vault's from it:
-  # docs/how-to/meshes.md.
+  # The apps' service mesh: istio or linkerd. The policies then exclude the init container's port and Vault's port from the
+  # mesh. See docs/how-to/meshes.md.
   mesh: ''
-  # For a mesh that differs from the usual. `excludeVault: false` keeps the traffic to Vault in the mesh.
-  # defaultInboundPorts and defaultOutboundPorts repeat the ports that the mesh's installation excludes, such as '25,3306'.
+  # Options for a mesh with a non-default configuration. `excludeVault: false` keeps traffic to Vault inside the mesh. Set
+  # defaultInboundPorts and defaultOutboundPorts to the ports that the mesh's installation already excludes, such as
+  # '25,3306'.
   meshOptions: {}
   # The CA certificates with which the pods verify Vault.
   ca:
-    # Name of a ConfigMap in each app's namespace, with the key vault.ca.key. Running sidecars follow its changes. The
-    # default is the name in vault.ca.existingConfigMap.
+    # Name of a ConfigMap in each app's namespace, with the key specified in vault.ca.key. Running sidecars reload it when
+    # it changes. The default is the value of vault.ca.existingConfigMap.
     configMap: ''
-    # Or the certificates themselves: --set-file injection.ca.pem=ca.crt. A change reaches only new pods. The
-    # default is vault.ca.pem.
+    # Alternatively, the PEM-encoded certificates, for example from --set-file injection.ca.pem=ca.crt. Changes apply only
+    # to new pods. The default is vault.ca.pem.
     pem: ''
   # For a Vault that requires client certificates: a Secret of type kubernetes.io/tls in each app's namespace.
   clientCertificateSecret: ''
   # Secrets in each app's namespace for pulling the init container's image: [{name: registry}]. They are added to the
   # pod's pull secrets: docs/how-to/private-registry.md.
   imagePullSecrets: []
-  # More variables of the init container, such as {SECRETS_REFRESH: 1m}: docs/reference/init-container.md.
+  # Additional environment variables for the init container, such as {SECRETS_REFRESH: 1m}. See
+  # docs/reference/init-container.md.
   env: {}
-  # CPU and memory of the init container.
+  # Resource requests and limits of the init container.
   resources:
     # Reserved in each pod.
     requests:
@@ -246,29 +264,33 @@ injection:
     limits:
       # Maximum memory.
       memory: 128Mi
-  # Limits that the init container gets only if every container of the pod has one, as a quota on limits requires. In a
-  # Guaranteed pod, its requests are the same as its limits. Set one to null to leave it to a LimitRange's default.
+  # Limits that are set on the init container only if every container in the pod has a limit for that resource, as a
+  # ResourceQuota on limits requires. In a Guaranteed pod, the init container's requests equal its limits. Set a limit to
+  # null to use a LimitRange's default instead.
   matchingLimits:
     # Maximum CPU. With less, the init container takes noticeably longer to start.
     cpu: 250m
-    # Maximum memory, if `resources` has none.
+    # Maximum memory, if injection.resources has no memory limit.
     memory: 128Mi
-    # Maximum disk space, which only its log uses.
+    # Maximum disk space. Only the container's log uses disk space.
     ephemeral-storage: 64Mi
-  # Security context of the init container, as Pod Security `restricted` requires. It runs as the pod's user, as 65532, or
-  # as the app's user if a file's mode needs that. A runAsUser here overrides all three.
+  # Security context of the init container. The defaults meet the `restricted` Pod Security Standard. The container runs as
+  # the pod's user, as 65532, or as the app's user if a file's mode requires that. Setting runAsUser here overrides all
+  # three.
   securityContext:
-    # It does not run as root, unless a pod with the injector's annotations asks for user 0, as by agent-run-as-user: "0".
+    # The container doesn't run as root, unless a pod with the Injector's annotations requests user 0, for example with
+    # agent-run-as-user: "0".
     runAsNonRoot: true
-    # No process can get more rights than its parent.
+    # No process can gain more privileges than its parent.
     allowPrivilegeEscalation: false
-    # It writes only to its volume.
+    # The container writes only to its volume.
     readOnlyRootFilesystem: true
     # Linux capabilities.
     capabilities:
-      # It needs none.
+      # The container requires no capabilities.
       drop: [ALL]
-    # Restricts system calls. On OpenShift, RuntimeDefault is left to the SCC if the pod names no profile of its own.
+    # Restricts system calls. On OpenShift, if the pod doesn't specify a profile, RuntimeDefault is omitted and the SCC
+    # decides.
     seccompProfile:
       # The default profile of the container runtime.
       type: RuntimeDefault
@@ -280,10 +302,10 @@ injection:
 #       bindToPodIP: 'secret-id'
 #     kubernetes:
 #       podSelector: vault=yes
-# Keys that have their own value in this file (such as vault.addr and the ports) are refused here.
+# Keys that have their own value in this file (such as vault.addr and the ports) are rejected here.
 config: {}
 
-# Rights of the controllers at the API server.
+# The controllers' RBAC permissions.
 rbac:
   # Create the Roles and their bindings. If false, you have to create them.
   create: true
@@ -297,16 +319,16 @@ serviceAccount:
   # Annotations of the service account.
   annotations: {}
 
-# Port through which the controllers notice that one of them is gone or cut off.
+# Port that the controllers use to detect that one of them has failed or is isolated.
 peerPort: 45680
 
-# How the controllers elect their leader: docs/how-to/raft.md. lease: by a Lease at the API server. raft:
-# among themselves, and the elected leader then also takes the Lease.
+# Leader election method. With lease, the controllers use a Kubernetes Lease. With raft, they elect a leader among
+# themselves, which then also acquires the Lease. See docs/how-to/raft.md.
 election: lease
 # Settings for election: raft.
 cluster:
   # Name of the Secret with the keys that the controllers share, in the namespace of the release. Each line is a key from
-  # `openssl rand -base64 32`. The controllers read them again when the Secret changes. Required, unless
+  # `openssl rand -base64 32`. The controllers reload the keys when the Secret changes. Required, unless
   # config.cluster.insecure is true.
   existingSecret: ''
   # Key in the Secret.
@@ -333,19 +355,19 @@ metrics:
     # Name of a Secret of type kubernetes.io/tls in the namespace of the release. The certificate must be valid for the
     # name of the Service.
     existingSecret: ''
-    # Or Vault's PKI mount that issues the certificate. Needs vaultRole.
+    # Alternatively, the PKI mount in Vault that issues the certificate. Requires vaultRole.
     vaultMount: ''
     # PKI role in that mount.
     vaultRole: ''
-  # Require client certificates from these CAs. Needs metrics.tls.
+  # Require client certificates signed by these CAs. You must also configure metrics.tls.
   clientCA:
     # Name of a ConfigMap in the namespace of the release.
     existingConfigMap: ''
-    # Or name of a Secret in the namespace of the release.
+    # Alternatively, the name of a Secret in the namespace of the release.
     existingSecret: ''
     # Key in the ConfigMap or Secret.
     key: ca.crt
-    # Or Vault's PKI mounts.
+    # Alternatively, PKI mounts in Vault.
     vaultMounts: []
   # A ServiceMonitor, for the Prometheus Operator.
   serviceMonitor:
@@ -355,27 +377,27 @@ metrics:
     namespace: ''
     # Labels that your Prometheus selects.
     labels: {}
-    # Time between two scrapes.
+    # Scrape interval.
     interval: 30s
-    # Time limit of a scrape. The default is that of Prometheus.
+    # Scrape timeout. By default, the Prometheus setting applies.
     scrapeTimeout: ''
     # Settings for metrics.tls. The objects must be in the namespace of the ServiceMonitor.
     tls:
       # Name of a ConfigMap with the CA that verifies the controllers.
       caConfigMap: ''
-      # Or name of a Secret with that CA.
+      # Alternatively, the name of a Secret with that CA.
       caSecret: ''
       # Key in the ConfigMap or Secret.
       caKey: ca.crt
-      # Name of a Secret of type kubernetes.io/tls with Prometheus' client certificate. Needed with metrics.clientCA.
+      # Name of a Secret of type kubernetes.io/tls with Prometheus' client certificate. Required with metrics.clientCA.
       clientSecret: ''
-      # Name in the controllers' certificate. The default is the name of the Service.
+      # Server name to verify in the controllers' certificate. The default is the name of the Service.
       serverName: ''
     # Relabelings for the targets.
     relabelings: []
     # Relabelings for the metrics.
     metricRelabelings: []
-  # The label that tells clusters apart in your metrics store, for the alerts and the dashboard. The default is `cluster`.
+  # The label that identifies a cluster in your metrics store, for the alerts and the dashboard. The default is `cluster`.
   clusterLabel: ''
   # A PrometheusRule with the alerts, for the Prometheus Operator.
   prometheusRule:
@@ -385,7 +407,7 @@ metrics:
     namespace: ''
     # Labels that your Prometheus selects.
     labels: {}
-    # Names of alerts to leave out.
+    # Names of alerts to disable.
     disabledAlerts: []
   # A ConfigMap with the dashboard, for Grafana's dashboard sidecar.
   dashboard:
@@ -413,12 +435,12 @@ networkPolicy:
           matchLabels:
             kubernetes.io/metadata.name: monitoring
         podSelector: {}
-    # Where the controllers can connect to, as in `egress` of a NetworkPolicy. The default is everywhere.
+    # Allowed destinations for the controllers, as in `egress` of a NetworkPolicy. By default, all are allowed.
     # They can always connect to each other. docs/how-to/hardening.md#limit-the-controllers-outgoing-connections has an example.
     egress: []
-  # For the namespaces of apps: only the controllers can connect to the port of the init containers. The namespaces must
-  # exist. Without `ports`, the policy uses port ranges. Some network plugins ignore those, and then only the most common
-  # ports stay open.
+  # Policies for the apps' namespaces, which allow only the controllers to connect to the init containers' port. The
+  # namespaces must exist. Without `ports`, the policy uses port ranges. If your network plugin ignores port ranges, only
+  # the most common ports stay open.
   #   apps:
   #     - namespace: shop
   #       ports: [8080]                               # TCP ports of the apps, which stay open for everyone
@@ -427,13 +449,13 @@ networkPolicy:
   #       allowOtherPorts: true                       # false: other policies of the namespace open the apps' ports
   apps: []
 
-# How many controllers a drain can stop at once.
+# Limits how many controllers a node drain can evict at once.
 podDisruptionBudget:
   # Create the disruption budget.
   enabled: true
   # Controllers that can be unavailable, as a number or percentage.
   maxUnavailable: 1
-  # Or controllers that must stay available. This replaces the default of maxUnavailable.
+  # Alternatively, the number of controllers that must stay available. Overrides the default of maxUnavailable.
   minAvailable: ''
 
 # How the pods are replaced. By default, a new controller is ready before an old one is stopped.
@@ -444,13 +466,13 @@ updateStrategy:
   rollingUpdate:
     # Additional pods during the update.
     maxSurge: 1
-    # Pods that can be missing during the update.
+    # Pods that can be unavailable during the update.
     maxUnavailable: 0
 # Annotations of the pods.
 podAnnotations: {}
 # Labels of the pods.
 podLabels: {}
-# Security context of the pods. The user of the image is 65532, and any other user works, too.
+# Security context of the pods. The image runs as user 65532 by default, but works with any other user.
 podSecurityContext:
   # The controllers never run as root.
   runAsNonRoot: true
@@ -458,9 +480,10 @@ podSecurityContext:
   seccompProfile:
     # The default profile of the container runtime.
     type: RuntimeDefault
-# Security context of the containers: as Pod Security `restricted` requires, with a read-only file system.
+# Security context of the containers. The defaults meet the `restricted` Pod Security Standard, with a read-only file
+# system.
 securityContext:
-  # No process can get more rights than its parent.
+  # No process can gain more privileges than its parent.
   allowPrivilegeEscalation: false
   # The controllers write only to volumes.
   readOnlyRootFilesystem: true
@@ -468,8 +491,8 @@ securityContext:
   capabilities:
     # The controllers need none.
     drop: [ALL]
-# CPU and memory of a controller. Set no CPU limit: a throttled controller renews its Lease too late and loses the
-# leadership.
+# Resource requests and limits of each controller. Don't set a CPU limit, because a throttled controller renews its Lease
+# too late and loses the leadership.
 resources:
   # Reserved for each controller.
   requests:
@@ -481,27 +504,27 @@ resources:
   limits:
     # Maximum memory. The default is enough for 20,000 pods: see docs/reference/sizing.md.
     memory: 512Mi
-# Startup probe at /healthz. You can add other keys of a probe, and null removes it.
+# Startup probe at /healthz. You can add other probe fields, or set this to null to remove the probe.
 startupProbe:
   # Seconds between two probes.
   periodSeconds: 1
   # Failures until the container is restarted.
   failureThreshold: 60
-# Liveness probe at /healthz. You can add other keys of a probe, and null removes it.
+# Liveness probe at /healthz. You can add other probe fields, or set this to null to remove the probe.
 livenessProbe:
   # Seconds between two probes.
   periodSeconds: 10
   # Seconds until a probe fails.
   timeoutSeconds: 5
-# Readiness probe at /readyz. You can add other keys of a probe, and null removes it.
+# Readiness probe at /readyz. You can add other probe fields, or set this to null to remove the probe.
 readinessProbe:
   # Seconds between two probes.
   periodSeconds: 5
   # Seconds until a probe fails.
   timeoutSeconds: 5
-# Seconds that a controller has to stop. Pushes in flight can take 5 s.
+# Seconds that a controller is given to shut down. Pushes in progress can take 5 s to finish.
 terminationGracePeriodSeconds: 15
-# Name of a PriorityClass. On GKE, system-cluster-critical needs a quota: docs/how-to/special-clusters.md.
+# Name of a PriorityClass. On GKE, system-cluster-critical requires a ResourceQuota. See docs/how-to/special-clusters.md.
 priorityClassName: ''
 # Labels of the nodes that can run controllers. Your labels are added to the default.
 nodeSelector:
@@ -509,11 +532,11 @@ nodeSelector:
   kubernetes.io/os: linux
 # Tolerations of the pods.
 tolerations: []
-# Affinity of the pods. Unless it has a podAntiAffinity, the chart adds one that prefers a separate node for each
-# controller. `podAntiAffinity: {}` turns that off.
+# Affinity of the pods. Unless you specify podAntiAffinity, the chart adds a rule that prefers a separate node for each
+# controller. Set `podAntiAffinity: {}` to disable that rule.
 affinity: {}
 # How the pods are spread. The defaults are only preferences, so that the controllers also run on a single node. A
-# constraint without a labelSelector gets that of the controllers.
+# constraint without a labelSelector uses the controllers' selector.
 topologySpreadConstraints:
   # Across nodes.
   - maxSkew: 1

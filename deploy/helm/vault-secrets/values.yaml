@@ -1,4 +1,5 @@
-# The Secrets to keep. Each is named after its entry's key, unless the entry has a name: docs/reference/real-secrets.md.
+# The Secrets to sync from Vault. Each Secret is named after its entry's key, unless the entry sets `name`. See
+# docs/reference/real-secrets.md.
 #   secrets:
 #     settings:
 #       from: secret/apps/shop/settings
@@ -11,37 +12,38 @@
 #       namespaces: [billing]
 #       from: secret/apps/billing/settings
 secrets: {}
-# Set this if the writer serves many teams. Its pod then becomes ready even if some entries fail, and gets more memory.
+# Enable this if the writer serves many teams. Its pod then becomes ready even if some entries fail, and gets more memory.
 shared: false
-# How often each Secret is compared with Vault. The installation's injection.minRefresh is the lower limit.
+# How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
 refresh: 1m
-# If a Secret goes to another namespace, install an admission policy that keeps the writer from creating a service account's
-# token there. That takes Kubernetes 1.30, and the right to create such policies.
+# If any Secret is written to another namespace, install an admission policy that prevents the writer from creating a
+# service account token there. Requires Kubernetes 1.30, and permission to create admission policies.
 guard: true
-# Replaces the alias in the names of a subchart, RELEASE-ALIAS-writer. With vault-secrets, the name is RELEASE-writer, as without
-# an alias.
+# When this chart is a subchart with an alias, its objects are named RELEASE-ALIAS-writer, and this value overrides ALIAS.
+# Set it to vault-secrets to get RELEASE-writer, which is the name without an alias.
 nameOverride: ''
-# Values that a parent chart shares.
+# Values that a parent chart shares with its subcharts.
 global:
-  # The registry that you gave to `setup`. A pushed chart defaults to the registry that it was pushed to.
+  # The registry that you specified for `setup`. A pushed chart defaults to the registry that it was pushed to.
   imageRegistry: ''
   # Pull secrets, in addition to imagePullSecrets: [registry] or [{name: registry}].
   imagePullSecrets: []
-# The whole name of the image kubernetes-vault-init, instead of global.imageRegistry.
+# Full reference of the kubernetes-vault-init image. Overrides global.imageRegistry.
 image: ''
 # Pull secrets for that image: [{name: registry}].
 imagePullSecrets: []
-# More annotations of the writer's pod, such as pod.boostport.com/vault-approle for another role.
+# Additional annotations for the writer's pod, such as pod.boostport.com/vault-approle to use another role.
 podAnnotations: {}
-# More labels of the writer's pod.
+# Additional labels for the writer's pod.
 podLabels: {}
-# The pod's securityContext, which applies to the writer too: {runAsUser: 10001, runAsGroup: 10001}.
+# Security context of the pod, which also applies to the writer's container. Example: {runAsUser: 10001, runAsGroup: 10001}.
 podSecurityContext: {}
-# Labels of the nodes on which it may run.
+# Node selector for the writer's pod.
 nodeSelector: { kubernetes.io/os: linux }
-# Taints that it tolerates.
+# Tolerations for the writer's pod.
 tolerations: []
 # Name of a PriorityClass.
 priorityClassName: ''
-# CPU and memory of the pod's idle container. For those of the writer itself, see docs/reference/sizing.md#a-shared-writer.
+# Resource requests and limits of the pod's idle container. For the writer's own container, see
+# docs/reference/sizing.md#a-shared-writer.
 resources: { requests: { cpu: 1m, memory: 16Mi }, limits: { memory: 64Mi } }

@@ -65,7 +65,7 @@ export const OPTIONS = {
     default: 'secret',
     help: 'the mount path of the KV secrets engine',
     reference:
-      "The mount of the KV engine with the namespaces' folders. Version 1 works, but without rollouts",
+      "The mount path of the KV secrets engine that contains the namespaces' folders. KV v1 works, but doesn't support rollouts",
     flag: { argument: '<mount>', later: 'remembered' },
     key: { example: 'secret', limitsAccess: true },
   }),
@@ -74,7 +74,7 @@ export const OPTIONS = {
     default: 'apps',
     help: "the parent of the namespaces' folders, or a path with {namespace}",
     reference:
-      "[The layout](../how-to/access.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment, which requires `namespaces`",
+      "[The layout](../how-to/access.md#choose-the-folder): the parent of the namespaces' folders in the KV engine, or a path with `{namespace}` as a whole segment. The second form requires `namespaces`",
     flag: { argument: '<path>', later: 'remembered' },
     key: { example: "'teams/{namespace}/prod'", limitsAccess: true },
   }),
@@ -83,26 +83,26 @@ export const OPTIONS = {
     otherwise: 'all',
     help: "the namespaces that get a role, such as 'shop,team-*'; required with {namespace}",
     reference:
-      "The namespaces that get a role, as names or as patterns with a final `*`, such as `'team-*'`. Required with `{namespace}`",
+      "The namespaces that get a role, as names or as patterns with a trailing `*`, such as `'team-*'`. Required if `folder` contains `{namespace}`",
     flag: { argument: '<names>', later: 'remembered' },
     key: { example: "[shop, 'team-*']", limitsAccess: true },
   }),
   grants: option({
     type: types.grants,
     help: "grants of paths outside a namespace's own folder",
-    reference: "[Grants](#grants) of paths outside a namespace's own folder",
+    reference: "[Grants](#grants) of access to paths outside a namespace's own folder",
     key: { example: '[{ namespaces: [shop], read: [secret/shared/mail] }]' },
   }),
   engines: option({
     type: types.kvVersions,
-    help: 'the version, 1 or 2, of each other KV engine that a grant names, by its mount. For Terraform, also list `kv` if it has version 1',
+    help: 'the version (1 or 2) of each additional KV engine that a grant uses, keyed by mount path. For Terraform, also list the `kv` mount if it is KV v1',
     key: { example: '{ legacy: 1, teams/kv: 2 }' },
   }),
   'share-folders-with': option({
     type: types.clusters,
     help: 'the clusters with which this one shares its folders on purpose',
     reference:
-      'The clusters with which this one [shares its folders](../how-to/second-cluster.md) on purpose. It only turns off the warning',
+      'The clusters with which this cluster intentionally [shares its folders](../how-to/second-cluster.md). This only disables the warning about shared folders',
     key: { example: '[prod-eu, prod-us]' },
   }),
   cluster: option({
