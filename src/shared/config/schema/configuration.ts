@@ -35,7 +35,7 @@ import {
 } from './value-types.ts';
 
 const KUBERNETES_LOGIN = group(
-  'Logs in with the service account, at a Kubernetes or JWT auth method.',
+  "Authenticates with the controllers' service account, using a Kubernetes or JWT auth method.",
   {
     role: key(vaultPath, {
       title: 'text',
@@ -43,7 +43,7 @@ const KUBERNETES_LOGIN = group(
       example: 'kubernetes-vault',
     }),
     mount: withDefault(authMount, 'kubernetes', {
-      description: "The auth method's path below `auth/`.",
+      description: "The auth method's mount path under `auth/`.",
     }),
     tokenFile: key(z.optional(file), {
       description: 'The service account token. Use a projected token if the role has an audience.',
@@ -53,7 +53,7 @@ const KUBERNETES_LOGIN = group(
   },
 );
 
-const APPROLE_LOGIN = group('Logs in with an AppRole.', {
+const APPROLE_LOGIN = group('Authenticates with an AppRole.', {
   roleId: key(textLine, {
     description: "The role_id of the controllers' AppRole.",
     example: '675a50e7-cfe0-be76-e35f-49ec009731ea',
@@ -63,7 +63,7 @@ const APPROLE_LOGIN = group('Logs in with an AppRole.', {
     example: '/var/run/secrets/vault/secret-id',
   }),
   mount: withDefault(authMount, 'approle', {
-    description: "The auth method's path below `auth/`.",
+    description: "The auth method's mount path under `auth/`.",
   }),
 });
 
@@ -77,7 +77,7 @@ const METADATA = ['namespace', 'serviceAccount', 'pod'] as const;
 const FINGERPRINT = '3f'.repeat(32);
 
 const VAULT_TLS = section(
-  "How to verify Vault. Without this section, the system's CAs are trusted.",
+  "How to verify Vault's certificate. Without this section, the system's CAs are trusted.",
   {
     caCert: key(z.optional(file), {
       description: "The CAs that verify Vault's certificate.",
@@ -85,7 +85,8 @@ const VAULT_TLS = section(
     }),
     vaultCABackends: key(z._default(list(vaultPath, 'root-ca'), []), {
       title: 'list of mounts',
-      description: 'PKI mounts from which to fetch those CAs. `caCert` is safer.',
+      description:
+        "PKI mounts from which to fetch the CAs that verify Vault's certificate. `caCert` is safer.",
       example: '[root-ca]',
     }),
     caSHA256: key(z._default(list(fingerprint, `"${FINGERPRINT}"`), []), {
@@ -94,11 +95,12 @@ const VAULT_TLS = section(
       example: `["${FINGERPRINT}"]`,
     }),
     serverName: key(z.optional(hostName), {
-      description: "The name in Vault's certificate, if that is not the host of `addr`.",
+      description:
+        "The server name to verify in Vault's certificate, if it differs from the host in `addr`.",
       example: 'vault.example.com',
     }),
     clientCert: key(z.optional(file), {
-      description: 'A client certificate for Vault, with its intermediates. Needs `clientKey`.',
+      description: 'A client certificate for Vault, with its intermediates. Requires `clientKey`.',
       example: '/kubernetes-vault/client/tls.crt',
     }),
     clientKey: key(z.optional(file), {
@@ -114,7 +116,7 @@ const VAULT = section(
   'The connection to Vault. One of `auth`, `tokenFile` and `token` is required. Prefer `auth`.',
   {
     addr: key(vaultAddress, {
-      description: "Vault's address, which must also work from the pods.",
+      description: "Vault's address, which must also be reachable from the pods.",
       example: 'https://vault.default:8200',
     }),
     token: key(z.optional(secret), {
@@ -145,12 +147,12 @@ const VAULT = section(
     secretIdMetadata: key(z._default(list(word(METADATA), 'namespace'), []), {
       title: `list of ${METADATA.map((name) => `\`${name}\``).join(', ')}`,
       description:
-        'Tags secret_ids for the audit log. Tags that differ between pods halve the login rate, and are unsafe in templated Vault policies.',
+        'Metadata to add to each secret_id, for the audit log. Metadata that differs between pods halves login throughput, and is unsafe to use in templated Vault policies.',
       example: '[namespace, pod]',
     }),
     bindToPodIP: withDefault(word(['off', 'secret-id', 'token']), 'off', {
       description:
-        "Limits the secret_id, or its token too, to the pod's IP addresses. Vault must see those addresses.",
+        "Binds the secret_id, or both the secret_id and its token, to the pod's IP addresses. The pod's requests must reach Vault with those source addresses.",
       example: 'secret-id',
     }),
     tls: VAULT_TLS,
@@ -174,7 +176,7 @@ const KUBERNETES = section('Which pods are served, and how the controllers find 
   }),
   service: key(kubernetesName, {
     description:
-      "The controllers' headless Service, which also names their Lease and certificates.",
+      "The controllers' headless Service. Its name is also used for their Lease and certificates.",
     example: 'kubernetes-vault',
   }),
 });
@@ -193,7 +195,7 @@ const RULE = section('', {
   serviceAccounts: key(z.optional(list(serviceAccountPattern, '"web-*"', { atLeast: 1 })), {
     title: 'list of globs',
     description:
-      'The allowed service accounts. This only prevents mistakes, since a pod can use any account in its namespace.',
+      'The allowed service accounts. This only prevents accidental use, because a pod can run as any service account in its namespace.',
     example: '["web-*"]',
     otherwise: 'all',
   }),
@@ -201,11 +203,12 @@ const RULE = section('', {
 });
 
 const AUTHORIZATION = group(
-  'Which pods may use which named AppRoles. Without this section, every watched pod may use every one. The chart and the manifests start with an empty list of rules.',
+  'Which pods are authorized to use which named AppRoles. Without this section, every watched pod can use every named AppRole. The chart and the manifests default to an empty list of rules.',
   {
     rules: key(z.array(RULE), {
       title: 'list of rules',
-      description: 'A pod must match one rule completely. `[]` allows no named AppRole.',
+      description:
+        'A pod must match all fields of at least one rule. `[]` allows no named AppRole.',
       example: '[{approles: [web], namespaces: [shop]}]',
     }),
   },
@@ -220,18 +223,19 @@ const GRANT = section('', {
   read: key(z._default(list(grantedPath, 'secret/shared/mail'), []), {
     title: 'list of paths',
     description:
-      'The paths that those namespaces may read, without `data/`. A final `/*` means a folder.',
+      'The paths to which those namespaces have read access, without `data/`. A trailing `/*` matches a whole folder.',
     example: '[secret/shared/mail]',
   }),
   write: key(z._default(list(grantedPath, 'pki/issue/shop'), []), {
     title: 'list of paths',
-    description: 'The paths that those namespaces may request with arguments.',
+    description:
+      'The paths to which those namespaces can send requests with arguments, for example to issue a certificate.',
     example: '[pki/issue/shop]',
   }),
 });
 
 const NAMESPACE_ROLES = group(
-  'With this section, every namespace has its own AppRole, which the controllers create for its first pod. `authorization` does not apply to these roles.',
+  "Enables a separate AppRole for each namespace, which the controllers create for the namespace's first pod. `authorization` does not apply to these roles.",
   {
     mount: key(authMount, {
       description: 'An AppRole mount that holds only the namespace roles.',
@@ -242,11 +246,11 @@ const NAMESPACE_ROLES = group(
     }),
     folder: withDefault(folderLayout, 'secret/apps', {
       description:
-        "The parent of the namespaces' folders, or a path with `{namespace}` in it. Write it as for `vault kv get`.",
+        "The parent path of the namespaces' folders, or a path that contains `{namespace}`. Use the same form as for `vault kv get`.",
     }),
     loginMount: withDefault(authMount, 'accounts', {
       description:
-        'The JWT mount at which pods log in to read their role_id. The doctor checks it.',
+        'The JWT auth mount at which pods authenticate to read their role_id. The doctor checks this mount.',
     }),
     audience: withDefault(textLine, 'kubernetes-vault', {
       description: "The audience of the pods' service account tokens. The doctor checks it.",
@@ -260,17 +264,17 @@ const NAMESPACE_ROLES = group(
     grants: key(z._default(z.array(GRANT), []), {
       title: 'list of grants',
       description:
-        'The grants that `setup` has made in Vault, for rollouts and the doctor. This key itself gives no access.',
+        "The grants that `setup` has created in Vault, which rollouts and the doctor use. Setting this key doesn't grant any access.",
       example: '[{namespaces: [shop], read: [secret/shared/mail]}]',
     }),
     managedBy: withDefault(word(['script', 'terraform']), 'script', {
       description:
-        'How you apply the output of `setup` to Vault. The advice in messages depends on it.',
+        'How you apply the output of `setup` to Vault. This determines which remedies the messages suggest.',
       example: 'terraform',
     }),
     reversePort: withDefault(portOrOff, DEFAULT_REVERSE_PORT, {
       description:
-        "The port to which a pod connects for its push if the controllers can't connect to the pod. 0 turns it off.",
+        "The port to which a pod connects to receive its credential if the controllers can't connect to the pod. 0 disables reverse connections.",
       example: '28201',
     }),
   },
@@ -284,7 +288,7 @@ const ROLLOUT_PATHS = section('', {
   }),
   prefixes: key(list(vaultPath, 'secret/shop', { atLeast: 1 }), {
     title: 'list of paths',
-    description: 'Secrets below these paths may start rollouts in those namespaces.',
+    description: 'Secrets under these paths can trigger rollouts in those namespaces.',
     example: '[secret/shop]',
   }),
 });
@@ -296,33 +300,33 @@ const ROLLOUTS = section('Rolls out workloads with `vault-on-change: rollout`.',
   }),
   maxChecksPerSecond: withDefault(countUpTo1000, 60, {
     description:
-      "The ceiling for the leader's checks of secrets and leases. Below it, the rate is the number of paths divided by `interval`, and at least 9. Each check is an entry in Vault's audit log.",
+      "The maximum rate at which the leader checks secrets and leases. Up to this limit, the rate is the number of paths divided by `interval`, but at least 9 per second. Each check appears in Vault's audit log.",
   }),
   maxConcurrent: withDefault(countUpTo1000, 5, {
     description:
-      'How many workloads one change may update at once. Above five, the pace grows only after healthy rollouts in three namespaces.',
+      'The maximum number of workloads that are updated at once for one change. Concurrency rises above five only after healthy rollouts in three namespaces.',
   }),
   minLifetime: withDefault(durationOfAtLeast(30), '59m', {
     description:
-      'A lease with a shorter max TTL gets a warning instead of rollouts, which would hardly ever stop. At least 30s.',
+      'A lease with a shorter max TTL causes a warning instead of rollouts, because the workload would be rolled out almost continuously. At least 30s.',
   }),
   paths: key(z._default(z.array(ROLLOUT_PATHS), []), {
     title: 'list of entries',
     description:
-      "Further secrets that may start rollouts, besides a namespace's folder and grants.",
+      "Additional secrets that can trigger rollouts, besides those in a namespace's folder and grants.",
     example: '[{namespaces: [shop], prefixes: [secret/shop]}]',
   }),
   leaseMounts: key(z._default(list(vaultPath, 'database'), []), {
     title: 'list of mounts',
     description:
-      'In these engines, the leader watches the leases of `MOUNT/creds/NAMESPACE.*` for each namespace, without a grant.',
+      "Secrets engines in which the leader watches each namespace's leases at `MOUNT/creds/NAMESPACE.*`, without requiring a grant.",
     example: '[database]',
   }),
 });
 
 const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or files.', {
   vaultCertBackend: key(z.optional(vaultPath), {
-    description: 'The PKI mount that issues the certificate. Needs `vaultCertRole`.',
+    description: 'The PKI mount that issues the certificate. Requires `vaultCertRole`.',
     example: 'intermediate-ca',
   }),
   vaultCertRole: key(z.optional(vaultPath), {
@@ -331,7 +335,7 @@ const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or 
     example: 'kubernetes-vault',
   }),
   certFile: key(z.optional(file), {
-    description: 'The certificate, with its intermediates. Needs `certKey`.',
+    description: 'The certificate, with its intermediates. Requires `certKey`.',
     example: '/kubernetes-vault/tls.crt',
   }),
   certKey: key(z.optional(file), {
@@ -340,11 +344,13 @@ const PROMETHEUS_TLS = section('Enables https, with a certificate from Vault or 
   }),
   vaultCABackends: key(z._default(list(vaultPath, 'clients-ca'), []), {
     title: 'list of mounts',
-    description: 'Requires client certificates from these PKI mounts.',
+    description:
+      'Requires clients to present a certificate that one of these PKI mounts has issued.',
     example: '[clients-ca]',
   }),
   caCert: key(z.optional(file), {
-    description: 'Requires client certificates from these CAs instead.',
+    description:
+      'Requires clients to present a certificate from one of these CAs. This is an alternative to `vaultCABackends`.',
     example: '/kubernetes-vault/clients.crt',
   }),
 });
@@ -372,7 +378,9 @@ const CLUSTER = section('Only for `election: raft`: how the controllers communic
       'A file with the keys that the controllers share, one per line. Required for Raft.',
     example: '/kubernetes-vault/cluster/keys',
   }),
-  insecure: toggle('For tests only: without keys, anyone can influence the election.'),
+  insecure: toggle(
+    'Runs without shared keys. Use this only in tests, because anyone can then influence the election.',
+  ),
   gossipPort: withDefault(port, DEFAULT_GOSSIP_PORT, {
     description: 'The port for gossip (UDP and TCP), the same for all controllers.',
   }),
@@ -392,20 +400,21 @@ const HEALTH = section('', {
 
 const STATUS = section('', {
   port: withDefault(portOrOff, DEFAULT_STATUS_PORT, {
-    description: 'The port of the status page, on 127.0.0.1 only. 0 turns it off.',
+    description:
+      'The port of the status page, which listens only on 127.0.0.1. 0 disables the page.',
     example: '9181',
   }),
 });
 
 const HEALING = section('', {
   enabled: toggle(
-    'Replaces pods that the admission policy has missed, pods whose lease or certificate no rollout rotates in time, and failed pods that keep a corrected value from their StatefulSet. Needs the right and the guard that the chart installs.',
+    'Replaces pods that the admission policy has missed, pods whose lease or certificate would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value. Requires the permission and the guard that the chart installs.',
   ),
 });
 
 const TOKENS = section('', {
   keepAlive: toggle(
-    'Renews and revokes the tokens of pods without a sidecar. Needs three more rules in the Vault policy.',
+    "Renews and revokes the tokens of pods without a sidecar. Requires three additional rules in the controllers' Vault policy.",
   ),
 });
 
@@ -428,7 +437,7 @@ export const SCHEMA = section('', {
   cluster: CLUSTER,
   peerPort: withDefault(port, DEFAULT_PEER_PORT, {
     description:
-      'The port through which the controllers notice that one of them is gone or cut off.',
+      'The port that the controllers use to detect that one of them has stopped or is unreachable.',
   }),
   raftDir: withDefault(textLine, '/var/lib/kubernetes-vault/', {
     title: 'directory',

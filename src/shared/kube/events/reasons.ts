@@ -19,7 +19,7 @@ const TABLE = {
   VaultSecretDelivered: {
     type: 'Normal',
     object: 'pod',
-    meaning: 'The init container has received its credential by the push',
+    meaning: 'The controller has pushed the credential to the init container',
     isAboutDelivery: true,
   },
   VaultSecretFailed: {
@@ -39,34 +39,35 @@ const TABLE = {
     type: 'Normal',
     object: 'workload',
     meaning:
-      'The leader has [deleted a pod](healing.md) that the admission policy had missed, whose lease or certificate was running out, or that had failed with a secret that was then corrected',
+      'The leader has [deleted a pod](healing.md) for one of three reasons: the admission policy had missed the pod, its lease or certificate was about to expire, or it had failed with a secret that has since been corrected',
   },
   VaultPodNotReplaced: {
     type: 'Warning',
     object: 'workload',
-    meaning: 'The workload has created no pod in place of one that the leader has deleted',
+    meaning: "The leader has deleted a pod, and the workload hasn't created a replacement",
   },
   VaultSecretStale: {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'A secret of a running pod is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). For a missing writer of real Secrets, the Event is on its Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)',
+      "A secret of a running pod is [stale](../how-to/troubleshooting.md#fix-an-app-that-has-an-old-secret). If a writer of real Secrets is missing, the Event is recorded on the writer's Deployment. A real Secret whose writer is in another namespace [gets its own Event](status.md#secrets-in-other-namespaces)",
   },
   VaultSecretCurrent: {
     type: 'Normal',
     object: 'pod',
     meaning:
-      'A pod that had `VaultSecretStale` has no stale secret any more, a real Secret is up to date, or a missing writer is ready again',
+      'A problem that `VaultSecretStale` reported is resolved: the pod no longer has stale secrets, the real Secret is up to date, or the missing writer is ready again',
   },
   VaultRolloutStarted: {
     type: 'Normal',
     object: 'workload',
-    meaning: 'A secret has changed, or a certificate or lease is due. The message names it',
+    meaning:
+      'A secret has changed, or a certificate or lease is due for rotation. The message identifies which one',
   },
   VaultRolloutComplete: {
     type: 'Normal',
     object: 'workload',
-    meaning: 'All pods are replaced and ready. It appears once for each rollout',
+    meaning: 'All pods have been replaced and are ready. The Event appears once per rollout',
   },
   VaultRolloutStuck: {
     type: 'Warning',
@@ -78,19 +79,19 @@ const TABLE = {
     type: 'Warning',
     object: 'workload',
     meaning:
-      'The pods have an old version, and no rollout can start or the new version is held back',
+      'The pods have an old version of a secret, and either no rollout can start or the new version is held back',
   },
   VaultVersionKept: {
     type: 'Normal',
     object: 'workload',
     meaning:
-      'The workload is back on an earlier revision, and its pods keep a newer version that has worked',
+      'The workload was rolled back to an earlier revision, but its pods keep a newer version of a secret that is known to work',
   },
   VaultVersionLost: {
     type: 'Warning',
     object: 'workload',
     meaning:
-      'Vault has lost a version that pods still use, and no rollout is replacing them. If a path [names that version](rollouts.md#named-versions), new pods cannot start',
+      'A version that pods still use no longer exists in Vault, and no rollout is replacing those pods. If a path [specifies that version](rollouts.md#named-versions), new pods cannot start',
   },
   VaultDeletionScheduled: {
     type: 'Warning',
@@ -106,7 +107,7 @@ const TABLE = {
     type: 'Warning',
     object: 'workload',
     meaning:
-      "A change of one of the workload's secrets, or the revocation of a lease, would start no rollout",
+      "No rollout would start if one of the workload's secrets changed, or if one of its leases were revoked",
   },
   VaultVersionsNotRecorded: {
     type: 'Warning',
@@ -118,7 +119,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'The controller in this pod was the leader and [could not do the work](../explanation/elections.md#a-leader-steps-aside), so another one has taken over',
+      'The controller in this pod was the leader but [became unfit to lead](../explanation/elections.md#a-leader-steps-aside), so another controller has taken over',
   },
 } satisfies Record<`Vault${string}`, EventDescription>;
 

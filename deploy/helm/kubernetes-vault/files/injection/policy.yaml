@@ -14,37 +14,37 @@
 # MESH is one of the annotations of Istio or Linkerd that `meshKeys` and `meshAdditions` name.
 #   metadata.annotations[pod.boostport.com/vault-init-container]: The name of the init container.
 #   metadata.annotations[pod.boostport.com/vault-init-port]: A free port for the sidecar, if an app declares port 50000.
-#   metadata.annotations[backup.velero.io/backup-volumes-excludes]: Adds the volumes in memory, so that Velero doesn't back up the secrets.
-#   metadata.annotations[MESH]: Only if the settings name a mesh. Its lists of excluded ports gain the init container's port, Vault's and the controllers', and Istio's proxy may become a native sidecar.
-#   spec.imagePullSecrets: Adds the pull secrets of the settings, if there are any.
-#   spec.resources: Only in a pod that has them. Those that Kubernetes derives count the init container. To stay Guaranteed, the pod may get its requests as limits.
-#   spec.volumes[kubernetes-vault].emptyDir: A volume in memory for the secrets.
-#   spec.volumes[kubernetes-vault-state].emptyDir: A volume in memory for a sidecar's state.
-#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that ask for secrets, and vault-refresh-at for a sidecar.
-#   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates names.
-#   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings name a ConfigMap.
-#   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings name a Secret.
-#   spec.volumes[kubernetes-vault-login].projected: A token of the pod's service account, valid for ten minutes, or with an existing role for up to a year.
-#   spec.volumes[kubernetes-vault-env].emptyDir: A volume in memory for the variables that replace a secretKeyRef.
+#   metadata.annotations[backup.velero.io/backup-volumes-excludes]: Adds the in-memory volumes, so that Velero doesn't back up the secrets.
+#   metadata.annotations[MESH]: Only if the settings specify a mesh. The ports of the init container, Vault and the controllers are added to the mesh's excluded ports. Istio's proxy may become a native sidecar.
+#   spec.imagePullSecrets: Adds any image pull secrets from the settings.
+#   spec.resources: Only in a pod with pod-level resources. Values that Kubernetes derives from the containers include the init container. To keep the pod Guaranteed, its limits may be set to its requests.
+#   spec.volumes[kubernetes-vault].emptyDir: An in-memory volume for the secrets.
+#   spec.volumes[kubernetes-vault-state].emptyDir: An in-memory volume for the sidecar's state.
+#   spec.volumes[kubernetes-vault-annotations].downwardAPI: The pod's own annotations that request secrets. With a sidecar, also vault-refresh-at.
+#   spec.volumes[kubernetes-vault-templates].configMap: The ConfigMap that vault-templates specifies.
+#   spec.volumes[kubernetes-vault-ca].configMap: Vault's CA, if the settings specify a ConfigMap.
+#   spec.volumes[kubernetes-vault-client].secret: A client certificate for Vault, if the settings specify a Secret.
+#   spec.volumes[kubernetes-vault-login].projected: A token for the pod's service account. It is valid for ten minutes, or for up to a year if the pod uses an existing role.
+#   spec.volumes[kubernetes-vault-env].emptyDir: An in-memory volume for the environment variables that replace a secretKeyRef.
 #   spec.volumes[kubernetes-vault-versions].configMap: With vault-on-change: rollout, the versions of secrets that each revision keeps.
-#   spec.volumes[FROM_VAULT]: It keeps its name, and becomes an emptyDir in memory.
-#   INIT.image: The image of the settings. The pod can't choose the image, the command or the arguments.
-#   INIT.env: The variables of the settings, and what the pod asks for.
-#   INIT.ports: Port 50000, or that of vault-init-port. In a pod with hostNetwork, this is a port of the node.
-#   INIT.resources: Those of the settings, fitted to the pod's QoS class and to its annotations.
-#   INIT.securityContext: That of the settings, which by default has no privileges and a read-only root. On OpenShift, the default seccomp profile is left out unless the pod names a profile. A Windows pod, which can't start, gets only runAsNonRoot.
-#   INIT.securityContext.runAsUser: An app's user if a private file needs it, the owner that a FROM_VAULT volume names, or 65532 in a pod that runs as root. A pod can't make it 0.
-#   INIT.securityContext.runAsGroup: An app's group if a private file needs it.
-#   INIT.volumeMounts: Only the volumes above. The pod may declare the first one itself, as an emptyDir in memory.
-#   INIT.restartPolicy: Always, if the container stays as a sidecar.
-#   INIT.startupProbe: For a sidecar. It blocks the apps' start until the secrets are written.
-#   INIT.readinessProbe: For a sidecar. Its answers carry the sidecar's warnings.
-#   APP.volumeMounts[kubernetes-vault]: The secrets. Read-only, unless another volume is mounted inside the folder. With a sidecar, it may have the subPath ..files.
-#   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty folder at /.kubernetes-vault. It can't be mounted while a secret is revoked or expired, so the app can't start with one.
+#   spec.volumes[FROM_VAULT]: The volume keeps its name, and becomes an in-memory emptyDir.
+#   INIT.image: The image from the settings. The pod can't choose the image, the command or the arguments.
+#   INIT.env: The environment variables from the settings, and variables that describe what the pod requests.
+#   INIT.ports: Port 50000, or the port in vault-init-port. In a pod with hostNetwork, this is a port on the node.
+#   INIT.resources: The resources from the settings, adjusted for the pod's QoS class and annotations.
+#   INIT.securityContext: The security context from the settings, which by default has no privileges and a read-only root filesystem. On OpenShift, the default seccomp profile is omitted unless the pod specifies a profile. A Windows pod, which can't start, gets only runAsNonRoot.
+#   INIT.securityContext.runAsUser: An app's user if the app must read a private file, the owner that a FROM_VAULT volume specifies, or 65532 in a pod that runs as root. A pod can't set this user to 0.
+#   INIT.securityContext.runAsGroup: An app's group, if that is required for the app to read a private file.
+#   INIT.volumeMounts: Only the volumes listed above. The pod can declare the kubernetes-vault volume itself, as an in-memory emptyDir.
+#   INIT.restartPolicy: Always, if the container keeps running as a sidecar.
+#   INIT.startupProbe: Only for a sidecar. The probe blocks the apps from starting until the secrets are written.
+#   INIT.readinessProbe: Only for a sidecar. The probe's responses contain the sidecar's warnings.
+#   APP.volumeMounts[kubernetes-vault]: The secrets. The mount is read-only, unless another volume is mounted inside the directory. With a sidecar, the mount may have the subPath ..files.
+#   APP.volumeMounts[kubernetes-vault-state]: With a sidecar, an empty directory at /.kubernetes-vault. The mount fails while a secret is revoked or expired, which prevents the app from starting with that secret.
 #   APP.env: New entries: the variables of vault-env, and an empty default before each required variable from Vault.
-#   APP.env[FROM_VAULT]: Its secretKeyRef becomes a fileKeyRef, in the same place.
-#   APP.volumeMounts[FROM_VAULT]: It becomes read-only, as the mount of a Secret is. With a sidecar, a mount of the whole volume may get the subPath ..files.
-#   APP.livenessProbe: With vault-on-change: restart, it asks the sidecar, which forwards it to the app. Its timeout and threshold may rise, and an app without one gets one.
+#   APP.env[FROM_VAULT]: The variable's secretKeyRef becomes a fileKeyRef, and the variable keeps its position.
+#   APP.volumeMounts[FROM_VAULT]: The mount becomes read-only, like the mount of a real Secret. With a sidecar, a mount of the whole volume may get the subPath ..files.
+#   APP.livenessProbe: With vault-on-change: restart, the probe is sent to the sidecar, which forwards it to the app. The probe's timeout and threshold may be increased. If the app has no liveness probe, one is added.
 #
 # HOW TO READ IT. Each variable uses only those above it. Part 7 builds the added containers and volumes. The JSON patch is
 # part 8 and the end of part 3. All other parts only read the pod.
