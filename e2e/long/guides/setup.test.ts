@@ -58,7 +58,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   });
 
   test('a pod that the policy has missed is reported, helm test fails, and its advice repairs both', async () => {
-    const helmTest = `helm test kubernetes-vault -n ${CONTROLLERS} 2>&1`;
+    const helmTest = `helm test kubernetes-vault -n ${CONTROLLERS} --logs 2>&1`;
     await kubectl('delete', 'mutatingadmissionpolicybinding/kubernetes-vault');
     await eventually('helm test fails', async () =>
       /✗ injection/.test(await reader.typed(`! ${helmTest}`).catch(() => '')),

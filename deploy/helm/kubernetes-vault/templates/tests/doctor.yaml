@@ -15,7 +15,6 @@ metadata:
     helm.sh/hook: test
     {{- /* Helm 3 prints the report only with --logs, which it reads after it has deleted the pods of successful hooks. */}}
     helm.sh/hook-delete-policy: before-hook-creation{{ if not (include "kubernetes-vault.isHelm3" .) }},hook-succeeded{{ end }}
-    helm.sh/hook-output-log-policy: hook-succeeded,hook-failed
 spec:
   restartPolicy: Never
   serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
