@@ -46,9 +46,10 @@ function explain(format: FileFormat, tree: YamlTree, issue: z.core.$ZodIssue): C
 function wrongShape(written: YamlTree | undefined, issue: z.core.$ZodIssue): string {
   if (written === undefined) return MISSING;
   if (isEmpty(written) || issue.code !== 'invalid_type') return 'is empty';
-  const is = written.kind === 'scalar' ? 'single value' : written.kind;
-  if (issue.expected === 'object') return `is a ${is}, not a group of keys`;
-  return `is a ${is}, not a ${issue.expected === 'array' ? 'list' : 'single value'}`;
+  const is = { scalar: 'single value', list: 'list', mapping: 'map' }[written.kind];
+  if (issue.expected === 'object' || issue.expected === 'record')
+    return `is a ${is}, but must be a map`;
+  return `is a ${is}, but must be a ${issue.expected === 'array' ? 'list' : 'single value'}`;
 }
 
 function refused(

@@ -75,7 +75,7 @@ for (const [value, problem] of [
   ['null', `8:16 authorization: is empty; ${WRITE_KEYS}`],
   ['""', `8:16 authorization: is empty; ${WRITE_KEYS}`],
   ['[]', `8:16 authorization: is empty; ${WRITE_KEYS}`],
-  ['[{approles: [a]}]', `8:16 authorization: is a list, not a group of keys; ${WRITE_KEYS}`],
+  ['[{approles: [a]}]', `8:16 authorization: is a list, but must be a map; ${WRITE_KEYS}`],
   ['{}', `8:1 authorization.rules: is required; ${WRITE_RULES}`],
   ['{rules: }', `8:17 authorization.rules: is empty; ${WRITE_RULES}`],
   [

@@ -29,8 +29,8 @@ for (const [value, message] of [
   ['https://me:pw@v', 'holds a user name or password, which Vault does not support'],
   ['https://v/?a=b', '"https://v/?a=b" holds a space, a query (?) or a fragment (#)'],
   ['https://v/#a', '"https://v/#a" holds a space, a query (?) or a fragment (#)'],
-  ['[https://v]', 'is a list, not a single value'],
-  ['{https: //v}', 'is a mapping, not a single value'],
+  ['[https://v]', 'is a list, but must be a single value'],
+  ['{https: //v}', 'is a map, but must be a single value'],
 ] as const) {
   test(`refuses the address ${value}`, () => {
     assert.deepEqual(problemsOf(withKey('addr', value)), [
@@ -92,7 +92,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     inVault('secretIdMetadata: {pod: true}'),
-    '4:21 vault.secretIdMetadata: is a mapping, not a list; write `secretIdMetadata: [namespace, pod]`',
+    '4:21 vault.secretIdMetadata: is a map, not a list; write `secretIdMetadata: [namespace, pod]`',
   ],
   [
     withKey('token', '\'{"client_token": "x"}\''),
@@ -120,7 +120,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     inVault('tls: /ca.pem'),
-    '4:8 vault.tls: is a single value, not a group of keys; write its keys below it, indented: caCert, vaultCABackends, caSHA256, serverName, clientCert, clientKey',
+    '4:8 vault.tls: is a single value, but must be a map; write its keys below it, indented: caCert, vaultCABackends, caSHA256, serverName, clientCert, clientKey',
   ],
   [
     inVault('tls: {vaultCABackends: [a, "b c"]}'),

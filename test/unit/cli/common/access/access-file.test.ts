@@ -142,7 +142,8 @@ const many = (count: number, prefix: string) =>
 
 const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['# nothing', /the file is empty/],
-  ['- kv', /is a list, not a group of keys/],
+  ['- kv', /is a list, but must be a map/],
+  ['engines: [kv]', /engines: is a list, but must be a map.*`engines: \{/s],
   ['podVaultAddr: https://vault', /did you mean `pod-vault-addr`/],
   ['read: [secret/a]', /it belongs to `grants`/],
   ['kv: a\nfolder: {namespace}/prod', /:2:9: .*write `folder: '\{namespace\}\/prod'`/],
