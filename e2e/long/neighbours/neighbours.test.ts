@@ -118,7 +118,10 @@ describe('under kube-router and a newer runc', SIDE_BY_SIDE, () => {
     );
     await servedPod('shop', 'new');
     await followsAChange(pod);
-    assert.match(await reader.typed(doctorFor('shop/old')), /^shop\/old: nothing is wrong\n/);
+    assert.match(
+      await reader.typed(doctorFor('shop/old')),
+      /^shop\/old: nothing is wrong [^;\n]*\n/,
+    );
   });
 
   test('a pod in a user namespace gets its variable, and its file is kept current', async () => {

@@ -134,7 +134,8 @@ export function podHeadline(pod: string, findings: readonly Finding[]): string {
   const first =
     findings.find(({ result }) => result === 'failed') ??
     findings.find(({ result }) => result === 'warning');
-  if (first === undefined) return `${pod}: nothing is wrong${advice(findings)}`;
+  if (first === undefined)
+    return `${pod}: nothing is wrong with the delivery of its secrets (the app itself was not checked)${advice(findings)}`;
   const remedy = 'remedy' in first ? `\n  → ${first.remedy}` : '';
   const degree = first.result === 'failed' ? '' : 'warning: ';
   return `${pod}: ${degree}${findingName(first)}: ${first.reason}${remedy}`;

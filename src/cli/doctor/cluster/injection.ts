@@ -55,7 +55,7 @@ function checkState(state: PolicyState | KubeError, namespace: string): Finding 
   }
   return it.failed(
     `the admission policy is not in effect in ${namespace}, so new pods start without their secrets`,
-    'apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, and check that the policy covers this namespace. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy',
+    'if the chart was just installed, try again in a minute. Otherwise, apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding, and check that the policy covers this namespace. Before Kubernetes 1.36, the API server also needs the feature gate MutatingAdmissionPolicy',
   );
 }
 

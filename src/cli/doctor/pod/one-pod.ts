@@ -208,7 +208,9 @@ export async function examineLastEvent(
   });
   if (isKubeError(list)) {
     const describe = runnable(`kubectl describe pod -n ${namespace} ${name}`);
-    return it.skipped(advise`${list.message}; check with: ${describe}`);
+    // The controllers, in whose pod the doctor usually runs, aren't meant to have this permission.
+    const why = list.kind === 'forbidden' ? 'no permission to list Events' : list.message;
+    return it.skipped(advise`${why}; check with: ${describe}`);
   }
   const event = list
     .filter(({ reason }) => describeReason(reason ?? '')?.isAboutDelivery)

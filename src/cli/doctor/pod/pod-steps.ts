@@ -34,6 +34,7 @@ import { COPY_FOLDER } from '../../../shared/wire/copy-folder.ts';
 import type { Container, Pod, VolumeMount } from '../../../shared/wire/kubernetes.ts';
 import type { PodRules } from '../deps.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
+import { checkHiddenFiles } from './hidden-files.ts';
 import { checkImage } from './init-image.ts';
 import { checkRuntime } from './variables.ts';
 
@@ -67,6 +68,7 @@ export function checkSteps(
     checkIp(pod, options),
     checkAuthorization(eligibility, options),
     ...checkMounts(json, pod.initContainer),
+    ...checkHiddenFiles(json, pod),
     ...checkImage(json),
     ...checkRuntime(json, pod.hasUnreadableVariables),
   ];

@@ -41,6 +41,8 @@ test('a table has colours only if they are requested, and otherwise the same tex
   assert.match(plain, /^shop\/web: first\n\n✓/);
 });
 
+const FINE =
+  'a/b: nothing is wrong with the delivery of its secrets (the app itself was not checked)';
 const HEADLINES: readonly [what: string, readonly Finding[], headline: string][] = [
   ['what has failed first', ALL, 'a/b: vault.role web: no such AppRole\n  → make it'],
   [
@@ -48,16 +50,16 @@ const HEADLINES: readonly [what: string, readonly Finding[], headline: string][]
     [OK, WARNING],
     'a/b: warning: pods.waiting shop/web: it waits\n  → look closer',
   ],
-  ['that nothing is wrong, for a served pod', [OK], 'a/b: nothing is wrong'],
+  ['that nothing is wrong, for a served pod', [OK], FINE],
   [
     'to check the controller, for a waiting pod',
     [OK, about('pod.port').ok('ours')],
-    'a/b: nothing is wrong; if it is still waiting, check that the controller is running, and read its log',
+    `${FINE}; if it is still waiting, check that the controller is running, and read its log`,
   ],
   [
     'to check the log, for a waiting pod while there is a leader',
     [OK, about('kubernetes.election').ok('kv-1 leads'), about('pod.port').ok('ours')],
-    "a/b: nothing is wrong; if it is still waiting, check the leader's log",
+    `${FINE}; if it is still waiting, check the leader's log`,
   ],
 ];
 

@@ -6,6 +6,8 @@ import { messageOf } from '../../../../shared/base/errors.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
+import { isKubeError } from '../../../../shared/kube/api/kube-error.ts';
+import { isServed } from '../../../../shared/kube/pod-facts.ts';
 import type { NetworkPolicy } from '../../../../shared/wire/kubernetes.ts';
 import { judge } from '../../../common/network/policy-rules.ts';
 import type { DoctorDeps } from '../../deps.ts';
@@ -43,7 +45,7 @@ export async function examineNetwork(
   },
 ): Promise<Finding[]> {
   const it = about('pod.network');
-  const remedy = advise`run this with the right to read them: ${runnable(networkDoctorCommand(settings.kubernetes, pod))}`;
+  const remedy = advise`run this with permission to read them: ${runnable(networkDoctorCommand(settings.kubernetes, pod))}`;
   let objects = objectsFromApiServer(client);
   if (command.networkPolicies !== undefined) {
     try {
@@ -55,7 +57,10 @@ export async function examineNetwork(
   }
   const own = await objects.policies(pod.namespace);
   if (own instanceof Error) {
-    const reason = `the NetworkPolicies cannot be read (${own.message})`;
+    const isDenied = isKubeError(own) && own.kind === 'forbidden';
+    const reason = `the NetworkPolicies cannot be read (${isDenied ? 'no permission' : own.message})`;
+    if (push.seen !== 'silent' && isServed(pod))
+      return [it.skipped(`${reason}; to check them, use --network-policies`)];
     return [
       push.seen === 'silent'
         ? it.warning(reason, remedy)

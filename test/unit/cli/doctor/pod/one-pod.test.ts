@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { checkHiddenFiles } from '../../../../../src/cli/doctor/pod/hidden-files.ts';
 import { examineLastEvent, findPod } from '../../../../../src/cli/doctor/pod/one-pod.ts';
 import { checkMounts, checkSteps } from '../../../../../src/cli/doctor/pod/pod-steps.ts';
 import { checkPort } from '../../../../../src/cli/doctor/pod/port.ts';
@@ -48,7 +49,7 @@ for (const [answer, says] of [
   [EVENTS, /^warning pod\.last-event: late \(2m ago, 3 times\) → follow this advice/],
   [listOf({ reason: 'VaultSecretDelivered', message: 'done' }), /^ok .*: done \(once\)$/],
   [listOf({ reason: 'toString' }, {}), /^ok .* not recorded an Event for it yet/],
-  [FORBIDDEN, /^skipped .* kubectl describe pod -n default pod/],
+  [FORBIDDEN, /^skipped \S+ no permission to list Events; .* kubectl describe pod -n default pod/],
 ] as const) {
   test(`the last Event of the controller is shown: ${says.source}`, async () => {
     const pod = decodePod(POD) ?? assert.fail();
@@ -153,3 +154,29 @@ test('whole volumes, other volumes, and ordinary init containers cause no findin
     assert.deepEqual(checkMounts(json, 'vault'), []);
   }
 });
+
+const CRASH = { terminated: { exitCode: 128 } };
+
+for (const [what, mountPath, status, isSuspected] of [
+  ['has crashed', '/app', { state: CRASH }, true],
+  ['waits for its restart', '/app', { lastState: CRASH }, true],
+  ['cannot be created', '/app', { state: { waiting: { reason: 'CreateContainerError' } } }, true],
+  ['has recovered', '/app', { lastState: CRASH, ready: true }, false],
+  ['has completed', '/app', { state: { terminated: { exitCode: 0 } }, lastState: CRASH }, false],
+  ['has not started', '/app', {}, false],
+  ['crashes without that mount', '/data', { state: CRASH }, false],
+] as const) {
+  test(`vault-folder is ${isSuspected ? 'a' : 'no'} possible cause if a container ${what}`, () => {
+    const json = asPod({
+      metadata: { annotations: { 'pod.boostport.com/vault-folder': '/app/' } },
+      spec: { containers: [{ name: 'web', volumeMounts: [{ name: 'files', mountPath }] }] },
+      status: { containerStatuses: [{ name: 'web', ...status }] },
+    });
+    assert.match(
+      checkHiddenFiles(json, { ...NAME, initContainer: 'vault' })
+        .map(inShort)
+        .join(),
+      isSuspected ? /^warning pod\.mounts web: .*vault-folder hides .* \/app → / : /^$/,
+    );
+  });
+}
