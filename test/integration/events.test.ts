@@ -180,10 +180,10 @@ test('without the RBAC rules for Events, pods are served, and one log line names
   const poor = await home.controller();
   const pods = await home.pods(5);
   await Promise.all(pods.map((pod) => pod.served()));
-  const line = await poor.says({ msg: /^the controller may not write Events/ });
+  const line = await poor.says({ msg: /^the controller has no permission to write Events/ });
   assert.match(String(line['remedy']), /resources: \[events\], verbs: \[create, patch\]/);
   await Promise.all(pods.map((pod) => poor.says({ msg: /^delivered/, uid: pod.uid })));
-  const other = await poor.says({ msg: /^the controller may not watch Events/ });
+  const other = await poor.says({ msg: /^the controller has no permission to watch Events/ });
   assert.match(String(other['remedy']), /resources: \[events\], verbs: \[list, watch\]/);
   assert.equal(poor.said({ msg: /Events/ }).length, 2);
   for (const pod of pods) assert.deepEqual(await eventsOf(pod), []);

@@ -353,7 +353,7 @@ test('with exactly their rule, the controllers create and list the record, and r
   await kube.request('POST', CONFIG_MAPS, { metadata: { name: 'other' }, data: { a: 'private' } });
   assert.match(
     await doctorOnRecord(),
-    /^ok .*refuses a label, and accepts the record\nok .*no Secret/,
+    /^ok .*rejects a label, and accepts the record\nok .*no Secret/,
   );
   await assert.rejects(kube.request('GET', RECORD), /not found/);
   await assertRecorded('default', ['default']);
@@ -561,10 +561,10 @@ test('the doctor proves the guard, and fails without it', async () => {
   };
   const own = { ...metadata, namespace: 'default', ownerReferences: [owner] };
   await kube.request('POST', '/api/v1/namespaces/default/pods', { metadata: own, spec });
-  assert.match(await doctorSays(), /^ok .*DaemonSet default\/web, it refuses another .* accepts/);
+  assert.match(await doctorSays(), /^ok .*DaemonSet default\/web, it rejects another .* accepts/);
   for (const [name, finding] of [
     ['referring', /\nok .*Rollout default\/referring, which has workloadRef/],
-    ['web', /\nok .*Rollout default\/web, it refuses another .* accepts/],
+    ['web', /\nok .*Rollout default\/web, it rejects another .* accepts/],
   ] as const) {
     await run('delete', 'pod', 'of-rollout', '--ignore-not-found');
     const labels = { 'rollouts-pod-template-hash': 'abc' };

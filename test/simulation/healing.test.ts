@@ -353,7 +353,7 @@ test('a deferred release is never applied, but a pod that comes back with its ow
       const world = await missedFor(MINUTE, app);
       await world.clock.advanceAsync(2 * MINUTE);
       assert.deepEqual(deletedNames(world), next === '1' ? ['db-0'] : []);
-      if (next === '2') assert.match(world.remedyOf(app), /another release.* delete pod db-0$/);
+      if (next === '2') assert.match(world.remedyOf(app), /different release.* delete pod db-0$/);
     }
   }
 });

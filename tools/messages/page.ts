@@ -9,7 +9,7 @@ It is the one test of wording, so read its diff. Other tests assert names and co
 \`messageFor\` from \`test/support/messages.ts\`.
 
 A warning is one or two plain sentences: what is wrong, and then what to do. If that takes more than \`edit\` in the namespace,
-a further sentence says whom to ask. Where it is missing, give the remedy a tag from \`src/shared/base/advice.ts\`.
+a sentence after the steps says whom to ask. Where it is missing, give the remedy a tag from \`src/shared/base/advice.ts\`.
 `;
 
 /** @throws Error if a message is too long */

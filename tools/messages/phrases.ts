@@ -7,7 +7,10 @@ const DATA =
 
 /** Splits a message into what has happened, and what to do. Only an Event says whom to ask, so that is left out. */
 export function partsOf(message: string): { problem: string; remedy: string } {
-  const own = message.replace(` ${WHOM_TO_ASK}`, '').replace(` ${ASK_NAMESPACE_ADMIN}`, '');
+  const own = message
+    .replace(` ${WHOM_TO_ASK}`, '')
+    .replace(` ${ASK_NAMESPACE_ADMIN}`, '')
+    .replace(' the command below. Command:', '');
   const [problem = '', ...rest] = own.split(/[.?] (?=[A-Z])/);
   return { problem, remedy: rest.join('. ') };
 }

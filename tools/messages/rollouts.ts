@@ -221,8 +221,8 @@ function warnings(names: Names): Samples<SecretWarning['reason']> {
     'static-role': [{ detail: 'database/static-creds/web' }],
     'short-lived': [{ detail: 'pki/issue/web' }],
     unversioned: [{ detail: 'kv/shop/api' }],
-    'short-lease': [{ detail: 'database/creds/web ends in less than 59m' }],
-    'short-token': [{ detail: 'database/creds/web ends in less than 59m' }],
+    'short-lease': [{ detail: 'database/creds/web expires in less than 59m' }],
+    'short-token': [{ detail: 'database/creds/web expires in less than 59m' }],
     'lease-unreported': [{}],
     'lease-not-granted': [{}],
     'lease-unreadable': [

@@ -165,7 +165,7 @@ describe('replicas with a database user each', {
     await using load = await rig.serve(BUDGETED);
     await pause(BUDGETED);
     const advised = async () =>
-      /PodDisruptionBudget .* run: (kubectl .*)/.exec(
+      /PodDisruptionBudget .*: (kubectl .*)/.exec(
         (await eventsIn('shop', 'reason=VaultSecretStale')).join('\n'),
       )?.[1];
     const command = await eventually(

@@ -64,35 +64,35 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   'not-in-effect': [
     'because the admission policy is not in effect in its namespace',
-    forPlatform`apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding (before Kubernetes 1.36, also enable its feature gate), check that the policy covers this namespace, and replace the pod`,
+    forPlatform`if the chart was just installed, wait a minute: the policy will take effect, and the controllers will replace the pod if healing is enabled; otherwise, apply the chart or the overlay again to restore the MutatingAdmissionPolicy and its binding (before Kubernetes 1.36, also enable its feature gate), check that the policy covers this namespace, and replace the pod`,
   ],
   'not-installed': [
     'because the admission policy is not installed',
     forPlatform`set injection.enabled in the chart, add the component injection to the overlay ${BETA_COMPONENT}, or ${RUN_INJECT_REMEDY}; then replace the pod`,
   ],
   unsupported: [
-    'because the admission policy needs Kubernetes 1.36, and this cluster is older',
-    forPlatform`${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and replace the pod; before Kubernetes 1.35, ask for files with vault-secrets instead of vault-env`,
+    'because the admission policy requires Kubernetes 1.36, and this cluster is older',
+    forPlatform`${RUN_INJECT_REMEDY}, with injection.manual set in the chart (${OLDER_CLUSTERS_GUIDE}), and replace the pod; before Kubernetes 1.35, request files with vault-secrets instead of vault-env`,
   ],
   'namespace-excluded': [
     "because the admission policy never changes pods in kube-system or in the controllers' namespace",
     forPlatform`run the pod in another namespace, or declare the init container yourself and name it in ${ANNOTATION.initContainer}`,
   ],
   'vault-role-off': [
-    'because vault-role is not switched on in this cluster',
+    'because vault-role is not enabled in this cluster',
     forPlatform`set injection.login.mount in the chart, add the component logins to the overlay, or use vault-approle; then replace the pod`,
   ],
   'no-role': [
-    'because it names no role, and this cluster has no namespace roles',
+    'because it specifies no role, and this cluster has no namespace roles',
     forPlatform`add ${ANNOTATION.approle} to the pod template`,
   ],
   'from-vault-off': [
-    'because the names from-vault.NAME are not switched on in this cluster',
+    'because the names from-vault.NAME are not enabled in this cluster',
     forPlatform`set injection.fromVault in the chart (or add the component from-vault to the overlay) and replace the pod, or rename the Secret if it is a real one`,
   ],
   'too-large': [
     'because it is too large for the admission policy to search',
-    forApp`give it at most ${SEARCH_LIMITS.containers} containers, ${SEARCH_LIMITS.volumes} volumes, and ${SEARCH_LIMITS.entries} entries in env, envFrom and projected volumes together`,
+    forApp`reduce it to at most ${SEARCH_LIMITS.containers} containers, ${SEARCH_LIMITS.volumes} volumes, and ${SEARCH_LIMITS.entries} entries in env, envFrom and projected volumes together`,
   ],
   'agent-annotations': [
     'because it has the annotations of the Vault Agent Injector, or was created before the admission policy took effect',
@@ -100,7 +100,7 @@ export const MISSING_CAUSES: Readonly<Record<MissingCause, Wording>> = {
   ],
   unknown: [
     'for an unknown reason',
-    forPlatform`unless the admission policy is installed, ${RUN_INJECT_REMEDY}; then replace the pod`,
+    forPlatform`if the admission policy is not installed, ${RUN_INJECT_REMEDY}; then replace the pod`,
   ],
 };
 
@@ -125,6 +125,6 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'no-role': [
     MISSING_CAUSES['no-role'][0],
-    forPlatform`${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with ${runnable('kubernetes-vault setup')} (a name from-vault.NAME also needs injection.fromVault in the chart)`,
+    forPlatform`${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with ${runnable('kubernetes-vault setup')} (a name from-vault.NAME also requires injection.fromVault in the chart)`,
   ],
 };

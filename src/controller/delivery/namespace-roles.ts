@@ -136,6 +136,6 @@ async function explainRefusal(
   const parameters = Object.entries(namespaceRoleParameters(policy)).map((pair) => pair.join('='));
   const cause = allows(granted[0] ?? [], 'create')
     ? `the controller's policy allows this path, but not the parameters ${parameters.join(' ')}`
-    : `the controller's policy lacks "create" on ${rolePath(role)}`;
+    : `the controller's policy is missing "create" on ${rolePath(role)}`;
   return new RoleError('role-not-created', refusal, `; ${cause}`);
 }

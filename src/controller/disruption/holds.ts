@@ -61,15 +61,15 @@ const EXPECTED = {
 /** No new pod may start, so the warning advises keeping this one. */
 const SIGNS_OF_FAILURE = {
   'not-ready': ({ detail, kubectl }) =>
-    forApp`${ONCE} the pod ${detail} is ready or has been replaced; to see what holds that one up, run: ${kubectl(`describe pod ${detail}`)}`,
+    forApp`${ONCE} the pod ${detail} is ready or has been replaced; to see why that pod is not ready, run: ${kubectl(`describe pod ${detail}`)}`,
   'no-secrets': ({ detail, kubectl }) =>
-    forApp`${ONCE} the new pod ${detail} has got its secrets; to see why it can't, run: ${kubectl(`describe pod ${detail}`)}`,
+    forApp`${ONCE} the new pod ${detail} has received its secrets; to see why it hasn't, run: ${kubectl(`describe pod ${detail}`)}`,
   'pod-refused': ({ owner }) =>
-    forPlatform`${ONCE} the API server admits the workload's new pods, so undo the release if that is what it refuses; ${findRefusal(owner.namespace)}`,
+    forPlatform`${ONCE} the API server admits the workload's new pods, so undo the release if it causes the rejection; ${findRefusal(owner.namespace)}`,
   'no-replacement': ({ owner }) =>
     forApp`${ONCE} the workload has all its replicas; ${findRefusal(owner.namespace)}`,
   'over-quota': ({ detail }) =>
-    forPlatform`${ONCE} the namespace is within its ResourceQuota ${detail}; raise the quota, or use less of it`,
+    forPlatform`${ONCE} the namespace is within its ResourceQuota ${detail}; raise the quota, or reduce the namespace's usage`,
   'no-vault': () =>
     forPlatform`${ONCE} they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
   'no-policy': () =>
@@ -82,15 +82,15 @@ const OTHER_OBSTACLES = {
   'tainted-node': () =>
     forPlatform`${ONCE} its DaemonSet could create a pod on that node again; remove the NoSchedule taint from the node`,
   'other-release': ({ owner }) =>
-    forApp`${WONT} it might come back with another release; to keep this pod's release, roll the ${owner.kind} back to it${kindOf(owner).needsQuorum ? ', or lower a partition that was raised above the pod' : ''}`,
+    forApp`${WONT} it might be recreated with a different release; to keep this pod's release, roll the ${owner.kind} back to it${kindOf(owner).needsQuorum ? ', or lower a partition that was raised above the pod' : ''}`,
   'bad-version': () =>
     forApp`${WONT} the new pod would read a secret that is wrong or deleted; correct that secret, as the workload's Events advise`,
   'not-recreated': () =>
-    forApp`the controllers replace only the pods of Kubernetes' own workloads, because nothing may recreate this one; replace it in the way that you or its operator created it`,
+    forApp`the controllers replace only the pods of Kubernetes' own workloads, because other pods might not be recreated; replace it in the way that you or its operator created it`,
   'job-started': () =>
-    forApp`the controllers don't interrupt a Job, because its work would be lost; let it end, or run the Job again`,
+    forApp`the controllers don't interrupt a Job, because its work would be lost; wait for it to finish, or run the Job again`,
   'last-attempt': ({ owner, kubectl }) =>
-    forApp`${WONT} the Job has no attempt left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`,
+    forApp`${WONT} the Job has no retries left; delete the Job with ${kubectl(`delete job ${owner.name}`)} and have it created again`,
 
   // A replacement would not help.
   'too-often': () =>
@@ -100,15 +100,15 @@ const OTHER_OBSTACLES = {
   'same-end': ({ byHand }) =>
     forPlatform`${WONT} the secrets of new pods last no longer than those of old ones, as when the CA is about to expire; renew the CA, ${byHand}`,
   'missed-again': ({ byHand }) =>
-    forPlatform`the controllers have given up, because a replacement was missed too; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`,
+    forPlatform`the controllers have given up, because a replacement pod had no init container either; look for a webhook that changes these pods, or a selector that excludes them from the admission policy; then ${byHand}`,
 
   // A person has to decide.
   exempt: () =>
-    forApp`${WONT} its workload has the annotation ${ANNOTATION.keepPods}; to let them, remove that annotation`,
+    forApp`${WONT} its workload has the annotation ${ANNOTATION.keepPods}; to allow the replacement, remove that annotation`,
   recreate: ({ byHand }) =>
-    forApp`the controllers won't delete it, because its replacement would start while it still runs, despite the strategy Recreate; resume the Deployment if it is paused, ${byHand}`,
+    forApp`the controllers won't delete it, because its replacement would start while it still runs, despite the Recreate strategy; resume the Deployment if it is paused, ${byHand}`,
   'last-pod': ({ byHand }) =>
-    forApp`the controllers keep it until shortly before its lease would have ended, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`,
+    forApp`the controllers keep it until shortly before its lease would have expired, because it is the app's last ready pod, may still work, and might not come back; if the app has lost its access, ${byHand}`,
   'last-replica': ({ holdsBack }) => holdsBack("it is the app's last running replica"),
   budget: ({ detail, holdsBack }) =>
     holdsBack(`the PodDisruptionBudget ${detail} allows no disruption now`),
@@ -119,7 +119,7 @@ const OTHER_OBSTACLES = {
   refused: ({ detail, holdsBack }) =>
     holdsBack(
       isRbacRefusal(detail)
-        ? 'they lack an RBAC rule for healing (docs/reference/healing.md#the-guard)'
+        ? 'they are missing an RBAC rule for healing (docs/reference/healing.md#the-guard)'
         : asking(contactIn(detail), `their request has failed with ${quoted(detail)}`),
     ),
 } satisfies Remedies;
@@ -143,5 +143,5 @@ export function explainHold(owner: Owner, hold: Hold, byHand: Remedy): Remedy {
 }
 
 export function findRefusal(namespace: string): Remedy {
-  return advise`to see what refuses the new pod, run: ${runnable(`kubectl -n ${namespace} get events --field-selector reason=FailedCreate`)}`;
+  return advise`to see why the new pod is rejected, run: ${runnable(`kubectl -n ${namespace} get events --field-selector reason=FailedCreate`)}`;
 }

@@ -94,6 +94,6 @@ function logRetry(logger: Logger, report: RetryReport): void {
   if (error.kind !== 'forbidden') return logger.debug({ error, retryInMs }, 'cannot watch Events');
   logger.warn(
     { error, retryInMs, remedy: `grant the controller's service account the rule ${RBAC_RULE}` },
-    'the controller may not watch Events, so among more than 600 sidecars it can take over a minute to notice that a secret is not current',
+    'the controller has no permission to watch Events, so among more than 600 sidecars it can take over a minute to notice that a secret is not current',
   );
 }

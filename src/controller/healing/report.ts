@@ -60,7 +60,7 @@ export function reportNoReplacement(
   workload: PodNotice['pod'],
 ): void {
   const message = 'a pod that was deleted because it needed new secrets has not been replaced';
-  const remedy = forPlatform`a quota may have no room for the init container; ${findRefusal(workload.namespace)}`;
+  const remedy = forPlatform`a ResourceQuota may have no capacity left for the init container; ${findRefusal(workload.namespace)}`;
   logger.warn(
     { workload: `${workload.namespace}/${workload.name}`, remedy: String(remedy) },
     message,

@@ -15,7 +15,7 @@ const SERIES_GAP_MS = 20_000;
 /** The log gets one warning in this time, and `isLimiting` looks back as far. */
 const REPORT_MS = 60_000;
 const REMEDY =
-  'if pods or checks are late, raise the quota that vault list sys/quotas/rate-limit shows, or the limit of a proxy ' +
+  'if pods or checks are late, raise the quota in Vault (see vault list sys/quotas/rate-limit), or the rate limit of a proxy ' +
   'in front of Vault; the controllers notice that within an hour, or when they restart';
 
 /**

@@ -63,14 +63,14 @@ export function listsUnversioned(versionsAnnotation: string): boolean {
 
 export function certificateChange(dueAt: number): Change {
   const id = `certificate due at ${new Date(dueAt).toISOString()}`;
-  const description = 'a certificate has passed two thirds of its life';
+  const description = 'a certificate has passed two thirds of its lifetime';
   return { kind: 'certificate', id, description, time: dueAt, isSettled: true };
 }
 
 /** @param isLost whether the lease has ended early. The ID is the same, so that no second rollout follows when it is due. */
 export function leaseChange(dueAt: number, paths: readonly string[], isLost: boolean): Change {
   const id = `lease due at ${new Date(dueAt).toISOString()}`;
-  const state = isLost ? 'has ended' : 'has passed two thirds of its life';
+  const state = isLost ? 'has ended' : 'has passed two thirds of its lifetime';
   const description = `the lease of ${listed(paths)} ${state}`;
   return { kind: 'lease', id, description, time: dueAt, isSettled: true };
 }

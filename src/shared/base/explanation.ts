@@ -9,14 +9,26 @@ export interface Explanation {
 
 export type AssignedExplanation = Explanation & { readonly remedy: AssignedAdvice };
 
-/** Returns the text of a warning, as an Event shows it. */
+/** Returns the text of a warning, as an Event shows it: the cause, the steps, and then whom to ask. */
 export function inSentences({ message, remedy }: Explanation): string {
-  const advice = String(remedy);
-  // Anything after a command would be copied with it.
-  const isComplete = ['?', ...commandsIn(remedy)].some((end) => advice.endsWith(end));
-  const [steps, helper] = [capitalized(advice), SENTENCE_BY_CONTACT[contactOf(remedy) ?? 'nobody']];
-  const rest = isComplete ? [helper, steps] : [`${steps}.`, helper];
-  return [`${asHeadline(message)}.`, ...rest].filter(Boolean).join(' ');
+  return `${asHeadline(message)}. ${stepsAndContact(remedy)}`;
+}
+
+/** A sentence that only introduces a command, such as "The writer's log has the details: ". */
+const INTRODUCTION = /(?<=\. )[A-Z][^.;“”]*: $/;
+
+/** A command that ends the remedy also ends the Event, because anything after it would be copied with it. */
+function stepsAndContact(remedy: Remedy): string {
+  const steps = capitalized(String(remedy));
+  const contact = SENTENCE_BY_CONTACT[contactOf(remedy) ?? 'nobody'];
+  const command = commandsIn(remedy).find((one) => steps.endsWith(one));
+  if (command === undefined)
+    return [steps.endsWith('?') ? steps : `${steps}.`, contact].filter(Boolean).join(' ');
+  if (contact === undefined) return steps;
+  const words = steps.slice(0, -command.length);
+  return INTRODUCTION.test(words)
+    ? words.replace(INTRODUCTION, `${contact} $&`) + command
+    : `${words.replace(/:? $/, '')} the command below. ${contact} Command: ${command}`;
 }
 
 /** Paths and names are case-sensitive, so only a plain word gets a capital. */

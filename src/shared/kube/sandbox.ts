@@ -8,7 +8,7 @@ import { ORIGIN_BY_VOLUME } from './kubelet-versions.ts';
 const KUBELETS_MESSAGE = "couldn't parse env file";
 
 export const UNREADABLE_VARIABLES =
-  "the kubelet can't read the file with the variables from Vault. Kata Containers and gVisor on GKE hide that file";
+  "the kubelet can't read the file with the environment variables from Vault. Kata Containers and gVisor on GKE hide that file";
 
 /**
  * Predicts the problem from the name of the RuntimeClass. gVisor hides the file only with the mount hints that GKE

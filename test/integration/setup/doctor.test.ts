@@ -111,7 +111,7 @@ const FAULTS: Readonly<
   ],
   'controllers that may not create roles': [
     () => edited('controllers', (policy) => policy.replace('"create"', '"list"')),
-    /^failed namespace-roles\.rights: .* may not create roles →/,
+    /^failed namespace-roles\.rights: .* has no permission to create roles →/,
   ],
   'controllers that may read one secret': [
     () => granted('secret/data/apps/shop/db', 'read'),
@@ -163,7 +163,7 @@ const FAULTS: Readonly<
         ...data,
         token_policies: ['prod-controllers', 'more'],
       })),
-    /^skipped namespace-roles\.excess: .* may not read its policy more/,
+    /^skipped namespace-roles\.excess: .* has no permission to read its policy more/,
   ],
 };
 
@@ -213,7 +213,7 @@ test('the doctor finds the policy of 1.0.0-alpha.5, and the guide leads from the
   );
   assertFinds(
     before,
-    /^skipped namespace-roles\.shape: the token may not read .* run kubernetes-vault setup/,
+    /^skipped namespace-roles\.shape: the token has no permission to read .* run kubernetes-vault setup/,
   );
 
   await administrator.setsUp(plan);

@@ -21,7 +21,8 @@ export async function examineHealing(
       it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
     ];
   }
-  const restore = 'upgrade the chart to restore the guard and the right: docs/reference/healing.md';
+  const restore =
+    'upgrade the chart to restore the guard and the RBAC rule: docs/reference/healing.md';
   try {
     const { path } = podScope(settings.kubernetes.watch);
     const { items } = await client.json<List<Pod>>({
@@ -39,7 +40,7 @@ export async function examineHealing(
     if (kind === 'notFound') return [it.skipped('the pod to try it on has just been deleted')];
     const reason = `a dry run has failed, so missed pods may not be replaced: ${detail}`;
     const exempt =
-      "exempt the controllers' service account from the policy or webhook that refuses them";
+      "exempt the controllers' service account from the policy or webhook that rejects their requests";
     return [it.warning(reason, isRbacRefusal(detail) ? restore : exempt)];
   }
 }

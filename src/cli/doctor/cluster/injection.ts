@@ -44,12 +44,12 @@ function checkState(state: PolicyState | KubeError, namespace: string): Finding 
   if (isKubeError(state)) {
     return it.failed(
       `cannot find out whether the admission policy is in effect: ${state.message}`,
-      `the dry run needs the rule ${EVENTS_RBAC_RULE}, and no webhook or policy may refuse it`,
+      `the dry run needs the rule ${EVENTS_RBAC_RULE}, and must not be rejected by a webhook or policy`,
     );
   }
   if (state === 'unsupported') {
     return it.failed(
-      'the admission policy needs Kubernetes 1.36, and this cluster is older, so new pods start without their secrets',
+      'the admission policy requires Kubernetes 1.36, and this cluster is older, so new pods start without their secrets',
       advise`set injection.enabled=false and injection.manual=true in the chart, and pass manifests through ${runnable('kubernetes-vault inject')}: ${OLDER_CLUSTERS_GUIDE}`,
     );
   }

@@ -98,7 +98,7 @@ export async function examineIdentity(
   if (isKubeError(answer) && answer.kind !== 'notFound') {
     const remedy =
       as !== undefined && answer.kind === 'forbidden'
-        ? 'ask for the right to impersonate it, or omit --as'
+        ? 'request permission to impersonate it, or omit --as'
         : 'check whether the credentials have expired, or belong to another cluster';
     return it.failed(`the API server does not accept the requests: ${answer.detail}`, remedy);
   }

@@ -25,7 +25,7 @@ const it = about(CHECK);
 const reads = about(CHECK, 'reads');
 const RECORD = { group: '', resource: 'configmaps', name: RECORD_CONFIG_MAP };
 const NOT_PINNED = 'a replaced pod would read the latest versions, even a wrong one';
-const ADD_RULE = `give the controllers the rule ${RECORDS_RBAC_RULE}. With rbac.create: false, add it to your own role after the chart's upgrade has installed its guard. With kustomize, use this version of the component rollouts, and apply its guard first: ${GUARD_GUIDE}`;
+const ADD_RULE = `grant the controllers the RBAC rule ${RECORDS_RBAC_RULE}. With rbac.create: false, add it to your own role after the chart's upgrade has installed its guard. With kustomize, use this version of the component rollouts, and apply its guard first: ${GUARD_GUIDE}`;
 /** The response to a patch or an update shows the object too. */
 const READING_VERBS = ['get', 'list', 'watch', 'patch', 'update'];
 
@@ -65,7 +65,7 @@ async function examineWriting(
   const name = nameIn(namespace);
   try {
     if (!(await isRecordGuarded(client, namespace))) {
-      const remedy = `install this version's guard for their service account, or remove their right to write ConfigMaps: ${GUARD_GUIDE}`;
+      const remedy = `install this version's guard for their service account, or remove their permission to write ConfigMaps: ${GUARD_GUIDE}`;
       return it.failed(
         `the controllers could change anything in the ${name}, such as its labels`,
         remedy,
@@ -90,7 +90,7 @@ async function examineWriting(
     if (result === 'ok') continue;
     return it.warning(`${verb} on the ConfigMap ${RECORD_CONFIG_MAP}: ${reason}`, ADD_RULE);
   }
-  return it.ok(`in a dry run on the ${name}, the guard refuses a label, and accepts the record`);
+  return it.ok(`in a dry run on the ${name}, the guard rejects a label, and accepts the record`);
 }
 
 /** No admission policy sees a read, so this asks RBAC. A right that is limited to other names goes unnoticed. */

@@ -66,16 +66,16 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
   try {
     if (!(await isGuarded(client, owner))) {
       const reason = `the controllers could change anything in the ${name}, so they start no rollout`;
-      const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or turn rollouts off and remove their right to patch workloads: ${GUARD_GUIDE}`;
+      const remedy = `install the guard for their service account, which needs Kubernetes 1.33, or disable rollouts and remove their permission to patch workloads: ${GUARD_GUIDE}`;
       return [it.failed(reason, remedy)];
     }
     if (!isBuiltIn(owner) && (await getWorkload(client, owner)).blockedBy === 'workload-ref')
       return [
-        it.ok(`it refuses a dry run on the ${name}, which has workloadRef and so gets no rollouts`),
+        it.ok(`it rejects a dry run on the ${name}, which has workloadRef and so gets no rollouts`),
       ];
     if (asks) await dryRunVersionsPatch(client, owner);
     const allowed = asks ? ', and accepts vault-versions' : '';
-    return [it.ok(`in a dry run on the ${name}, it refuses another annotation${allowed}`)];
+    return [it.ok(`in a dry run on the ${name}, it rejects another annotation${allowed}`)];
   } catch (error) {
     const { kind, detail } = asKubeError(error);
     if (kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];

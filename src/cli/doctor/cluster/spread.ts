@@ -64,7 +64,7 @@ export async function examineSpread(
   return [
     it.warning(
       `${together}, although ${others.length + 1} nodes could take them. If it fails, new pods wait for minutes`,
-      advise`spread them with: ${restart}. If they stay together, check their affinity and nodeSelector, and that the other nodes have room`,
+      advise`spread them with: ${restart}. If they stay together, check their affinity and nodeSelector, and that the other nodes have capacity`,
     ),
   ];
 }

@@ -49,7 +49,7 @@ async function examineNeeded(vault: VaultClient, roles: NamespaceRoleSettings) {
   const granted = await grantedOf(vault, needed);
   const lacking = needed.filter((right) => !granted.includes(right)).map(([, , what]) => what);
   if (lacking.length === 0) return rights.ok('the token may create roles and mint secret_ids');
-  const reason = `at auth/${mount}, the controller's token may not ${lacking.join(', or ')}`;
+  const reason = `at auth/${mount}, the controller's token has no permission to ${lacking.join(', or ')}`;
   return rights.failed(reason, advise`correct namespaceRoles.mount, or ${setUpAgain(roles)}`);
 }
 
@@ -100,7 +100,11 @@ async function examineExcess(vault: VaultClient, roles: NamespaceRoleSettings, e
   found.push(...rules.flatMap((rule) => checkCreation(rule, roles)));
   if (found.length > 0) return found;
   if (unread.length === 0) return [excess.ok('the token alone reads no secret of a namespace')];
-  return [excess.skipped(`none found, but the token may not read its policy ${unread.join(', ')}`)];
+  return [
+    excess.skipped(
+      `none found, but the token has no permission to read its policy ${unread.join(', ')}`,
+    ),
+  ];
 }
 
 async function grantedOf(vault: VaultClient, all: readonly Right[]): Promise<Right[]> {

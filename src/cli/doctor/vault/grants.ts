@@ -77,10 +77,10 @@ async function examineRole(deps: GrantsDeps, role: string, policies: unknown): P
   const missing = missingPaths(deps, role, rulesFor(client, all));
   if (missing.length > 0) {
     const hasPolicy = names.includes(prefix + role);
-    const cause = hasPolicy ? '' : `the role lacks the policy ${prefix}${role}, so `;
+    const cause = hasPolicy ? '' : `the role is missing the policy ${prefix}${role}, so `;
     const reason = `${cause}its pods are denied ${firstOf(missing.map((path) => withEngine(engines, path)))}`;
     const remedy = remedyForMissing(deps, missing, hasPolicy);
-    const caveat = `, unless the policy ${firstOf(unread)} allows that, which the token may not read`;
+    const caveat = `, unless the policy ${firstOf(unread)} allows that, which the token has no permission to read`;
     return [unread.length === 0 ? it.failed(reason, remedy) : it.warning(reason + caveat, remedy)];
   }
   const ofDeadRules = checkDeadRules(deps, client, ofGrants);

@@ -29,7 +29,7 @@ export function exampleNamespace(glob: string): string {
 /** @param login the role at which pods log in to fetch their role_id */
 export function checkBoundClaims(login: Fields, roles: NamespaceRoleSettings): Finding {
   const claim = fields(login['bound_claims'])[NAMESPACE_CLAIM];
-  const remedy = advise`give setup and namespaceRoles.namespaces the same namespaces, and ${setUpAgain(roles)}`;
+  const remedy = advise`specify the same namespaces for setup and in namespaceRoles.namespaces, and ${setUpAgain(roles)}`;
   if (!isPresent(claim)) {
     if (isListed(roles, ANY_NAME)) return it.ok('every namespace may fetch its role_id');
     const reason =

@@ -35,7 +35,7 @@ export async function examineMetadataRights(
   }
   const denied = paths.filter((_, at) => !allows(granted[at] ?? [], 'read'));
   if (denied.length === 0) return [it.ok('the token sees the versions in the folders and grants')];
-  const reason = `the controller's token may not read ${firstOf(denied)}, so a change there starts no rollout`;
+  const reason = `the controller's token has no permission to read ${firstOf(denied)}, so a change there starts no rollout`;
   return [it.warning(reason, setUpAgain(roles))];
 }
 
@@ -61,7 +61,7 @@ export async function examineLeaseRights(
     return [leases.skipped(`cannot check what the token may do: ${granted.detail}`)];
   const denied = paths.filter((_, at) => !mayListLeases(granted[at]));
   if (denied.length === 0) return [leases.ok('the token sees when a lease of a grant is revoked')];
-  const reason = `the controller's token may not list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
+  const reason = `the controller's token has no permission to list the leases of ${firstOf(denied)}, so a pod whose lease is revoked is not replaced`;
   return [leases.warning(reason, setUpAgain(roles))];
 }
 
@@ -81,7 +81,7 @@ export async function examineLeaseMounts(
       return leases.skipped(`cannot check what the token may do: ${granted.detail}`);
     if (mayListLeases(granted[0]))
       return leases.ok(`the token sees when a lease of ${roles} is revoked`);
-    const reason = `the controller's token may not list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
+    const reason = `the controller's token has no permission to list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
     return leases.warning(reason, allowLeaseList(leaseListPath(roles)));
   };
   return await Promise.all(leaseMounts.map(examine));

@@ -73,7 +73,7 @@ async function inspect(
 ): Promise<Finding[]> {
   const found = await readInVault(vault, path);
   if (!isVaultError(found)) return await check(found);
-  if (found.kind === 'denied') return [it.skipped(`the token may not read ${path}`)];
+  if (found.kind === 'denied') return [it.skipped(`the token has no permission to read ${path}`)];
   if (found.retryable) {
     return [it.failed(`cannot read ${path}: ${found.detail}`, 'check that Vault is healthy')];
   }
@@ -116,7 +116,7 @@ function compareKeys(
   const inCluster = current.map(bare);
   if (inCluster.some((key) => !inVault.includes(key))) {
     const reason =
-      "the cluster has rotated its keys, and Vault's copy lacks the new one: no pod logs in with a token that this key has signed";
+      "the cluster has rotated its keys, and Vault's copy is missing the new one: no pod logs in with a token that this key has signed";
     return it.failed(reason, remedy);
   }
   if (inVault.every((key) => inCluster.includes(key)))

@@ -64,13 +64,13 @@ export async function examineRoleShapes(
     const { kind, detail } = vaultFailure(error);
     whyIncomplete =
       kind === 'denied'
-        ? advise`the token may not read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
+        ? advise`the token has no permission to read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
         : `cannot read the roles at auth/${mount}: ${detail}`;
   }
   if (wrong.length > 0) return { finding: warnOf(mount, wrong, whyIncomplete), policiesByRole };
   if (whyIncomplete !== undefined) return { finding: it.skipped(whyIncomplete), policiesByRole };
   const which = only === undefined ? `at auth/${mount}` : `named ${only}`;
-  return { finding: it.ok(`no role ${which} lacks a policy or a limit`), policiesByRole };
+  return { finding: it.ok(`no role ${which} is missing a policy or a limit`), policiesByRole };
 }
 
 /** An administrator may choose other policies and other limits, so only their absence counts. */

@@ -42,7 +42,7 @@ export async function examineAppRole(
   }
   if (access.denied.includes(destroy)) {
     const reason =
-      'unused secret_ids stay valid until their TTL ends, because the token may not destroy them';
+      'unused secret_ids stay valid until their TTL expires, because the token has no permission to destroy them';
     return it.warning(reason, await restore(client, roles, destroy));
   }
   if (access.exists) return it.ok('it exists, and the token may mint secret_ids');
@@ -60,7 +60,7 @@ export async function examineKeepAlive(
   if (isVaultError(granted)) return cannotCheck(it, granted);
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
   if (denied.length === 0) return it.ok('the token may renew and revoke pod tokens');
-  const reason = "the controller's token lacks permissions that tokens.keepAlive needs";
+  const reason = "the controller's token is missing permissions that tokens.keepAlive requires";
   return it.failed(reason, await restore(client, roles, ...denied));
 }
 
@@ -89,7 +89,7 @@ async function examineIssuer(client: VaultClient, mount: string, role: string): 
     return it.failed('Vault has no such PKI role', remedy);
   }
   if (access.denied.length === 0) return it.ok('the token may issue a certificate for the metrics');
-  return it.failed("the controller's token may not issue a certificate", allow(issue));
+  return it.failed("the controller's token has no permission to issue a certificate", allow(issue));
 }
 
 async function examineClientCa(client: VaultClient, mount: string): Promise<Finding> {

@@ -38,7 +38,7 @@ export function explainDelay(
       );
     case 'foreign-answer':
       return {
-        message: `another program has the init container's port, and answers with HTTP ${reason.status} ${quoted(reason.detail)}`,
+        message: `another program is listening on the init container's port, and responds with HTTP ${reason.status} ${quoted(reason.detail)}`,
         remedy: forApp`set ${ANNOTATION.initContainer} to the name of the container that runs kubernetes-vault-init`,
       };
     case 'no-answer':
@@ -63,7 +63,7 @@ export function explainDelay(
     case 'address-shared':
       return {
         message: `another pod on the same node's network is using ${reason.address}`,
-        remedy: forApp`give each its own port (${ANNOTATION.initPort}), or turn off hostNetwork`,
+        remedy: forApp`set a different port for each pod (${ANNOTATION.initPort}), or disable hostNetwork`,
       };
   }
 }
@@ -71,7 +71,7 @@ export function explainDelay(
 const SIDECAR_NOT_STARTED: AssignedExplanation = {
   message:
     'the sidecar has its credential, but the kubelet has not yet reported that its startup probe has passed',
-  remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Event Unhealthy, and in Istio give the chart injection.mesh=istio (docs/how-to/meshes.md)`,
+  remedy: forPlatform`wait if the node is busy; if the pod stays in Init, read its Unhealthy Event, and with Istio, set injection.mesh=istio in the chart (docs/how-to/meshes.md)`,
 };
 
 const SIDECAR_NOT_NATIVE: AssignedExplanation = {
@@ -103,7 +103,7 @@ function explainVault({ problem, detail, timeout }: VaultProblem): AssignedExpla
   if (problem === 'token-invalid') {
     return {
       message: `Vault no longer accepts the controller's token (${detail})`,
-      remedy: forPlatform`give the controller a new token`,
+      remedy: forPlatform`configure a new token for the controller`,
     };
   }
   if (saysSealed(detail)) return SEALED;
@@ -122,7 +122,7 @@ function explainVault({ problem, detail, timeout }: VaultProblem): AssignedExpla
     message,
     remedy:
       problem === 'throttled'
-        ? forPlatform`if pods wait too long, raise the quota that vault list sys/quotas/rate-limit shows, or the limit of a proxy in front of Vault`
+        ? forPlatform`if pods wait too long, raise the quota in Vault (see vault list sys/quotas/rate-limit), or the rate limit of a proxy in front of Vault`
         : forPlatform`check that Vault is running, has an active node, and can be reached`,
   };
 }
@@ -148,8 +148,8 @@ function explainRole(
     }
     case 'role-not-created':
       return {
-        message: `Vault does not let the controller create the namespace's role "${name}" (${detail})`,
-        remedy: forVaultAdmin`${runSetup}, and check that namespaceRoles has the values that setup gives`,
+        message: `Vault denies the controller permission to create the namespace's role "${name}" (${detail})`,
+        remedy: forVaultAdmin`${runSetup}, and check that namespaceRoles matches the values that setup generates`,
       };
     case 'role-missing':
       return {
@@ -158,11 +158,11 @@ function explainRole(
       };
     case 'role-denied':
       return {
-        message: `Vault does not let the controller create secret_ids for "${name}" (${detail})`,
+        message: `Vault denies the controller permission to create secret_ids for "${name}" (${detail})`,
         remedy:
           role.kind === 'named'
-            ? forPlatform`let a policy of the controller's token update auth/<mount>/role/${name}/secret-id; if you add another policy, replace vault.token as well (with vault.auth, wait a minute)`
-            : forVaultAdmin`${runSetup}, so that the controller's policy may update auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
+            ? forPlatform`allow update on auth/<mount>/role/${name}/secret-id in a policy of the controller's token; if you add another policy, replace vault.token as well (with vault.auth, wait a minute)`
+            : forVaultAdmin`${runSetup}, so that the controller's policy allows update on auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
       };
     case 'role-rejected':
       return {
@@ -190,7 +190,7 @@ function explainNoConnection({
   return isBothWays
     ? {
         message: `${message}, and ${HAS_NOT_CONNECTED}`,
-        remedy: forApp`let the pod reach DNS, Vault and the controllers, or let the controllers reach its TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
+        remedy: forApp`allow egress from the pod to DNS, Vault and the controllers, or ingress from the controllers on TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
       }
     : {
         message,

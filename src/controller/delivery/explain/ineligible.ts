@@ -51,14 +51,14 @@ export function explainIneligible(
 }
 
 const RULES_LOCATION = "under authorization.rules in the controller's configuration";
-export const NATIVE_SIDECAR_REMEDY = forApp`give it restartPolicy: Always (a native sidecar, Kubernetes 1.29 or later), or remove KEEP_RENEWING`;
+export const NATIVE_SIDECAR_REMEDY = forApp`set restartPolicy: Always on that container (a native sidecar, Kubernetes 1.29 or later), or remove KEEP_RENEWING`;
 
 function suggestRuleChange(mismatch: RuleMismatch): string {
   switch (mismatch.key) {
     case 'namespaces':
       return 'add a rule for its namespace';
     case 'approles':
-      return 'add a rule for its namespace that names this role';
+      return 'add a rule for its namespace that lists this role';
     case 'serviceAccounts':
       return `use another service account, or add "${mismatch.serviceAccount}" to the serviceAccounts of the role's rule`;
     case 'hostNetwork':
@@ -78,11 +78,11 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
     remedy: forApp`run it as an ordinary pod`,
   },
   'no-approle-annotation': {
-    message: 'the pod names an init container, but no AppRole',
-    remedy: forApp`add the annotation ${ANNOTATION.approle}, or ${ANNOTATION.role} if the pod logs in by itself`,
+    message: 'the pod specifies an init container, but no AppRole',
+    remedy: forApp`add the annotation ${ANNOTATION.approle}, or ${ANNOTATION.role} if the pod authenticates to Vault directly`,
   },
   'no-init-container-annotation': {
-    message: 'the pod names a role, but not the init container that logs in with it',
+    message: 'the pod specifies a role, but not the init container that logs in with it',
     remedy: forApp`add the annotation ${ANNOTATION.initContainer}`,
   },
   'annotated-late': {
@@ -96,7 +96,7 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
     remedy: forPlatform`check that the injector runs and that the pod template does not have agent-inject-status: injected, or move the app to kubernetes-vault (docs/how-to/from-agent-injector.md); then replace the pod`,
   },
   'init-container-absent': {
-    message: 'the annotation names the init container "%", which the pod does not have',
+    message: 'the annotation refers to the init container "%", which the pod does not have',
     remedy: forApp`set ${ANNOTATION.initContainer} to the name of one of the pod's init containers, or remove it so that the admission policy adds one`,
   },
   'init-container-not-running': {
@@ -117,15 +117,15 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
   },
   'bad-port': {
     message: `the port "%" of ${ANNOTATION.initPort} cannot be used`,
-    remedy: forApp`name a port from 1024 to 65535 that the init container declares as a containerPort`,
+    remedy: forApp`specify a port from 1024 to 65535 that the init container declares as a containerPort`,
   },
   'not-authorized': {
-    message: 'no authorization rule lets this pod have the role "%"',
+    message: 'no authorization rule allows this pod to use the role "%"',
     remedy: forPlatform`add a rule for its namespace ${RULES_LOCATION}`,
   },
   'namespace-roles-off': {
     message: "the pod asks for its namespace's role, but the controller has no namespaceRoles",
-    remedy: forPlatform`set namespaceRoles.enabled in the chart, or replace the pod with one that names an AppRole and its role_id`,
+    remedy: forPlatform`set namespaceRoles.enabled in the chart, or replace the pod with one that specifies an AppRole and its role_id`,
   },
   'namespace-not-allowed': {
     message: 'the namespace "%" gets no role of its own',
@@ -138,7 +138,7 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
   },
   'role-of-another-namespace': {
     message: `the role "%" does not belong to the pod's namespace`,
-    remedy: forPlatform`remove the annotation ${ANNOTATION.approle}, name a role NAMESPACE.APP, or give this AppRole's role_id in authorization.rules or in the pod`,
+    remedy: forPlatform`remove the annotation ${ANNOTATION.approle}, use a role named NAMESPACE.APP, or specify this AppRole's role_id in authorization.rules or in the pod`,
   },
   'own-login': {
     message: 'the init container logs in by itself with the role "%", and has not finished',

@@ -63,7 +63,7 @@ const LOGGING_IN = ['the pod is logging in to Vault', forApp`wait`] as const;
 type Wording = readonly [problem: string, remedy?: AssignedAdvice];
 
 const WORDINGS: Readonly<Record<ReportedFailure['reason'], Wording>> = {
-  'bad-settings': ['the pod has a mistake in its manifest'],
+  'bad-settings': ['the pod has an error in its manifest'],
   'login-refused': ['the pod cannot log in to Vault'],
   'no-credential': [
     'the pod did not get its Vault credential',

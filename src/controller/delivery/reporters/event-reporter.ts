@@ -94,7 +94,7 @@ function warningText(
     const command = runnable(networkDoctorCommand(controllers, report.pod));
     const text = inSentences({
       message,
-      remedy: forPlatform`${remedy}; to find a NetworkPolicy in the way, run: ${command}`,
+      remedy: forPlatform`${remedy}. To find a blocking NetworkPolicy, run: ${command}`,
     });
     if (text.length <= MAX_MESSAGE_LENGTH) return text;
   }

@@ -28,9 +28,9 @@ export function explainAbsence(deployment: WriterDeployment): Absence {
   if (refusal !== undefined) {
     return {
       cause: 'pod-refused',
-      message: `${because}'s pod is refused: ${quoted(refusal)}`,
+      message: `${because}'s pod is rejected: ${quoted(refusal)}`,
       // After many refusals, Kubernetes waits for up to 17 minutes before it tries again.
-      remedy: forPlatform`remove that obstacle, and then run ${kubectl(`rollout restart deployment ${name}`)}`,
+      remedy: forPlatform`resolve that error, and then run ${kubectl(`rollout restart deployment ${name}`)}`,
     };
   }
   return {

@@ -194,7 +194,7 @@ export class ServedSecrets {
     if (this.#hasWarned || error.kind !== 'forbidden') return;
     this.#hasWarned = true;
     this.#deps.logger.warn(
-      { error, remedy: `give the controllers the RBAC rule ${REVIEW_RBAC_RULE}` },
+      { error, remedy: `grant the controllers the RBAC rule ${REVIEW_RBAC_RULE}` },
       "cannot verify a writer, so the problems of its Secrets are reported only on the writer's pod",
     );
   }

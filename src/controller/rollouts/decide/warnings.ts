@@ -38,7 +38,7 @@ function findUnfollowed(
   const { lifetimeMs = Infinity } = lifeOfLeases(pod) ?? {};
   if (lifetimeMs >= minLifetimeMs) return [realSecrets.whyUnfollowed(pod) ?? []].flat();
   const { paths = [], seconds = 0 } = pod.held?.report?.leases ?? {};
-  const detail = `${paths.join(', ')} ends in less than ${formatDuration(minLifetimeMs)}`;
+  const detail = `${paths.join(', ')} expires in less than ${formatDuration(minLifetimeMs)}`;
   return [{ reason: lifetimeMs < seconds * 1_000 ? 'short-token' : 'short-lease', detail }];
 }
 

@@ -87,7 +87,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'pod-not-running': (pod) => [
     `the app in the new pod ${pod} is not running`,
-    forApp`read the pod's Events to see whether it lacks a node, an image or access to Vault`,
+    forApp`read the pod's Events to see whether it is waiting for a node, an image or access to Vault`,
   ],
   'pod-to-delete': (pods, { deletePod }) => [
     `the StatefulSet does not replace the pod ${pods.split(' ')[0]} while it is not ready`,
@@ -98,7 +98,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     forPlatform`look for a quota, an admission policy or a pod that does not terminate`,
   ],
   unpromoted: (_, { promote }) => [
-    'the Rollout has not been promoted, and a lease or certificate of its old pods is nearing its end',
+    'the Rollout has not been promoted, and a lease or certificate of its old pods is about to expire',
     forApp`run ${promote}`,
   ],
   'last-call': (time) => [
@@ -106,20 +106,20 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     forApp`to have no outage, run more replicas than a rollout stops at once`,
   ],
   'over-quota': (quota) => [
-    `a rollout would stop a pod that could not return, because the namespace exceeds its ResourceQuota ${quota}`,
-    forPlatform`raise the quota, or use less of it`,
+    `a rollout would stop a pod that could not be recreated, because the namespace exceeds its ResourceQuota ${quota}`,
+    forPlatform`raise the quota, or reduce the namespace's usage`,
   ],
   'pod-refused': () => [
-    "a rollout would stop a pod that could not return, because the API server rejects the workload's new pods",
+    "a rollout would stop a pod that could not be recreated, because the API server rejects the workload's new pods",
     forPlatform`find the cause in the namespace's Events with the reason FailedCreate`,
   ],
   'no-policy': () => [
-    'a rollout would stop a pod that would return without its secrets, because the admission policy is not in effect',
+    'a rollout would stop a pod that would be recreated without its secrets, because the admission policy is not in effect',
     forPlatform`upgrade the chart to restore the policy`,
   ],
   budget: (budget) => [
     `a rollout would stop more pods than the PodDisruptionBudget ${budget} allows, and they may still work`,
-    forApp`follow the pods' Events`,
+    forApp`follow the advice in the pods' Events`,
   ],
   'member-down': () => [
     'a rollout would stop a member of the StatefulSet while another one is down',
@@ -132,18 +132,18 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   paused: (_, { resume }) => [
     'the workload is paused',
-    forApp`${resume}; to keep its pods even when a lease ends, give the workload the annotation ${ANNOTATION.keepPods}: "true"`,
+    forApp`${resume}; to keep its pods even when a lease expires, annotate the workload with ${ANNOTATION.keepPods}: "true"`,
   ],
   recreate: (_, { restart }) => [
-    'the strategy Recreate would stop all pods at once',
-    forApp`use the strategy RollingUpdate, or ${USE_RESTART_REMEDY}; to accept the outage, run ${restart}`,
+    'the Recreate strategy would stop all pods at once',
+    forApp`use the RollingUpdate strategy, or ${USE_RESTART_REMEDY}; to accept the outage, run ${restart}`,
   ],
   'on-delete': () => [
-    'the strategy OnDelete does not replace pods',
-    forApp`use the strategy RollingUpdate`,
+    'the OnDelete strategy does not replace pods',
+    forApp`use the RollingUpdate strategy`,
   ],
   partition: () => [
-    "the StatefulSet's partition would leave pods out",
+    "the StatefulSet's partition would exclude some pods",
     forApp`set the partition to 0 once its release may reach all pods`,
   ],
   'not-asked': () => [
@@ -163,7 +163,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     forApp`remove the annotation vault-on-change, since each new Job reads the latest versions anyway`,
   ],
   refused: (error, { restart, remedyForRefusal }) => [
-    `the API server refuses the controllers (${describeRefusal(error)})`,
+    `the API server rejects the controllers' request (${describeRefusal(error)})`,
     forPlatform`${remedyForRefusal(error)}; until then, after each change, run ${restart}`,
   ],
   unguarded: () => [
@@ -190,7 +190,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   },
   undone: (_, { fixSecret }) => [
     'its rollout was reverted by an undo or by kubectl replace before any pod had failed, so it starts again within 10 minutes',
-    forPlatform`${fixSecret}; to undo a release instead, use the command shown by ${runnable('kubernetes-vault status')}`,
+    forPlatform`${fixSecret}; to see how to undo a release instead, run ${runnable('kubernetes-vault status')}`,
   ],
   'secret-undone': () => [
     "its rollout was reverted, which doesn't restore the Secret, so it starts again within 10 minutes",
@@ -224,7 +224,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'version-lost': (versionsAndPods) => [
     `Vault no longer has ${versionsAndPods}, so any new pod reads the latest version`,
-    forApp`if the latest value is wrong, write a good one before a pod is replaced, and if the old one has leaked, delete those pods (${LEAK_PAGE})`,
+    forApp`if the latest value is wrong, write a correct one before a pod is replaced, and if the old one has leaked, delete those pods (${LEAK_PAGE})`,
   ],
   'named-version-lost': (versions) => [
     `Vault no longer has ${versions}, which the pods request with ?version=, so their replacements could not start`,
@@ -264,15 +264,15 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'lease-unreadable': (pathAndError) => [
     `${UNNOTICED}, because the controllers cannot list ${pathAndError}`,
-    forPlatform`if the answer is too large, give the app a role with fewer than 30,000 leases; if Vault denies the request, add this rule to the controllers' Vault policy: path "${pathAndError.split(' (')[0] ?? ''}" { capabilities = ["list", "sudo"] }`,
+    forPlatform`if the response is too large, give the app a role with fewer than 30,000 leases; if Vault denies the request, add this rule to the controllers' Vault policy: path "${pathAndError.split(' (')[0] ?? ''}" { capabilities = ["list", "sudo"] }`,
   ],
   'no-writer': () => [
     'a change starts no rollout, because no writer has reported any of the Secrets that the pods use',
-    forPlatform`upgrade the chart vault-secrets, and check its writer with ${runnable('kubernetes-vault status')}; if no writer keeps these Secrets, remove the annotation vault-on-change`,
+    forPlatform`upgrade the chart vault-secrets, and check its writer with ${runnable('kubernetes-vault status')}; if no writer manages these Secrets, remove the annotation vault-on-change`,
   ],
   'writer-unverified': (error) => [
-    `a changed Secret starts no rollout, because the controllers cannot check who may write it (${describeRefusal(error)})`,
-    forPlatform`give the controllers the RBAC rule ${REVIEW_RBAC_RULE}`,
+    `a changed Secret starts no rollout, because the controllers cannot check who has write access to it (${describeRefusal(error)})`,
+    forPlatform`grant the controllers the RBAC rule ${REVIEW_RBAC_RULE}`,
   ],
   'static-role': (paths) => [
     `the password of ${paths} stops working before a rollout could replace it`,
@@ -280,7 +280,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'short-lived': (paths) => [
     `${paths} lasts less than an hour, which is too short for rollouts`,
-    forApp`ask for a longer ttl, and check that the CA isn't about to expire; or ${USE_RESTART_REMEDY}`,
+    forApp`request a longer ttl, and check that the CA isn't about to expire; or ${USE_RESTART_REMEDY}`,
   ],
   unversioned: (paths) => [
     `a change of ${paths} starts no rollout, because only KV version 2 has versions`,
@@ -306,7 +306,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unreadable: (pathAndError) => [
     `changes to a secret start no rollout, because the controllers cannot read ${pathAndError}`,
-    forPlatform`${setUpAgain()}, or, if the path comes from rollouts.paths, let the controllers' Vault policy read it`,
+    forPlatform`${setUpAgain()}, or, if the path comes from rollouts.paths, allow read access to it in the controllers' Vault policy`,
   ],
   'not-recorded': (error) => [
     `${NOT_PINNED}, because the controllers cannot write the ConfigMap ${RECORD_CONFIG_MAP} (${describeRefusal(error)})`,

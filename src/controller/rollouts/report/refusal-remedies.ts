@@ -20,13 +20,13 @@ export function describeRefusal(error: string): string {
 /** @param error the `detail` of a KubeError */
 export function remedyForRefusal(error: string, rbacRule: string): string {
   if (isRbacRefusal(error)) {
-    return `give the controllers the rule ${rbacRule}, once its guard is installed (${GUARD_GUIDE})`;
+    return `grant the controllers the RBAC rule ${rbacRule}, once its guard is installed (${GUARD_GUIDE})`;
   }
   if (saysGuardDenied(error)) {
-    return "exempt the controllers' service account from the mutating webhook or policy that adds to their request";
+    return "exempt the controllers' service account from the mutating webhook or policy that modifies their request";
   }
   if (/^4(00|03|22) |webhook/.test(error)) {
-    return "exempt the controllers' service account from the policy or webhook that refuses them";
+    return "exempt the controllers' service account from the policy or webhook that rejects their requests";
   }
   return 'check the API server';
 }
@@ -35,7 +35,7 @@ export function remedyForRefusal(error: string, rbacRule: string): string {
 export function remedyForRefusedPatch(error: string, owner: Owner): string {
   // The chart grants the right to Rollouts only if their CRD exists, and Argo may have been installed after it.
   return kindOf(owner) === ARGO_ROLLOUT && isRbacRefusal(error)
-    ? `upgrade the chart, or add the component argo-rollouts, to give the controllers the right to Rollouts (${ARGO_GUIDE})`
+    ? `upgrade the chart, or add the component argo-rollouts, to grant the controllers access to Rollouts (${ARGO_GUIDE})`
     : remedyForRefusal(error, rbacRuleFor(owner));
 }
 

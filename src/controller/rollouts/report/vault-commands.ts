@@ -9,7 +9,7 @@ export const PLAIN_PATH = /^\w[\w./@-]*$/;
 
 /** Says how to replace a wrong value. */
 export function fixSecret(earlier: RecordedVersion | undefined, vault: VaultView): Remedy {
-  return advise`if the new value is wrong, write a good one${orRestore(earlier, vault)}`;
+  return advise`if the new value is wrong, write a correct one${orRestore(earlier, vault)}`;
 }
 
 /**

@@ -61,7 +61,7 @@ function narrowedTo(secrets: readonly ServedSecret[], status: WriterStatus): Wri
 
 function gapOf({ failure, skipped }: WriterFindings): string | null {
   if (failure?.kind === 'forbidden')
-    return 'The writers of real Secrets could not be checked. Give the controllers the right to list Deployments.';
+    return 'The writers of real Secrets could not be checked. Grant the controllers permission to list Deployments.';
   if (failure) return `The writers of real Secrets could not be checked: ${failure.detail}`;
   if (skipped === 0) return null;
   return `${counted(skipped, 'writer')} could not be checked, because a namespace or the cluster has too many.`;

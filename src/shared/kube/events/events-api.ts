@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
-import { bounded } from '../../base/bounded.ts';
+import { bounded, shortened } from '../../base/bounded.ts';
 import { formatTime } from '../../base/duration.ts';
 import type { Logger } from '../../base/logger.ts';
+import { SENTENCE_BY_CONTACT } from '../../base/whom-to-ask.ts';
 import type { KubeEvent, Sent } from '../../wire/kubernetes.ts';
 import type { KubeClient } from '../api/kube-client.ts';
 import { asKubeError } from '../api/kube-error.ts';
@@ -88,7 +89,17 @@ export function compacted({ topic, sharedId, ...notice }: PodNotice): CompactNot
   };
   const type = eventType(notice.reason);
   const hashed = { ...notice, type, topic: hash('sha256', topic, 'base64url'), ...shared };
-  return bounded(hashed, MAX_MESSAGE_LENGTH) as CompactNotice;
+  const message = shortenedWarning(hashed.message, MAX_MESSAGE_LENGTH);
+  return bounded({ ...hashed, message }, MAX_MESSAGE_LENGTH) as CompactNotice;
+}
+
+/** Shortens a warning before the sentence that says whom to ask, so that this sentence and a final command stay whole. */
+function shortenedWarning(text: string, longest: number): string {
+  if (text.length <= longest) return text;
+  const contacts = Object.values(SENTENCE_BY_CONTACT).filter((one) => one !== undefined);
+  const at = Math.max(...contacts.map((contact) => text.lastIndexOf(` ${contact}`)));
+  const end = at < 0 || text.length - at >= longest ? '' : text.slice(at);
+  return shortened(text, longest - end.length) + end;
 }
 
 /**

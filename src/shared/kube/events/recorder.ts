@@ -231,7 +231,7 @@ export class EventRecorder {
     const retryInMs = FORBIDDEN_MS;
     if (this.#forbiddenUntil.size === 0) {
       const remedy = `grant the controller's service account the rule ${EVENTS_RBAC_RULE}`;
-      const message = `the controller may not write Events; pods get their credentials without them: ${error.detail}`;
+      const message = `the controller has no permission to write Events; pods get their credentials without them: ${error.detail}`;
       logger.warn({ error, retryInMs, remedy }, message);
     }
     this.#forbiddenUntil.set(notice.pod.namespace, clock.now() + retryInMs);

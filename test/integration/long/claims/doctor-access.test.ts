@@ -172,7 +172,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a role that lacks the policy with its grants': [
     () => withPolicies('shop', 'prod-own-folder'),
-    /^failed namespace-roles\.grants shop: the role lacks the policy prod-grants\.shop.* restart/,
+    /^failed namespace-roles\.grants shop: the role is missing the policy prod-grants\.shop.* restart/,
   ],
   'a role that may have its grants from a policy that the doctor cannot read': [
     () => withPolicies('shop', 'prod-own-folder', 'other'),
@@ -205,7 +205,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'controllers that cannot see the versions of a granted secret': [
     () => edited('controllers', (policy) => policy.replace(/.*metadata\/shared.*/, '')),
-    /^warning rollouts\.metadata: .* may not read secret\/metadata\/shared\/mail, so/,
+    /^warning rollouts\.metadata: .* has no permission to read secret\/metadata\/shared\/mail, so/,
   ],
   'controllers that may read a granted secret': [
     () => added('controllers', 'legacy/pay/card'),

@@ -271,7 +271,7 @@ test('the doctor of helm test fails while the policy is not in effect, and passe
   );
   assertFinds(
     broken.findings,
-    /^failed injection: .* not in effect in shop, .* → apply the chart .* again/,
+    /^failed injection: .* not in effect in shop, .* → .* apply the chart .* again/,
   );
   await helm.run('upgrade', CHART, '--reuse-values');
   assert.equal((await doctor(ON)).code, 0);

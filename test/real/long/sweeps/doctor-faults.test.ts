@@ -205,7 +205,8 @@ const FAULTS: readonly Fault[] = [
       const tls = { vaultCertBackend: mount, vaultCertRole: 'metrics' };
       return { config: { prometheus: { tls } } };
     },
-    finding: /^failed vault\.pki metrics-pki\/issue\/metrics: .* may not issue a certificate → add/,
+    finding:
+      /^failed vault\.pki metrics-pki\/issue\/metrics: .* has no permission to issue a certificate → add/,
   },
   {
     what: 'a mount that signs no clients’ certificates',

@@ -63,7 +63,7 @@ test('without the right to watch Events, the log says so once, and the right tak
   record('before');
   using _following = follow();
   await advanceMs(3_600_000);
-  assert.match(lines.join('\n'), /^warn: the controller may not watch Events[^\n]*$/);
+  assert.match(lines.join('\n'), /^warn: the controller has no permission to watch Events[^\n]*$/);
   assert.ok(requests.length < 25);
   grant();
   await advanceMs(310_000);

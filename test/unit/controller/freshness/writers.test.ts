@@ -284,7 +284,7 @@ test('without the right to list Deployments, only the status and one line of the
   await rig.advanceSeconds(3_600);
   assert.deepEqual([rig.events(), await rig.alarms()], [[], []]);
   assert.match(rig.log.lines.join('\n'), /^info: cannot list Deployments.*$/);
-  assert.match(rig.printed(), /^✓ .*could not be checked.*right to list Deployments/s);
+  assert.match(rig.printed(), /^✓ .*could not be checked.*permission to list Deployments/s);
   grant();
   await rig.advanceSeconds(60);
   assert.deepEqual([rig.states(), rig.writers().gap], [['missing'], null]);
@@ -316,7 +316,7 @@ test("a tenant's many writers with long texts do not hide other tenants' writers
   assert.equal((await rig.alarms()).length, 1 + 10);
   const events = rig.events();
   assert.ok(events.some((event) => event.startsWith('secrets-writer ')));
-  assert.ok(events.every((event) => event.length < 500 && !event.includes('\u001b')));
+  assert.ok(events.every((event) => event.length < 550 && !event.includes('\u001b')));
 });
 
 test("a writer's list of Secrets reaches rollouts twice a minute, however many sidecars there are", async () => {

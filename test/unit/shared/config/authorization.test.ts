@@ -80,7 +80,7 @@ for (const [value, problem] of [
   ['{rules: }', `8:17 authorization.rules: is empty; ${WRITE_RULES}`],
   [
     '{rules: {approles: [a]}}',
-    `8:24 authorization.rules: is a mapping, not a list; ${WRITE_RULES}`,
+    `8:24 authorization.rules: is a map, but must be a list; ${WRITE_RULES}`,
   ],
 ]) {
   test(`S9 refuses authorization: ${value}`, () => {

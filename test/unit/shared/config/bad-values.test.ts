@@ -92,7 +92,7 @@ const BAD: readonly [text: string, problem: string][] = [
   ],
   [
     inVault('secretIdMetadata: {pod: true}'),
-    '4:21 vault.secretIdMetadata: is a map, not a list; write `secretIdMetadata: [namespace, pod]`',
+    '4:21 vault.secretIdMetadata: is a map, but must be a list; write `secretIdMetadata: [namespace, pod]`',
   ],
   [
     withKey('token', '\'{"client_token": "x"}\''),

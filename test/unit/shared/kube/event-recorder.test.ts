@@ -39,7 +39,7 @@ function recording() {
   const { logger, reports } = namingLog({
     failing: /^warn: cannot write Events: /,
     recovered: /^info: can write Events again$/,
-    forbidden: /^warn: the controller may not write Events; /,
+    forbidden: /^warn: the controller has no permission to write Events; /,
     'allowed-again': /^info: the controller may write Events again$/,
     refused: /^debug: the API server refused an Event$/,
     dropped: /^info: some Events were not written: /,

@@ -53,7 +53,7 @@ for (const [answer, user, says] of [
     {},
     /^failed .* no answer → check each API server/,
   ],
-  [refusal('forbidden'), { as: 'kv' }, /^failed .* → ask for the right to impersonate/],
+  [refusal('forbidden'), { as: 'kv' }, /^failed .* → request permission to impersonate/],
 ] as const) {
   test(`the identity is reported: ${says.source}`, async () => {
     const checked = { as: undefined, isAnother: false, ...user };
