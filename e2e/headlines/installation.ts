@@ -65,7 +65,7 @@ export class Installation implements AsyncDisposable {
     await Promise.all([this.#startVault(), this.#startRegistry()]);
     this.#undo.defer(() => uninstall(admin));
     await admin.typed(ACCESS_FILE);
-    await admin.types(guide('start/install', 'The cluster needs a login for your registry'));
+    await admin.types(guide('start/install', 'Your registry requires authentication'));
     await applyObjects(DENY_ALL);
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
     await this.#setValues({

@@ -29,7 +29,7 @@ export function realSecrets(team: Team): void {
   test("the guide's Secrets exist when Helm returns, and the certificate is renewed", async () => {
     await reader.types(guide('how-to/real-secrets', 'Install the writer'));
     // The namespace has a Secret `registry` already.
-    const { registry: pull, ...others } = shownIn(guide(PAGE, 'What an entry can say')).secrets;
+    const { registry: pull, ...others } = shownIn(guide(PAGE, 'Entry syntax')).secrets;
     reader.writes('more.yaml', stringify({ secrets: { pull, ...others } }));
     await reader.typed(`vault kv put secret/apps/shop/registry config='{"auths":{}}'
       vault kv put secret/apps/shop/db password=a/b

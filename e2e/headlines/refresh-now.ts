@@ -88,7 +88,7 @@ export function refreshNow(team: Team): void {
   test('files and a real Secret follow within 5 s, and a rollout starts within 15 s', async (t) => {
     await step('1. Write a new value, and destroy the old ones');
     const startedAt = Date.now();
-    await step('2. Tell the pods');
+    await step("2. Refresh the pods' secrets");
     // On a busy machine, kubectl takes seconds to start, so the times count from its end.
     const annotatedAt = Date.now();
     await web.until('the rollout starts', async () => (await web.generation()) > 1);

@@ -122,7 +122,7 @@ export async function installWithPolicy(reader: Reader): Promise<void> {
 
 /** The commands of install.md that follow those of make. A flag names the registry, so that a test can bring its own access file, or none. */
 export function installCommands(): string {
-  const five = commandsIn(passage(guide('start/install', 'The five commands')));
+  const five = commandsIn(passage(guide('start/install', 'Run the installation commands')));
   return five.replace(/^make .*\n/gm, '').replace('-f access.yaml', '--registry "$REGISTRY"');
 }
 

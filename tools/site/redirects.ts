@@ -21,7 +21,7 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'guide/vault-connection.md': 'how-to/vault-connection.md',
   'how-to/add-approle.md': 'how-to/named-approles.md#add-another-app',
   'how-to/add-namespace-roles.md': 'how-to/named-approles.md#add-namespace-roles',
-  'how-to/approle-rollouts.md': 'how-to/named-approles.md#turn-on-rollouts',
+  'how-to/approle-rollouts.md': 'how-to/named-approles.md#enable-rollouts',
   'how-to/argo-cd.md': 'how-to/gitops.md',
   'how-to/back-to-operator.md':
     'how-to/from-external-secrets.md#give-a-namespace-back-to-its-operator',
@@ -34,7 +34,7 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'how-to/inject-helm.md': 'how-to/older-clusters.md#inject-into-a-helm-chart',
   'how-to/inject.md': 'how-to/older-clusters.md#inject-into-manifests-and-helm-charts',
   'how-to/istio-ambient.md': 'how-to/meshes.md#istios-ambient-mode',
-  'how-to/kustomize-rollouts.md': 'how-to/kustomize.md#turn-on-rollouts',
+  'how-to/kustomize-rollouts.md': 'how-to/kustomize.md#enable-rollouts',
   'how-to/kustomize-upgrade.md': 'how-to/kustomize.md#upgrade',
   'how-to/limit-egress.md': 'how-to/hardening.md#limit-the-controllers-outgoing-connections',
   'how-to/metrics-https.md': 'how-to/hardening.md#serve-the-metrics-over-https',

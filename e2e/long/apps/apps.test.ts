@@ -77,7 +77,7 @@ async function prepare(): Promise<void> {
   for (const commands of new Set(sections.map((section) => commandsIn(passage(section))))) {
     await admin.typed(commands.replace(' && ', '\n'));
   }
-  const login = howTo('preview-namespaces', 'Turn on the login');
+  const login = howTo('preview-namespaces', 'Configure authentication');
   addTo('values.own.yaml', { ...shownIn(login), rollouts: { interval: '5s' } });
   assert.match(await admin.types(login), /\D0 failed/);
 

@@ -185,7 +185,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       rules.flatMap(({ approles }: KubeObject) => approles),
       ['legacy', 'web'],
     );
-    await reader.types({ page: MOVE, heading: 'Go back' });
+    await reader.types({ page: MOVE, heading: 'Roll back' });
     assert.deepEqual(await servedFiles(), [byInjector, files]);
   });
 });

@@ -64,7 +64,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     await eventually('the pod has its Event', async () =>
       cause.test(await kubectl('events', SHOP, `--for=pod/${POD}`)),
     );
-    const block = commandsIn(passage(guide('how-to/troubleshooting', 'Three commands')));
+    const block = commandsIn(passage(guide('how-to/troubleshooting', 'Diagnostic commands')));
     const [name, events, doctor, log] = block.split('\n');
     for (const command of [events, log]) {
       assert.match(await reader.typed(`${name}\n${command}`), cause);
@@ -83,7 +83,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
     const first = await leader(SELECTOR);
     await reader.types(guide('explanation/elections', 'Three replicas'));
     assert.notEqual((await leader(SELECTOR)).metadata.uid, first.metadata.uid);
-    await reader.types(guide('explanation/elections', 'Who leads'));
+    await reader.types(guide('explanation/elections', 'Identify the leader'));
     await newPodIsServed();
     await readyControllers(3, SELECTOR);
   });
@@ -121,7 +121,7 @@ describe('the guides', { skip: !isOwnCluster() && 'runs programs on the node' },
   });
 
   test('the page on rollouts for named AppRoles brings a changed secret to the app', async () => {
-    await reader.types(guide('how-to/named-approles', 'Turn on rollouts'));
+    await reader.types(guide('how-to/named-approles', 'Enable rollouts'));
     const annotations = { 'pod.boostport.com/vault-on-change': 'rollout' };
     const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
     await kubectl('patch', SHOP, 'deployment/web', '--patch', patch);

@@ -138,7 +138,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await type('Keep the controllers running');
     await reader.types(guide('how-to/monitoring', 'With the Prometheus Operator'));
     await reader.types(guide('start/install', 'The access file'));
-    await type('Decide who may read what');
+    await type('Configure access control');
     for (const heading of ['Update Vault', 'Upgrade the controllers'])
       await reader.types(guide('how-to/upgrading', heading));
     assert.match(await type('The checklist'), /\b0 failed/);

@@ -66,7 +66,7 @@ export class AuditedInstallation {
     admin.writes('access.yaml', stringify({ cluster: 'prod', grants }));
     await installBySetup(admin, '-f access.yaml');
     const rules = [{ approles: ['web'], namespaces: ['legacy'], roleIds: { web } }];
-    const login = shownIn(guide('how-to/preview-namespaces', 'Turn on the login'));
+    const login = shownIn(guide('how-to/preview-namespaces', 'Configure authentication'));
     admin.writes('values.own.yaml', stringify({ ...login, authorization: { rules } }));
     await admin.typed(UPGRADE);
   }

@@ -169,7 +169,7 @@ describe('apps that keep their role', {
     );
     await reader.types(section('Move an app'));
     assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);
-    await reader.types(section('Go back'));
+    await reader.types(section('Roll back'));
     assert.deepEqual(await servedFiles(), [byInjector, files]);
   });
 

@@ -139,7 +139,7 @@ describe('a user without a clone', {
     await follow('how-to/from-release', 'Get the files');
     await follow('how-to/install-cli', 'Verify');
     await follow('how-to/install-cli', 'Install');
-    await follow('start/install', 'The cluster needs a login for your registry');
+    await follow('start/install', 'Your registry requires authentication');
     const commands = commandsIn(passage(guide('how-to/from-release', 'Install')));
     const printed = await type(commands);
     assert.match(printed, /\D0 failed/);

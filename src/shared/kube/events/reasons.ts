@@ -119,7 +119,7 @@ const TABLE = {
     type: 'Warning',
     object: 'pod',
     meaning:
-      'The controller in this pod was the leader but [became unfit to lead](../explanation/elections.md#a-leader-steps-aside), so another controller has taken over',
+      'The controller in this pod was the leader but [became unfit to lead](../explanation/elections.md#when-a-leader-steps-down), so another controller has taken over',
   },
 } satisfies Record<`Vault${string}`, EventDescription>;
 

@@ -307,7 +307,7 @@ test('a new layout waits until unlisted namespaces have no role, and keeps the o
   await administrator.setsUp(plan);
   assert.equal(await unlisted.reads('shared/mail'), false);
   assert.deepEqual([await shop.reads('apps/shop/db'), await shop.reads('shop/db')], [true, true]);
-  await administrator.types(commandsIn(guide('Close the old folder', 'moved')));
+  await administrator.types(commandsIn(guide('Revoke access to the old folder', 'moved')));
   assert.equal(await administrator.setsUp(plan, '--dry-run'), '');
   assert.deepEqual([await shop.reads('apps/shop/db'), await shop.reads('shop/db')], [false, true]);
 });

@@ -101,7 +101,7 @@ async function served(pods: readonly Pod[]): Promise<void> {
 
 for (const { heading, from, to, minted } of [
   { heading: '3. Replace the controllers', from: 'original', to: 'ours', minted: [2, 4] },
-  { heading: 'Going back', from: 'ours', to: 'original', minted: [2, 6, 4] },
+  { heading: 'Roll back', from: 'ours', to: 'original', minted: [2, 6, 4] },
 ] as const) {
   test(`with the commands under "${heading}", the two programs never deliver at the same time, and pods that start meanwhile are served once`, async () => {
     assert.equal(running?.kind, from);
