@@ -90,21 +90,52 @@ for (const [query, wanted] of [
   ['Java keystore', 'certificates'],
   ['AWS credentials', 'aws'],
   ['call Vault token', 'vault-token'],
-  ['install CLI', 'install-cli'],
   ['check CI', 'check-in-ci'],
   ['second cluster', 'second-cluster'],
   ['preview environment', 'preview-namespaces'],
-  ['Vault outage', 'vault-outage'],
-  ['audit log', 'audit-log'],
 ] as const) {
   test(`a search for ${query} finds ${wanted}, and only pages of the manual`, async () => {
-    const { page } = await windowOf(1400);
-    await page.goto('/', { waitUntil: 'networkidle' });
-    await page.getByRole('button', { name: 'Search' }).click();
-    await page.getByRole('searchbox').fill(query);
-    await page.locator(`a.result[href*="/${wanted}.html"]`).first().waitFor();
-    assert.equal(await page.locator('a.result:not([href^="/docs/"])').count(), 0);
+    const results = await search(query);
+    assert.ok(
+      results.some((link) => link.includes(`/${wanted}.html`)),
+      results.join(' '),
+    );
+    assert.ok(results.every((link) => link.startsWith('/docs/')));
   });
+}
+
+for (const [query, wanted] of [
+  ['environment variable', 'start/first-app'],
+  ['permission denied', 'how-to/troubleshooting'],
+  ['authentication', 'explanation/logins'],
+  ['RBAC', 'reference/chart'],
+  ['rotate credentials', 'how-to/database'],
+  ['imagePullSecrets', 'how-to/private-registry'],
+  ['high availability', 'explanation/elections'],
+  ['audit log', 'how-to/audit-log'],
+  ['Vault outage', 'how-to/vault-outage'],
+  ['install CLI', 'how-to/install-cli'],
+  ['resource requests', 'reference/sizing'],
+  ['disable pod deletion', 'reference/healing'],
+] as const) {
+  test(`a search for ${query} has ${wanted} among its first three results`, async () => {
+    const first = (await search(query)).slice(0, 3);
+    assert.ok(
+      first.some((link) => link.includes(`/${wanted}.html`)),
+      first.join(' '),
+    );
+  });
+}
+
+/** Returns the results' addresses, in their order. */
+async function search(query: string): Promise<string[]> {
+  const { page } = await windowOf(1400);
+  await page.goto('/', { waitUntil: 'networkidle' });
+  await page.getByRole('button', { name: 'Search' }).click();
+  await page.getByRole('searchbox').fill(query);
+  const results = page.locator('a.result');
+  await results.first().waitFor();
+  return await results.evaluateAll((links) => links.map((link) => link.getAttribute('href') ?? ''));
 }
 
 test('a template in a line of text is shown as it is written', async () => {
