@@ -41,7 +41,10 @@ export function auditLogGuide(
   const { admin } = installation;
 
   function follow(heading: string, replacements: Replacements = {}): Promise<string> {
-    const [setsSecret] = blocksIn(passage(section('Use the audit log to find who read a secret')), 'sh');
+    const [setsSecret] = blocksIn(
+      passage(section('Use the audit log to find who read a secret')),
+      'sh',
+    );
     let commands = setsSecret + commandsIn(passage(section(heading)));
     for (const [example, own] of Object.entries(replacements))
       commands = commands.replaceAll(example, own);
