@@ -88,8 +88,8 @@ function missingSecret({ name, path, secret, version }: Details): Wording {
   // At the start of a sentence, a plain word without quotes would get a capital.
   const subject = `${name.replace(/^[a-z]+$/, '"$&"') || 'the pod'} needs ${path}`;
   const otherVersion = NAMED_VERSION.test(path) && 'change or remove ?version= in the path';
-  // The pod must not be able to add a flag to the command.
-  if (/^\d+$/.test(version) && /^\w/.test(secret)) {
+  // The pod must not be able to add a flag or shell syntax to the command.
+  if (/^\d+$/.test(version) && /^\w[\w./:@+=-]*$/.test(secret)) {
     return {
       subject,
       predicate: `, whose version ${version} is deleted`,

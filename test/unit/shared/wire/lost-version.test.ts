@@ -11,9 +11,10 @@ test('a pod that names a lost version is not told that writing the secret will s
   }
 });
 
-test('a pod cannot add a flag to the command that undeletes a version', () => {
+test('a pod cannot add a flag or shell syntax to the command that undeletes a version', () => {
   const remedyFor = (secret: string) =>
     String(describeMistakes([{ kind: 'missing-secret', secret, version: '2' }]).remedy);
   assert.match(remedyFor('secret/api'), /undelete/);
-  assert.doesNotMatch(remedyFor('-mount=other'), /undelete/);
+  for (const secret of ['-mount=other', 'a -mount=other', 'a;id', 'a&id', 'a$(id)'])
+    assert.doesNotMatch(remedyFor(secret), /undelete/);
 });
