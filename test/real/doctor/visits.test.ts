@@ -89,7 +89,10 @@ test('users without the right to impersonate the service account are told so', a
     args: ['--as', 'default/default'],
   });
   assert.equal(code, 1);
-  assertFinds(findings, /^failed kubernetes\.identity: .* cannot impersonate.*→ ask/);
+  assertFinds(
+    findings,
+    /^failed kubernetes\.identity: .* cannot impersonate.*→ request permission/,
+  );
 });
 
 test('before an installation, the doctor checks the rights of the installer', async () => {
