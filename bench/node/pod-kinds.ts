@@ -15,6 +15,9 @@ export const SECRET = `${FOLDER}/web`;
 /** The role of the Kubernetes auth method that the Injector's agents log in with. */
 export const LOGIN_ROLE = 'web';
 
+/** An init container that exits reserves only what exceeds the app's request, so the app has a realistic one. */
+export const APP = { name: 'app', image: PAUSE, resources: { requests: { memory: '128Mi' } } };
+
 /** The path has no `data/`, as in the manual. */
 export function ourPod(secret: string, annotations: object = {}): KubeObject {
   const line = `greeting = ${secret.replace('/data/', '/')}#greeting`;
@@ -40,7 +43,7 @@ export function injectedPod(secret: string, resources: object = LITTLE_CPU): Kub
 
 export function podWithRealSecret(name: string): KubeObject {
   const env = [{ name: 'GREETING', valueFrom: { secretKeyRef: { name, key: 'greeting' } } }];
-  return podWith({}, { containers: [{ name: 'app', image: PAUSE, env }] });
+  return podWith({}, { containers: [{ ...APP, env }] });
 }
 
 /** The manifest of each kind, for the installation that is on the node. */
@@ -75,7 +78,7 @@ function podWith(metadata: object, spec: object = {}): KubeObject {
       terminationGracePeriodSeconds: 1,
       // The app's image names no user.
       securityContext: { runAsUser: 65_532 },
-      containers: [{ name: 'app', image: PAUSE }],
+      containers: [APP],
       ...spec,
     },
   };

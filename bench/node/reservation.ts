@@ -1,16 +1,18 @@
 import { quantity } from '../../src/shared/kube/quantity.ts';
 import type { Container, PodSpec } from '../../src/shared/wire/kubernetes.ts';
 
-/** What the scheduler sets aside for a pod. */
+/** What the scheduler sets aside for a pod, in addition to its app's requests. */
 export interface Reservation {
   readonly millicores: number;
   readonly mebibytes: number;
 }
 
-export function reservationOf(spec: PodSpec): Reservation {
+export function reservationOf(spec: PodSpec, app: Container): Reservation {
+  const extra = (resource: string): number =>
+    requestOf(spec, resource) - requestOf({ containers: [app] }, resource);
   return {
-    millicores: Math.round(requestOf(spec, 'cpu') * 1_000),
-    mebibytes: requestOf(spec, 'memory') / 2 ** 20,
+    millicores: Math.round(extra('cpu') * 1_000),
+    mebibytes: extra('memory') / 2 ** 20,
   };
 }
 

@@ -8,7 +8,7 @@ import { until } from '../../test/support/until.ts';
 import { type ApiAccess, createApi } from '../rig/api.ts';
 import { closeInitPort, requireReverseConnection } from './closed-port.ts';
 import { type Costs, countCosts } from './costs.ts';
-import { admitted, injectedPod, NAMESPACE, PODS, type PodKind, SECRET } from './pod-kinds.ts';
+import { APP, admitted, injectedPod, NAMESPACE, PODS, type PodKind, SECRET } from './pod-kinds.ts';
 import { type Reservation, reservationOf } from './reservation.ts';
 import { type Sighting, wallClock, watchPods } from './sightings.ts';
 
@@ -103,7 +103,7 @@ async function runWave(
 /** The Injector's pods run here with less CPU than it requests by default. */
 async function defaultReservation(kind: PodKind, pod: KubeObject): Promise<Reservation> {
   const { spec } = await admitted(kind === 'injector' ? injectedPod(SECRET, {}) : pod);
-  return reservationOf(spec);
+  return reservationOf(spec, APP);
 }
 
 async function noneLeft(): Promise<boolean> {

@@ -3,8 +3,8 @@ import { cell, hasRow, type Rows } from './rows.ts';
 import { number } from './table.ts';
 
 export const ONE_POD = 'one pod: time until the app runs';
-const INJECTOR = 'Vault Agent Injector';
-const OURS = ['default pod', 'pod with rollouts'];
+export const INJECTOR = 'Vault Agent Injector';
+export const OURS = ['default pod', 'pod with rollouts'];
 
 /** How many pods were started at once, and the row with their time. */
 export function manyPodsIn(peers: Rows): { many: string; row: string } {
@@ -25,7 +25,7 @@ export function podCosts(peers: Rows): Rows {
     ['Requests to Vault', 'Vault requests per pod'],
     ['Image to pull', 'image'],
     ['Memory that stays in each pod', 'memory that stays in each pod'],
-    ['Memory that each pod reserves by default', 'memory reserved by default'],
+    ['Memory reserved in addition to the app’s request', 'memory reserved by default'],
     ['CPU that each pod reserves by default', 'CPU reserved by default'],
   ] as const;
   const rows = costs

@@ -90,7 +90,7 @@ function methodOf({ singles, many }: Size): string {
   return (
     'kubernetes-vault is installed with `setup`, [as the manual says](../docs/start/install.md), on the single node of ' +
     'the end-to-end tests. Vault runs beside the cluster, in memory, with TLS and an audit log. ' +
-    'Each app gets the same secret as a file, and just sleeps.\n\n' +
+    'Each app gets the same secret as a file, requests 128 MiB of memory and no CPU, and just sleeps.\n\n' +
     '- **The default pod** names its secret in an annotation, and has its namespace’s role. The admission policies give it the sidecar.\n' +
     '- **The pod with rollouts** also has `vault-on-change: rollout`, so its init container exits. It belongs to no ' +
     'workload; the usual mix has the leader’s share.\n' +
@@ -109,7 +109,7 @@ function methodOf({ singles, many }: Size): string {
     'running. CPU time covers the whole machine, including Kubernetes, Vault and the controllers, until ' +
     '6 s after that. Requests are those in the audit log until then, except the controllers’ routine checks of their own token. ' +
     'The memory is the private memory of whatever still runs beside the app. A pod reserves the requests that it gets in a dry run, ' +
-    'added up as the scheduler does; for that, the Injector keeps all its defaults. Image sizes are ' +
+    'added up as the scheduler does, minus the app’s own; for that, the Injector keeps all its defaults. Image sizes are ' +
     'gzipped; the agent’s image holds only its binary and a shell.'
   );
 }
