@@ -5,6 +5,7 @@ import { describeCredential, NoCredentialError } from '../pod/sample/describe-cr
 import { codeOf, messageOf } from '../shared/base/errors.ts';
 import { cleanText } from '../shared/base/user-text.ts';
 import { version } from '../shared/base/version.ts';
+import { DEFAULT_CREDENTIALS_PATH } from '../shared/wire/credentials-path.ts';
 
 const USAGE = `kubernetes-vault-sample-app: prints the credential it was given (shortened), then waits for SIGTERM
 
@@ -35,8 +36,7 @@ function namesIn(directory: string): string[] {
 function showAndWait(): void {
   // Comes first: the first process of a container ignores signals without a handler.
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0));
-  const directory =
-    cleanText(process.env['CREDENTIALS_PATH'] ?? '') || '/var/run/secrets/boostport.com';
+  const directory = cleanText(process.env['CREDENTIALS_PATH'] ?? '') || DEFAULT_CREDENTIALS_PATH;
   try {
     console.log(
       describeCredential((name) => readIn(directory, name), namesIn(directory), process.env),

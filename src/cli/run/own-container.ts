@@ -2,6 +2,7 @@
 import { join } from 'node:path/posix';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
+import { DEFAULT_CREDENTIALS_PATH } from '../../shared/wire/credentials-path.ts';
 import type { Container } from '../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
 import { ourContainer } from '../common/model/our-container.ts';
@@ -34,7 +35,7 @@ export function planOwnContainer(
   const mounts = container.volumeMounts ?? [];
   const plan = planPod(model, { environment, mounts });
   const problems = plan.problems.map(({ variable, problem }) => `${variable} ${problem}`);
-  const directory = settings.get('CREDENTIALS_PATH') || '/var/run/secrets/boostport.com';
+  const directory = settings.get('CREDENTIALS_PATH') || DEFAULT_CREDENTIALS_PATH;
   const volume = mounts.find((one) => join(`${one.mountPath}/`) === join(`${directory}/`))?.name;
   if (volume === undefined)
     problems.push(`run requires that ${container.name} mounts a volume at its CREDENTIALS_PATH`);

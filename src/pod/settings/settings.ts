@@ -4,6 +4,7 @@ import type { HostPort } from '../../shared/base/ip.ts';
 import { LOG_LEVELS, type LogLevel } from '../../shared/base/logger.ts';
 import type { ClientCertificateFiles } from '../../shared/base/pem.ts';
 import { type Environment, parseBoolean, type ReadFile } from '../../shared/base/user-text.ts';
+import { DEFAULT_CREDENTIALS_PATH } from '../../shared/wire/credentials-path.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
 import type { Files } from '../base/files.ts';
 import { readClientCertificate } from './fixed-vault.ts';
@@ -72,7 +73,6 @@ interface SettingsResult {
   readonly warnings: readonly string[];
 }
 
-const DEFAULT_CREDENTIALS_PATH = '/var/run/secrets/boostport.com';
 const DEFAULT_CREDENTIALS_MODE = 0o444;
 const DEFAULT_TIMEOUT_MS = 5 * 60_000;
 /** After a run of more than ten minutes, the kubelet restarts a container without any back-off. */

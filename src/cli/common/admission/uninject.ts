@@ -9,6 +9,7 @@ import { fields, text } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { allContainers } from '../../../shared/kube/containers.ts';
 import { ANNOTATION, annotationsAskingFor } from '../../../shared/wire/annotations.ts';
+import { DEFAULT_CREDENTIALS_PATH } from '../../../shared/wire/credentials-path.ts';
 import type {
   Container,
   EnvVar,
@@ -23,7 +24,6 @@ import { restoreMeshAnnotations } from './restore-mesh-annotations.ts';
 import { restoreReferences } from './restore-references.ts';
 
 const OUR_NAME = 'kubernetes-vault';
-const DEFAULT_FOLDER = '/var/run/secrets/boostport.com';
 /** The mount with which the sidecar blocks an app's start (deploy/policies/pieces/app-gate.yaml). */
 const GATE_PATH = '/.kubernetes-vault';
 const AGENT_PREFIX = 'vault.hashicorp.com/';
@@ -77,7 +77,7 @@ export function uninject(
   // matches.
   const folder = usedAgentAnnotations
     ? undefined
-    : (variableLines([injected], 'APP_FOLDER')[0] ?? DEFAULT_FOLDER);
+    : (variableLines([injected], 'APP_FOLDER')[0] ?? DEFAULT_CREDENTIALS_PATH);
   const excluded = usedAgentAnnotations ? excludedContainers(pod) : [];
   for (const app of allContainers(pod.spec)) {
     remove(app, 'volumeMounts', (mount) => hasOurName(mount) && mount.mountPath === GATE_PATH);
@@ -106,7 +106,7 @@ function injectedContainer(pod: PodTemplate): Container | undefined {
   const container = pod.spec?.initContainers?.find((candidate) => nameOf(candidate) === name);
   if (container === undefined || !hasOurName(container)) return undefined;
   const hasVolume = container.volumeMounts?.some(
-    (mount) => hasOurName(mount) && mount.mountPath === DEFAULT_FOLDER,
+    (mount) => hasOurName(mount) && mount.mountPath === DEFAULT_CREDENTIALS_PATH,
   );
   const hasRoleVariable = container.env?.some(({ name }) => ROLE_VARIABLES.includes(name));
   return hasVolume && hasRoleVariable ? container : undefined;

@@ -3,6 +3,7 @@
  * ours to the user of our container, so the same mode would not let the same containers read them.
  */
 import { join, normalize } from 'node:path/posix';
+import { DEFAULT_CREDENTIALS_PATH } from '../../../shared/wire/credentials-path.ts';
 import type { References, VolumeReader } from './references.ts';
 
 /** The user and group of the files that this process creates in a pod without an fsGroup. */
@@ -76,7 +77,6 @@ function kubeletAccess(
 }
 
 const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
-const DEFAULT_APP_FOLDER = '/var/run/secrets/boostport.com';
 
 /**
  * Lists the folders of the volume at which a container mounts another volume. The container runtime can't create them in
@@ -89,7 +89,7 @@ export function mountPointsIn(
   appFolder?: string,
 ): string[] {
   // These are mounted after the policy has described the pod, or after `inject` has.
-  const laterMounts = [SERVICE_ACCOUNT_FOLDER, appFolder || DEFAULT_APP_FOLDER];
+  const laterMounts = [SERVICE_ACCOUNT_FOLDER, appFolder || DEFAULT_CREDENTIALS_PATH];
   const asFolder = (path: string) => normalize(join('/', path, '/'));
   const folders = readersOf(volume, references).flatMap(({ mounts }) => {
     const all = [...mounts.map(({ path }) => path), ...laterMounts].map(asFolder);
