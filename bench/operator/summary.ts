@@ -26,7 +26,7 @@ export function besideExternalSecrets(
   return `## Real Secrets, compared with External Secrets
 
 Both tools copy the same secrets into real Secrets at the same time, with an interval of a minute. The External Secrets Operator runs
-with its token cache and 20 workers. Where a ratio is above 1, it does better. A writer waits for only 80 to 100% of the interval, which
+with its token cache and 20 workers. A ratio below 1 favors kubernetes-vault. A writer waits for only 80 to 100% of the interval, which
 shortens its times by about a tenth.
 
 ${subsections.join('')}`;

@@ -24,7 +24,7 @@ export function podCosts(peers: Rows): Rows {
     ['CPU time to start a pod', 'CPU per pod'],
     ['Requests to Vault', 'Vault requests per pod'],
     ['Image to pull', 'image'],
-    ['Memory that stays in each pod', 'memory that stays in each pod'],
+    ['Memory used by the sidecar', 'memory that stays in each pod'],
     ['Memory reserved in addition to the app’s request', 'memory reserved by default'],
     ['CPU that each pod reserves by default', 'CPU reserved by default'],
   ] as const;

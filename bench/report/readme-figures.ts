@@ -22,11 +22,12 @@ export function withFigures(readme: string, report: string): string {
     ['Memory used by the sidecar', ...medians(MEMORY)],
     ['Additional memory reserved', ...medians('memory reserved by default')],
   ]);
-  const text = `These figures are from a node with ${settingOf(report).get('cores')} cores:
+  const text = `By default, the init container keeps running as a sidecar. With rollouts, it exits before the app starts. These figures are for an app
+that requests 128 MiB, on a node with ${settingOf(report).get('cores')} cores:
 
 ${table}
 
-- A pod that waits for a missing secret starts ${figure('recovery', RECOVERY)} after you write it. With the Injector, it takes ${figure('recovery', RECOVERY, 'Injector')}.
+- After you add a missing secret to Vault, the waiting pod starts in ${figure('recovery', RECOVERY)}. With the Injector, it takes ${figure('recovery', RECOVERY, 'Injector')}.
 - One controller serves 1,000 simulated pods in ${figure('burst1000', 'first status sent → last push')}.
 `;
   return replacePart(readme, 'figures', text);

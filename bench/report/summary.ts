@@ -9,9 +9,9 @@ type Headline = readonly [text: string, scenario: string, row: string];
 
 const SPEED: readonly Headline[] = [
   ['Time to serve 1,000 pods that start at once', 'burst1000', 'first status sent → last push'],
-  ['The same, if the pods admit no connections', 'closed1000', 'first status sent → last push'],
+  ['Time to serve 1,000 pods that deny ingress', 'closed1000', 'first status sent → last push'],
   [
-    'Time from a controller’s start to its first push, among 5,000 pods',
+    'Time from a controller’s startup until it serves a pod, with 5,000 running pods',
     'idle',
     'process start → first push',
   ],
@@ -25,10 +25,10 @@ const SPEED: readonly Headline[] = [
 const FAILOVERS = [
   ['The leader shuts down', 'stopped (SIGTERM): longest wait'],
   ['The leader is killed', 'killed (SIGKILL): longest wait'],
-  ['The leader’s machine vanishes', 'machine vanishes: longest wait'],
-  ['The leader loses Vault', 'loses Vault: longest wait'],
-  ['The leader loses the other nodes', 'loses the other nodes: longest wait'],
-  ['All three restart in turn', 'restarted in turn: longest wait'],
+  ['The leader’s node fails', 'machine vanishes: longest wait'],
+  ['The leader can’t reach Vault', 'loses Vault: longest wait'],
+  ['The leader can’t reach the other nodes', 'loses the other nodes: longest wait'],
+  ['The controllers have a rolling restart', 'restarted in turn: longest wait'],
 ] as const;
 
 const CLOSED_POD = 'closed pod';
@@ -54,7 +54,7 @@ export function summary(report: string): string {
   const mixes = [...tables].filter(([name]) => name.startsWith('mix'));
   return `# Benchmarks
 
-This page shows what kubernetes-vault costs a pod, a cluster and Vault.
+This page shows the overhead of kubernetes-vault for pods, the cluster and Vault.
 
 ${sections.some(processorOf) ? 'Unless a section names another processor, everything' : 'Everything'} ran on one machine with ${machine('cores')} ${machine('processor')} cores, including Kubernetes ${machine('kube-apiserver')} and OpenBao ${machine('OpenBao')}.
 Times and ratios both depend on the machine. \`make bench\` writes this page and [the full report](../../bench/README.md), which
@@ -78,7 +78,7 @@ ${largeCluster(mixes)}${measuredAt(...mixes.map(([name]) => name))}
 
 ## When the leader fails
 
-Three controllers serve 20 new pods a second. The figures are the longest that a pod waited for its push.
+Three controllers serve 20 new pods a second. Each figure is the longest time that a pod waited for its credential.
 
 ${markdown([['What happens', 'With the Lease', 'With Raft'], ...failovers])}${measuredAt('failover', 'failover-raft')}
 `;
@@ -97,22 +97,22 @@ function commitsOf(scenarios: readonly string[], sections: readonly string[]): s
 function whatAPodCosts(peers: Rows): string {
   const { many, row: manyPods } = manyPodsIn(peers);
   const floor = (row: string) => cell(peers, row, 'empty init container');
-  return `The same app gets the same secret as a file, on a real node, in three ways:
+  return `An app that requests 128 MiB of memory runs on a real node, and receives a secret as a file in one of three ways:
 
-- **The default pod** names its secret in an annotation. It gets the sidecar, which keeps the file up to date.
+- **The default pod** requests its secret with an annotation. It has a sidecar, which keeps the file up to date.
 - **A pod with rollouts** also has \`vault-on-change: rollout\`. It has no sidecar, and is replaced when the secret changes.
 - **The Vault Agent Injector** adds Vault Agent as an init container and as a sidecar. The agent here is OpenBao’s fork.
 
-The parentheses compare with the Injector: below 1× is better. CPU time is that of the whole node.
+The ratios in parentheses are relative to the Injector, so below 1× is better. CPU time is measured for the whole node.
 
 ${markdown(podCosts(peers))}
 
 Both tools let you change [what a pod reserves](../reference/sizing.md#what-sidecars-reserve).
 
-Much of the time is what Kubernetes needs for any init container. With an init container that does nothing, one pod takes
+Much of the startup time is Kubernetes' overhead for any init container. With an init container that does nothing, one pod takes
 ${floor(ONE_POD)}, and ${many} pods take ${floor(manyPods)}. A sidecar also waits for [the kubelet's startup probe](../adr/0018-native-sidecar.md#when-the-app-starts).
 
-A default pod that admits no connections, as behind a NetworkPolicy, runs after ${cell(peers, ONE_POD, CLOSED_POD)}.
+A default pod that denies ingress, for example with a NetworkPolicy, starts in ${cell(peers, ONE_POD, CLOSED_POD)}.
 
 The Injector can run without its sidecar too. That is not measured here, because such a pod never gets a changed secret.`;
 }
