@@ -65,8 +65,8 @@ spec:
       expression: |-
         variables.lines.env.map(line,
           (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
-            ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
-              'for all fields, ask for a .env file in vault-secrets']
+            ? ['each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
+              'for all fields, request a .env file in vault-secrets']
             : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
               && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
@@ -92,14 +92,14 @@ spec:
     - name: lateAnnotations
       expression: |-
         has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
-          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
-            'policies had run: write them into the manifest'] : []
+          ? ['the pod has no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: add the annotations to the manifest'] : []
     # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
     - name: missingAnnotations
       expression: |-
         request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
           ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
-          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+          ? ['the pod has the kubernetes-vault init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
             'add --keep-annotations'] : []
     - name: hasSidecar
       expression: |-
@@ -109,8 +109,8 @@ spec:
     - name: sharedHostPort
       expression: |-
         variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) && variables.hasSidecar
-          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
-            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
+          ? ["with hostNetwork, the sidecar uses the node's port 50000, and no other such pod can run on that node: give " +
+            'each workload its own port, for example with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
     # A workload's pod comes back from a backup without its owner, which adopts it later.
     - name: isPodOfWorkload
       expression: |-

@@ -81,7 +81,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   }
   if (cause === 'denied') {
     sidecar.stop('kept');
-    pod.log.warn({}, 'the token has lost its rights: exiting to try a new one on restart');
+    pod.log.warn({}, 'the token has lost its permissions: exiting to try a new one on restart');
     return EXIT.spent;
   }
 

@@ -135,9 +135,10 @@ export class EntryProblems {
     const [reason, message] = [reasonOf(error), messageOf(error)];
     const previous = last?.problem;
     const line = { secret, entry: this.#entry.key ?? this.#entry.name, reason: message };
-    if (error instanceof ConflictError) this.#deps.log.info(line, 'starting again with a Secret');
+    if (error instanceof ConflictError)
+      this.#deps.log.info(line, 'retrying a Secret after a conflict');
     else if (message !== last?.message)
-      this.#deps.log.error(line, 'could not update a Secret: it stays as it is');
+      this.#deps.log.error(line, 'could not update a Secret: leaving it unchanged');
     const time = previous?.reason === reason ? (previous.time ?? startedAt) : startedAt;
     const isOutage = reason === 'vault-unavailable' || reason === 'api-server-unavailable';
     const problem = {

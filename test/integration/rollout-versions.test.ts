@@ -393,7 +393,9 @@ test('a later pod reads and reports the versions of its revision, unless a line 
     const later = await start(lines, { record, environment });
     assert.deepEqual(later.files, { line: 'two', zero: 'two', template: 'two', named: 'one' });
     assert.deepEqual([later.versions, later.warnings], [first.versions, '']);
-    const [logged, ...repeated] = later.lines.filter(({ msg }) => /keeps/.test(msg));
+    const [logged, ...repeated] = later.lines.filter(({ msg }) =>
+      /recorded for this revision/.test(msg),
+    );
     const versions = { 'secret/shared/kept': 2, 'secret/shared/absent': 0 };
     assert.partialDeepStrictEqual(logged, { revision: HASH, versions });
     assert.deepEqual(repeated, []);
@@ -492,7 +494,7 @@ test('without a usable record, a pod reads the latest versions', async () => {
   for (const text of [expired, record.slice(5), record + '\n'.repeat(MAX_RECORD_BYTES)]) {
     const pod = await start(line, { record: text });
     assert.deepEqual(pod.files, { a: 'wrong' });
-    assert.match(pod.warnings, /the record of versions is ignored/);
+    assert.match(pod.warnings, /ignoring the recorded secret versions/);
   }
   const first = await start(line);
   assert.deepEqual([first.files, first.warnings], [{ a: 'wrong' }, '']);

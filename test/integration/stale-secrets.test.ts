@@ -231,7 +231,10 @@ for (const [role, next, what] of [
         messageFor('VaultSecretStale', 'denied'),
       );
     assert.equal(pod.token().accessor !== accessor, isBetter);
-    assert.match(pod.printed, isBetter ? /had lost its rights/ : /a new login does not help/);
+    assert.match(
+      pod.printed,
+      isBetter ? /had lost its permissions/ : /still denied after a new login/,
+    );
     await vault.request('POST', 'auth/token/lookup-accessor', { accessor });
     await pod.report((one) => one.sidecarStarted().running());
     await until('it no longer waits', async () => (await status()).waiting.count === 0);

@@ -62,7 +62,7 @@ tests:
               description: >-
                 New pods may not get a Vault credential. Check that the controllers are running, and that
                 Prometheus can read their metrics (certificate, network policy). If you have removed or
-                relabeled the cluster, this alert ends a day later.
+                relabeled the cluster, this alert resolves a day later.
 
   - name: two controllers run, and none acts
     interval: 15s
@@ -78,7 +78,7 @@ tests:
             exp_annotations:
               summary: kubernetes-vault has no leader
               description: >-
-                New pods get no Vault credential. /readyz?verbose and the log of each controller say
+                New pods get no Vault credential. /readyz?verbose and the log of each controller show
                 why it cannot become the leader: it cannot write the Lease, cannot reach the API
                 server, or has no Vault token.
 
@@ -97,8 +97,8 @@ tests:
               summary: 'The leader of kubernetes-vault changed 7 times in 15 minutes'
               description: >-
                 Controllers are crashing, short of CPU, or unable to renew their Lease in time. The
-                label cause of kubernetesvault_election_terms_total says why each became the leader,
-                and the label end of kubernetesvault_election_terms_ended_total why it stopped
+                `cause` label of kubernetesvault_election_terms_total shows why each became the leader,
+                and the `end` label of kubernetesvault_election_terms_ended_total shows why it stopped
                 leading.
 
   - name: two controllers vote, and none leads the Raft cluster
@@ -117,7 +117,7 @@ tests:
               description: >-
                 Most voting controllers are gone, or cannot connect to each other on
                 cluster.gossipPort and cluster.raftPort. `kubernetes-vault members` shows what each
-                controller sees of the others, and their logs say why.
+                controller sees of the others, and their logs show the cause.
 
   - name: one packet that no key opens is enough, and one that was broken on its way is not
     interval: 15s
@@ -136,7 +136,7 @@ tests:
               description: >-
                 The messages are dropped. Either the controllers have different keys
                 (cluster.keyFile), or something else can connect to their ports, which a network
-                policy should prevent. The controllers' logs name the sender.
+                policy should prevent. The controllers' logs identify the sender.
       - { eval_time: 20m, alertname: KubernetesVaultClusterStrangers }
 
   - name: a pod waits for more than a minute
@@ -155,7 +155,7 @@ tests:
               summary: A pod has waited 1m 15s for its Vault credential or a secret (role-missing)
               description: >-
                 Pods have waited for their credential or a secret for more than a minute: role-missing. The
-                controller's log and the Events of the pods say which, why, and what to do.
+                controller's log and the Events of the pods show the affected pods, the cause and the fix.
 
   - name: pods ask for what no rule gives them
     interval: 15s
@@ -170,8 +170,8 @@ tests:
             exp_annotations:
               summary: 2 pods are requesting an AppRole that no authorization rule allows
               description: >-
-                A rule is missing, an annotation is wrong, or someone is trying to get access that they
-                must not have. The controller's log names the pods and the roles.
+                A rule is missing, an annotation is wrong, or someone is trying to gain unauthorized
+                access. The controller's log lists the pods and the roles.
 
   - name: pods have been running without their secrets for long
     interval: 15s
@@ -186,10 +186,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Pods ask for secrets, but have no init container to fetch them
+              summary: Pods request secrets, but have no init container to fetch them
               description: >-
-                Such a pod runs without its files and variables, or waits for a Secret. `kubernetes-vault status`
-                and the Events VaultSecretFailed name the pods, the cause and the remedy.
+                These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
+                and the VaultSecretFailed Events show the affected pods, the cause and the fix.
 
   - name: a Job ran without its secrets between two scrapes
     interval: 15s
@@ -202,10 +202,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Pods ask for secrets, but have no init container to fetch them
+              summary: Pods request secrets, but have no init container to fetch them
               description: >-
-                Such a pod runs without its files and variables, or waits for a Secret. `kubernetes-vault status`
-                and the Events VaultSecretFailed name the pods, the cause and the remedy.
+                These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
+                and the VaultSecretFailed Events show the affected pods, the cause and the fix.
       - { eval_time: 12m, alertname: KubernetesVaultPodsWithoutSecrets }
 
   - name: one suspected interception is enough
@@ -221,7 +221,7 @@ tests:
             exp_annotations:
               summary: A wrapping token was used by someone other than its init container
               description: >-
-                The controller's log names the pod, the role and the accessor of the secret_id.
+                The controller's log shows the pod, the role and the accessor of the secret_id.
                 Search for the accessor in Vault's audit log, and revoke the tokens that were
                 created with it.
       - { eval_time: 20m, alertname: KubernetesVaultInterceptionSuspected }
@@ -243,17 +243,17 @@ tests:
         exp_alerts: &refused
           - exp_labels: { severity: warning, approle: office }
             exp_annotations:
-              summary: Vault is refusing most secret_id requests for role office
+              summary: Vault is rejecting most secret_id requests for role office
               description: >-
                 75% of the requests in the last 10 minutes failed. The
-                controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
+                controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
 
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Vault is refusing most secret_id requests for roles that it has never accepted
+              summary: Vault is rejecting most secret_id requests for roles that it has never accepted
               description: >-
                 100% of the requests in the last 10 minutes failed. The
-                controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
+                controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
 
       - { eval_time: 14m, alertname: KubernetesVaultMintsFailing, exp_alerts: *refused }
 
@@ -273,7 +273,7 @@ tests:
               summary: Most init containers of role office are failing to get their credential
               description: >-
                 100% of the pushes in the last 10 minutes failed. The
-                controller's log has the answers of the init containers. Often
+                controller's log shows the responses of the init containers. Often
                 the pods cannot connect to Vault.
 
   - name: Vault serves nobody for a minute
@@ -307,7 +307,7 @@ tests:
             exp_annotations:
               summary: A rate limit slows the requests of kubernetes-vault to Vault
               description: >-
-                The leader's log has the paths and the rate. If pods or checks are late, raise the quota
+                The leader's log shows the paths and the rate. If pods or checks are late, raise the quota
                 that `vault list sys/quotas/rate-limit` shows, or the limit of a proxy in front of Vault.
       - { eval_time: 18m, alertname: KubernetesVaultRateLimited }
 
@@ -326,7 +326,7 @@ tests:
               summary: The Vault token of a has less than a quarter of its lifetime left
               description: >-
                 The controller keeps failing to renew it. When the
-                token expires, no pod gets a credential. The controller's log has Vault's answer.
+                token expires, no pod gets a credential. The controller's log shows Vault's response.
       - eval_time: 75s
         alertname: KubernetesVaultTokenExpiring
         exp_alerts:
@@ -348,7 +348,7 @@ tests:
               summary: The metrics certificate of a has less than a quarter of its lifetime left
               description: >-
                 A certificate from Vault is renewed halfway through its lifetime. If that fails, the
-                controller's log says why. A certificate from files must be replaced. When it
+                controller's log shows the cause. A certificate from files must be replaced. When it
                 expires, the metrics cannot be read.
 
   - name: only one of Vault's nodes has a CA that expires, until it is replaced
@@ -367,7 +367,7 @@ tests:
             exp_annotations:
               summary: A certificate that kubernetes-vault depends on (vault-ca) is valid only until 1970-01-02 00:00:00 +0000 UTC
               description: >-
-                After that, new connections to Vault fail, and pods get no secrets. `kubernetes-vault status` names
+                After that, new connections to Vault fail, and pods get no secrets. `kubernetes-vault status` identifies
                 the certificate, and docs/reference/expiry.md explains how to replace it.
       - { eval_time: 12m, alertname: KubernetesVaultCertificateChainExpiring }
 
@@ -386,7 +386,7 @@ tests:
               summary: a keeps losing its pod watch
               description: >-
                 The watch breaks repeatedly. Pods get their credentials late, or not at all if the
-                API server is unreachable. The controller's log says why.
+                API server is unreachable. The controller's log shows the cause.
 
   - name: pods have tokens without a period
     interval: 15s
@@ -400,7 +400,7 @@ tests:
           - exp_labels: { severity: warning, reason: no-period }
             exp_annotations:
               summary: 'Some pod tokens cannot be kept alive: no-period'
-              description: The leader's log names each pod, and says what to do.
+              description: The leader's log shows the affected pods and the fix.
 
   - name: secrets are not current, and the leader changes
     interval: 15s
@@ -418,19 +418,19 @@ tests:
             exp_annotations:
               summary: 'Running pods hold a secret that no longer works: 2 (expired)'
               description: >-
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods
-                and secrets, and what to do.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show the affected
+                pods and secrets, and the fix.
       - { eval_time: 4m, alertname: KubernetesVaultSecretsAtRisk }
       - eval_time: 6m
         alertname: KubernetesVaultSecretsAtRisk
         exp_alerts:
           - exp_labels: { severity: warning, reason: denied }
             exp_annotations:
-              summary: 'Running pods have a secret that is not kept current: 7 (denied)'
+              summary: 'Running pods have a secret that is not being kept up to date: 7 (denied)'
               description: >-
                 The secret may still work, but it will expire or has been replaced in Vault.
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods
-                and secrets, and what to do.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show the affected
+                pods and secrets, and the fix.
       # Only the notices are left.
       - { eval_time: 14m, alertname: KubernetesVaultSecretsBroken }
       - { eval_time: 14m, alertname: KubernetesVaultSecretsAtRisk }
@@ -453,31 +453,31 @@ tests:
               description: >-
                 The PodDisruptionBudget web allows no disruption. Undo a stuck release if there is one. Otherwise, check that
                 Vault can issue the secret, and relax the budget with `kubectl -n shop edit pdb web`.
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
-                in the way, and what to do.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
+                the replacement, and the fix.
           - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/api, secret: revoked, reason: no-secrets }
             exp_annotations:
               summary: 'Running pods of deployment/api in shop have a secret that is revoked, and are not replaced: 1 (no-secrets api-x2x8q)'
               description: >-
                 A new pod can't get its secrets. Keep the old pods until new ones start. To see why, run
                 `kubectl -n shop describe pod api-x2x8q`.
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
-                in the way, and what to do.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
+                the replacement, and the fix.
           - exp_labels: { severity: critical, app_namespace: shop, workload: statefulset/db, secret: revoked, reason: last-pod }
             exp_annotations:
               summary: 'Running pods of statefulset/db in shop have a secret that is revoked, and are not replaced: 1 (last-pod db-0)'
               description: >-
-                The app's last ready pod may still work, and might not come back. If the app has lost its access, check that
+                The app's last ready pod may still work, and its replacement might not start. If the app has lost its access, check that
                 Vault can issue a new lease, and only then run `kubectl -n shop delete pod db-0`.
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
-                in the way, and what to do.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
+                the replacement, and the fix.
           - exp_labels: { severity: critical, app_namespace: shop, workload: deployment/frozen, secret: expired, reason: exempt }
             exp_annotations:
               summary: 'Running pods of deployment/frozen in shop have a secret that is expired, and are not replaced: 1 (exempt)'
               description: >-
-                The controllers keep these pods.
-                `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
-                in the way, and what to do.
+                The controllers are not replacing these pods.
+                `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
+                the replacement, and the fix.
 
   - name: two writers are missing, and the leader changes while the alert is pending
     interval: 15s
@@ -497,7 +497,7 @@ tests:
               summary: 'Writers of real Secrets are missing: 2 (writer-missing)'
               description: >-
                 Nothing keeps the Secrets of these releases up to date: billing/tls shop/secrets.
-                `kubernetes-vault status` lists all of them, and says what to do.
+                `kubernetes-vault status` lists all of them, and shows the fix.
       - { eval_time: 10m, alertname: KubernetesVaultSecretsAtRisk }
 
   - name: a rollout is stuck, the leader changes, and other workloads take long
@@ -517,7 +517,7 @@ tests:
               description: >-
                 Their rollout is stuck, was undone, or cannot start.
                 `kubernetes-vault status` and the Events of
-                the workloads say why, and what to do.
+                the workloads show the cause and the fix.
       - { eval_time: 28m, alertname: KubernetesVaultWorkloadsOutdated }
 
   - name: a healthy cluster hides nothing of the others in its store
@@ -613,13 +613,13 @@ tests:
             exp_annotations:
               summary: a uses 85% of its container's memory limit
               description: >-
-                The controller stalls or crashes near the limit, and the next leader needs as much.
+                The controller stalls or crashes near the limit, and the next leader will need as much memory.
                 Raise resources.limits.memory.
                 `kubernetes-vault status` and the controller's log suggest values.
           - exp_labels: { severity: warning, instance: b, kind: heap }
             exp_annotations:
               summary: b uses 90% of its heap's memory limit
               description: >-
-                The controller stalls or crashes near the limit, and the next leader needs as much.
+                The controller stalls or crashes near the limit, and the next leader will need as much memory.
                 Raise resources.limits.memory, and --max-old-space-size in NODE_OPTIONS.
                 `kubernetes-vault status` and the controller's log suggest values.

@@ -66,10 +66,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, app_namespace: shop, workload: deployment/web }
             exp_annotations:
-              summary: A halted version holds back the rollouts of deployment/web in shop
+              summary: A halted secret version is blocking the rollouts of deployment/web in shop
               description: >-
-                Any rollout would bring the latest version of secret/shared/ca, which has failed in several namespaces. If that
-                value is wrong, correct it in Vault. To go ahead with it, run `kubectl rollout restart deployment/web -n shop`.
+                Any rollout would deploy the latest version of secret/shared/ca, which has failed in several namespaces. If that
+                value is wrong, correct it in Vault. To deploy it anyway, run `kubectl rollout restart deployment/web -n shop`.
 
   - name: a pod that Velero restores is not described as a quota
     interval: 15s
@@ -83,5 +83,5 @@ tests:
             exp_annotations:
               summary: 'Running pods have a secret that is expiring, and are not replaced: 1 (restoring db-0)'
               description: >-
-                The controllers keep these pods. `kubernetes-vault status` and the VaultSecretStale Events of the pods say when
-                the secret ends, what is in the way, and what to do.
+                The controllers are not replacing these pods. `kubernetes-vault status` and the VaultSecretStale Events of the pods show when
+                the secret expires, what blocks the replacement, and the fix.

@@ -57,6 +57,6 @@ for (const input of [
       '--strict',
     ];
     const { stdout } = await execute(process.execPath, args, { env, cwd: EXAMPLES });
-    assert.match(stdout, /: (no mistake found|accepted|served)/);
+    assert.match(stdout, /: (no errors found|accepted|served)/);
   });
 }

@@ -16,20 +16,20 @@
 - name: loginProblems
   expression: |-
     variables.loginMethod == 'role' && size(variables.login) == 0
-      ? ['vault-role is not switched on in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
-    : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
+      ? ['vault-role is not enabled in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
+    : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: specify the name of a role in Vault']
     : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
       ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
 - name: rolloutProblems
   expression: |-
     (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
     variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-      .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+      .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault reserves that name: rename yours')
 - name: restartedAppProblems
   expression: |-
     variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-      .map(app, 'vault-on-change would end the container ' + app.container.name +
-        ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+      .map(app, 'vault-on-change would stop the container ' + app.container.name +
+        ' permanently: remove its restartPolicy Never, or leave it out of vault-containers') +
     variables.restartedApps
       .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
         app.action.?protocol.orValue('HTTP1') != 'HTTP1')
@@ -38,17 +38,17 @@
 - name: onChangeProblems
   expression: |-
     !variables.restartsOnChange && !variables.rollsOutOnChange ? []
-    : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+    : !variables.hasSecrets ? ['vault-on-change has no secrets to watch: add vault-env or vault-secrets']
     : variables.rollsOutOnChange ? variables.rolloutProblems
-    : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+    : !variables.isSidecar ? ['vault-on-change requires the sidecar: remove vault-renew']
     : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-      ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+      ? ['vault-on-change requires a pod with restartPolicy Always: remove the annotation']
     : variables.restartedAppProblems
 - name: tooManyLines
   expression: |-
     ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
       size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
-      .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or ask for a .env file in vault-secrets'
+      .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
         : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
 # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
 - name: problems

@@ -203,7 +203,7 @@ describe('the pods that people really have', {
     for (const [name, text] of Object.entries({
       volume: /already has a volume/,
       agent: /already has a volume/,
-      once: /end the container web for good/,
+      once: /stop the container web permanently/,
     })) {
       await warningOf(await kubectlJson('get', SHOP, `pod/${name}`), text);
     }

@@ -111,11 +111,11 @@ function sectionFor(subject: Subject, { accept, strict }: SectionOptions): Secti
 
 /** @param open the findings that are not accepted */
 function headingFor({ findings, isServed }: Subject, open: readonly Finding[]): string {
-  if (open.some(({ severity }) => severity === 'mistake')) return 'has mistakes';
+  if (open.some(({ severity }) => severity === 'mistake')) return 'has errors';
   if (open.some(({ severity }) => severity === 'warning')) return 'has warnings';
   if (open.length < findings.length) return 'accepted';
   if (findings.some(({ isUnchecked }) => isUnchecked)) return 'not fully checked';
-  return isServed ? 'no mistake found' : 'gets nothing from Vault';
+  return isServed ? 'no errors found' : 'gets nothing from Vault';
 }
 
 /** `Deployment shop/web` can be named so, or as `web`, `shop/web` or `deployment/web`. */

@@ -108,13 +108,13 @@ function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSourc
   const secret = secretKeyRef && app.realSecrets.get(source);
   if (secret) return [{ name, kind: 'key', secret, key: String(key), isOptional: !!optional }];
   const reason = data
-    ? `the input lacks the key ${key} of the ${kind} ${source}`
+    ? `the input does not contain the key ${key} of the ${kind} ${source}`
     : lacks(kind, source);
   return optional ? [] : [{ name, kind: 'unavailable', reason }];
 }
 
 function lacks(kind: string, which: string): string {
-  return `the input lacks the ${kind} ${which}${kind === 'Secret' ? ', or its writer' : ''}`;
+  return `the input does not contain the ${kind} ${which}${kind === 'Secret' ? ' or its writer' : ''}`;
 }
 
 function fromPodField(name: string, field: string | undefined, app: VariableSources): Variable {

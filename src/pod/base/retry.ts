@@ -95,7 +95,7 @@ export async function revoke(
     if (!isVaultError(error)) throw error;
     const warning = error.retryable
       ? 'could not revoke the token: it stays valid until its TTL ends'
-      : 'could not revoke the token: it has ended already, or lacks the policy default';
+      : 'could not revoke the token: it has already expired or been revoked, or does not have the default policy';
     log.warn({ tokenAccessor, reason: error.message }, warning);
     if (maybeDone) return 'unconfirmed';
     return error.retryable ? 'not-received' : 'refused';

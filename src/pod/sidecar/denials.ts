@@ -143,7 +143,7 @@ export async function keepIfBetter(
     after.length > before.length &&
     before.every((required) => after.includes(required));
   if (isBetter) return true;
-  pod.log.info({}, 'a new login does not help against the denial: revoking its token');
+  pod.log.info({}, 'access is still denied after a new login: revoking the new token');
   await revoke(pod, vault, newToken);
   return false;
 }

@@ -77,7 +77,7 @@ async function tryNewToken(
   const timeoutAt = clock.now() + NEW_TOKEN_TIMEOUT_MS;
   const newLogin = await logIn({ ...pod, timeoutAt }, server).catch((error) => {
     if (!(error instanceof InitError)) throw error;
-    log.warn({}, 'no push has brought a new token in time: keeping the old one');
+    log.warn({}, 'timed out waiting for a push with a new token: keeping the old one');
   });
   if (!newLogin) return undefined;
   const oldToken = tokenOf(oldLogin);
@@ -92,7 +92,7 @@ async function tryNewToken(
   }
   const endsAt = oldLogin.loggedInAt + oldToken.leaseDurationSeconds * 1_000;
   tokens.setAside(oldToken, { endsAt, isInUse });
-  log.info(newLogin.accessors, 'logged in again, because the last token had lost its rights');
+  log.info(newLogin.accessors, 'logged in again, because the last token had lost its permissions');
   return newLogin;
 }
 
@@ -132,6 +132,6 @@ async function resume(pod: OwnPod, tokens: Tokens): Promise<Login | undefined> {
   }
   // The last run may have been killed while the token was in both files.
   tokens.save(token, role, renewedAt);
-  log.info(login.accessors, `the sidecar goes on with the token and leases of ${source}`);
+  log.info(login.accessors, `the sidecar continues with the token and leases of ${source}`);
   return { ...login, isResumed: true };
 }

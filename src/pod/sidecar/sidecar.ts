@@ -86,7 +86,7 @@ export function startSidecar(
       );
       signal.throwIfAborted();
       current = keepTokenFresh(deps, login, token, written);
-      const reason = cause === 'spent' ? 'was spent' : 'had lost its rights';
+      const reason = cause === 'spent' ? 'could no longer be renewed' : 'had lost its permissions';
       log.info(login.accessors, `logged in again, because the last token ${reason}`);
     }
   };

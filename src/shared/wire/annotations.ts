@@ -63,7 +63,7 @@ const TABLE = {
     name: 'vault-env',
     topic: 'secrets',
     value: 'Lines of `NAME = PATH#FIELD`',
-    effect: 'Sets [environment variables](#variables)',
+    effect: 'Sets [environment variables](#secrets-as-environment-variables)',
     asksFor: 'secrets',
   },
   secrets: {
@@ -92,7 +92,7 @@ const TABLE = {
     name: 'vault-folder',
     topic: 'secrets',
     value: 'A path, such as `/run/secrets`',
-    effect: 'Sets [the directory](#the-folder) in which the files are mounted',
+    effect: 'Sets [the directory](#the-secrets-directory) in which the files are mounted',
     format: 'folder',
   },
   containers: {

@@ -33,7 +33,7 @@ for (const [words, namespace] of [
 
 test('a flag that can have no effect gets a note, and fails nothing', () => {
   const { stdout, stderr } = run('check --kubeconfig missing --password hunter2 -o yaml');
-  assert.equal(stdout, 'Deployment default/web: no mistake found (web.json:1)\n');
+  assert.equal(stdout, 'Deployment default/web: no errors found (web.json:1)\n');
   assert.match(
     stderr,
     /namespace default: .*does not exist\n.*--password has no effect.*\n.*yaml has no effect/,

@@ -110,7 +110,7 @@ const web = webWith({ secrets: 'a = ./db#password\nb = ./db\nc [optional] = ./no
 test('--show prints only the file that it names', async () => {
   assert.equal(
     await check([web], '--show=a'),
-    '0 hunter2|Deployment shop/web: no mistake found (standard input:3)\n',
+    '0 hunter2|Deployment shop/web: no errors found (standard input:3)\n',
   );
 });
 
@@ -161,7 +161,7 @@ test('it names the nearest engine, and is sure only if the token may list them a
   assert.doesNotMatch(sure, /may not read|grant/);
   const unsure = await check(typos);
   assert.match(unsure, /^0 .*or Vault has no such engine \(did you mean secret\/apps/s);
-  assert.doesNotMatch(unsure, /no mistake found/);
+  assert.doesNotMatch(unsure, /no errors found/);
 });
 
 test('what may well work in the cluster does not fail', async () => {

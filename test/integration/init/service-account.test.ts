@@ -81,7 +81,7 @@ test("a Job's sidecar goes on with the token of its init container, and revokes 
   assert.equal(await first.ended(), 0);
   await using sidecar = start(role, { ...job, KEEP_RENEWING: 'true' });
   await until('it has its files', () => sidecar.says(/^the credential is written/));
-  assert.ok(sidecar.says(/goes on with the token and leases of the init container/));
+  assert.ok(sidecar.says(/continues with the token and leases of the init container/));
   assert.equal(await rig.tokens(), before + 1);
   sidecar.signal('SIGTERM');
   assert.deepEqual([await sidecar.ended(), await rig.tokens()], [0, before]);

@@ -222,7 +222,7 @@ test('a copy of a pod is warned of each annotation that has changed, and loses a
   ] as const) {
     const prefix = pod === SERVED.agent ? 'vault.hashicorp.com' : 'pod.boostport.com';
     const copy = await copyOf(pod, { [`${prefix}/${key}`]: value });
-    assert.match(await notedOn(copy), new RegExp(`^our init .* last change of ${key}, [^\n]*$`));
+    assert.match(await notedOn(copy), new RegExp(`^the init .* last change of ${key}, [^\n]*$`));
     assert.ok((await warningsOf(copy)).includes(`last change of ${key}`));
   }
   const copy = await copyOf(SERVED.restart, { [ANNOTATION.warnings]: 'past' });

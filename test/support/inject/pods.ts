@@ -250,8 +250,8 @@ export const IGNORED_ANNOTATIONS: readonly (readonly [KubeObject, string])[] = [
   misspelt('pod.boostport.com/vault-app-role', 'approle'),
   misspelt('pod.boostport.com/vault-cpu-limit', 'limits-cpu'),
   misspelt('pod.boostport.com/vault-template', 'templates'),
-  [podAskingFor({ role: 'web' }), 'vault-role is not switched on in this cluster'],
-  [ourPod({ role: 'web' }), 'vault-role has no effect beside vault-approle'],
+  [podAskingFor({ role: 'web' }), 'vault-role is not enabled in this cluster'],
+  [ourPod({ role: 'web' }), 'vault-role has no effect when vault-approle is set'],
   [ourPod({ env: ENV, refresh: '1s' }), 'vault-refresh is raised to 30s'],
   [ourPod({ refresh: '1h' }), 'vault-refresh has no effect, because the pod has no sidecar'],
   misspelt('pod.bootsport.com/vault-approle', 'approle'),
@@ -261,14 +261,14 @@ export const IGNORED_ANNOTATIONS: readonly (readonly [KubeObject, string])[] = [
   misspelt('vault.hashicorp.com/vault-env', 'env'),
   [ourPod({ ttl: '1h' }), 'vault-ttl is unknown: use vault-approle'],
   [ourPod({ env: ENV, 'init-container': 'app' }), 'no effect with an init container of your own'],
-  [podAskingFor({ env: ENV }), 'the pod names no AppRole'],
+  [podAskingFor({ env: ENV }), 'the pod specifies no AppRole'],
   [
     { ...UNTOUCHED.plain, metadata: { name: 'web', namespace: 'shop', labels } },
     'no effect as a label',
   ],
   [
     setting({ value: 'changeme' }),
-    'app sets DB_PASSWORD in its own env, which replaces the secret: remove',
+    'app sets DB_PASSWORD in its own env, which overrides the secret: remove',
   ],
   [setting({ value: '' }), 'app sets DB_PASSWORD in its own env'],
   [
@@ -304,7 +304,7 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
     (env) =>
       [
         ourPod({ env }),
-        `${JSON.stringify(env)}: a pod gets only the variables that it names`,
+        `${JSON.stringify(env)}: each environment variable must be listed by name`,
       ] as const,
   ),
   [ourPod({ env: 'A, B = secret/shop/db#a' }), 'write A, B = PATH, without #FIELD'],
@@ -325,7 +325,10 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
     ourPod({}, withApp({ name: 'kubernetes-vault' })),
     'already has a container kubernetes-vault, and',
   ],
-  [ourPod(RESTART, withApp({ restartPolicy: 'Never' })), 'would end the container app for good'],
+  [
+    ourPod(RESTART, withApp({ restartPolicy: 'Never' })),
+    'would stop the container app permanently',
+  ],
   [ourPod({ env: ENV, 'on-change': 'rollout', renew: 'true' }), 'rollout has no sidecar'],
   ...IGNORED_ANNOTATIONS,
   [
@@ -341,9 +344,9 @@ export const MISTAKES: readonly (readonly [KubeObject, string])[] = [
   [ourPod({ env: `${numbered(101, 'V%').join()} = a/b` }), 'vault-env has more than 100 variables'],
   [ourPod({ secrets: numbered(101, 'f% = a/b').join('\n') }), 'vault-secrets has more than 100'],
   [ourPod({ ...RESTART, 'on-change': 'reload' }), 'vault-on-change must be "restart"'],
-  [ourPod({ 'on-change': 'restart' }), 'has no secrets to follow'],
-  [ourPod({ ...RESTART, renew: 'false' }), 'vault-on-change needs the sidecar'],
-  [ourPod(RESTART, { restartPolicy: 'OnFailure' }), 'needs a pod with restartPolicy Always'],
+  [ourPod({ 'on-change': 'restart' }), 'has no secrets to watch'],
+  [ourPod({ ...RESTART, renew: 'false' }), 'vault-on-change requires the sidecar'],
+  [ourPod(RESTART, { restartPolicy: 'OnFailure' }), 'requires a pod with restartPolicy Always'],
   [
     ourPod(RESTART, withApp({ livenessProbe: { exec: { command: ['ok'] } } })),
     'liveness probe of the container app',

@@ -116,7 +116,10 @@ export const UNSERVABLE: readonly (readonly [KubeObject, string])[] = [
 /** Pods that get a warning and no init container that fails, and a part of the warning. */
 export const UNSERVED: readonly (readonly [KubeObject, string])[] = [
   [podWith({ imagePullSecrets: [{ name: 'from-vault.registry' }] }), 'must be a real Secret'],
-  [podWith(PASSWORD, { 'as-secret': 'bd/ = secret/shop/db' }), 'the Secret bd, which no variable'],
+  [
+    podWith(PASSWORD, { 'as-secret': 'bd/ = secret/shop/db' }),
+    'the Secret bd, which no environment variable',
+  ],
   [agentPod({}, PASSWORD), "the pod uses the Vault Agent Injector's annotations"],
   [podWith(PASSWORD, { approle: 'web', 'init-container': 'app' }), 'an init container of your own'],
 ];

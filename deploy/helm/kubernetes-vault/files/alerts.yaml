@@ -25,7 +25,7 @@ groups:
           description: >-
             New pods may not get a Vault credential. Check that the controllers are running, and that
             Prometheus can read their metrics (certificate, network policy). If you have removed or
-            relabeled the cluster, this alert ends a day later.
+            relabeled the cluster, this alert resolves a day later.
 
       - alert: KubernetesVaultNoLeader
         expr: sum by (cluster) (kubernetesvault_election_acting) == 0
@@ -35,7 +35,7 @@ groups:
         annotations:
           summary: kubernetes-vault has no leader
           description: >-
-            New pods get no Vault credential. /readyz?verbose and the log of each controller say why
+            New pods get no Vault credential. /readyz?verbose and the log of each controller show why
             it cannot become the leader: it cannot write the Lease, cannot reach the API server, or
             has no Vault token.
 
@@ -46,9 +46,9 @@ groups:
         annotations:
           summary: 'The leader of kubernetes-vault changed {{ $value | humanize }} times in 15 minutes'
           description: >-
-            Controllers are crashing, short of CPU, or unable to renew their Lease in time. The label
-            cause of kubernetesvault_election_terms_total says why each became the leader, and the
-            label end of kubernetesvault_election_terms_ended_total why it stopped leading.
+            Controllers are crashing, short of CPU, or unable to renew their Lease in time. The `cause`
+            label of kubernetesvault_election_terms_total shows why each became the leader, and the
+            `end` label of kubernetesvault_election_terms_ended_total shows why it stopped leading.
 
       - alert: KubernetesVaultRaftLeaderless
         expr: sum by (cluster) (kubernetesvault_raft_leading) == 0
@@ -60,7 +60,7 @@ groups:
           description: >-
             Most voting controllers are gone, or cannot connect to each other on cluster.gossipPort
             and cluster.raftPort. `kubernetes-vault members` shows what each controller sees of the
-            others, and their logs say why.
+            others, and their logs show the cause.
 
       - alert: KubernetesVaultClusterStrangers
         expr: |
@@ -74,7 +74,7 @@ groups:
           description: >-
             The messages are dropped. Either the controllers have different keys (cluster.keyFile),
             or something else can connect to their ports, which a network policy should prevent. The
-            controllers' logs name the sender.
+            controllers' logs identify the sender.
 
       - alert: KubernetesVaultPodsWaiting
         expr: max by (cluster, reason) (kubernetesvault_oldest_wait_seconds) > 60
@@ -84,7 +84,7 @@ groups:
           summary: 'A pod has waited {{ $value | humanizeDuration }} for its Vault credential or a secret ({{ $labels.reason }})'
           description: >-
             Pods have waited for their credential or a secret for more than a minute: {{ $labels.reason }}. The
-            controller's log and the Events of the pods say which, why, and what to do.
+            controller's log and the Events of the pods show the affected pods, the cause and the fix.
 
       # Alerts are routed by the label namespace, which in the series is that of the controllers.
       - alert: KubernetesVaultPodsStuck
@@ -103,7 +103,7 @@ groups:
         annotations:
           summary: 'Pods{{ with $labels.namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
           description: >-
-            The Events of the pods say why, and what to do. `kubernetes-vault status` lists the pods.
+            The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.
 
       - alert: KubernetesVaultAppSecretsStale
         expr: |
@@ -120,9 +120,9 @@ groups:
           severity: warning
           fixed_by: app
         annotations:
-          summary: 'Running pods{{ with $labels.namespace }} in {{ . }}{{ end }} have a secret that is not kept current ({{ $labels.reason }})'
+          summary: 'Running pods{{ with $labels.namespace }} in {{ . }}{{ end }} have a secret that is not being kept up to date ({{ $labels.reason }})'
           description: >-
-            The VaultSecretStale Events of the pods or Secrets say which secrets, and what to do.
+            The VaultSecretStale Events of the pods or Secrets show the affected secrets and the fix.
 
       - alert: KubernetesVaultPodsRefused
         expr: max by (cluster) (kubernetesvault_pods_hindered{reason="not-authorized"}) > 0
@@ -132,8 +132,8 @@ groups:
         annotations:
           summary: '{{ $value }} pods are requesting an AppRole that no authorization rule allows'
           description: >-
-            A rule is missing, an annotation is wrong, or someone is trying to get access that they must
-            not have. The controller's log names the pods and the roles.
+            A rule is missing, an annotation is wrong, or someone is trying to gain unauthorized
+            access. The controller's log lists the pods and the roles.
 
       - alert: KubernetesVaultPodsWithoutSecrets
         # The counter catches short Jobs, which end between two scrapes.
@@ -144,10 +144,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Pods ask for secrets, but have no init container to fetch them
+          summary: Pods request secrets, but have no init container to fetch them
           description: >-
-            Such a pod runs without its files and variables, or waits for a Secret. `kubernetes-vault status`
-            and the Events VaultSecretFailed name the pods, the cause and the remedy.
+            These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
+            and the VaultSecretFailed Events show the affected pods, the cause and the fix.
 
       - alert: KubernetesVaultInterceptionSuspected
         expr: sum by (cluster) (increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: A wrapping token was used by someone other than its init container
           description: >-
-            The controller's log names the pod, the role and the accessor of the secret_id. Search
+            The controller's log shows the pod, the role and the accessor of the secret_id. Search
             for the accessor in Vault's audit log, and revoke the tokens that were created with it.
 
       - alert: KubernetesVaultMintsFailing
@@ -168,10 +168,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Vault is refusing most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
+          summary: 'Vault is rejecting most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
           description: >-
             {{ $value | humanizePercentage }} of the requests in the last 10 minutes failed. The
-            controller's log has Vault's reason: the role is missing, or the controller's policy denies it.
+            controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
 
 
       - alert: KubernetesVaultPushesFailing
@@ -186,7 +186,7 @@ groups:
           summary: 'Most init containers of role {{ $labels.approle }} are failing to get their credential'
           description: >-
             {{ $value | humanizePercentage }} of the pushes in the last 10 minutes failed. The
-            controller's log has the answers of the init containers. Often the pods cannot
+            controller's log shows the responses of the init containers. Often the pods cannot
             connect to Vault.
 
       - alert: KubernetesVaultVaultUnavailable
@@ -208,7 +208,7 @@ groups:
         annotations:
           summary: A rate limit slows the requests of kubernetes-vault to Vault
           description: >-
-            The leader's log has the paths and the rate. If pods or checks are late, raise the quota
+            The leader's log shows the paths and the rate. If pods or checks are late, raise the quota
             that `vault list sys/quotas/rate-limit` shows, or the limit of a proxy in front of Vault.
 
       - alert: KubernetesVaultTokenExpiring
@@ -219,7 +219,7 @@ groups:
           summary: 'The Vault token of {{ $labels.instance }} has less than a quarter of its lifetime left'
           description: >-
             The controller keeps failing to renew it. When the token
-            expires, no pod gets a credential. The controller's log has Vault's answer.
+            expires, no pod gets a credential. The controller's log shows Vault's response.
 
       - alert: KubernetesVaultPodTokensAtRisk
         expr: |
@@ -233,7 +233,7 @@ groups:
         annotations:
           summary: 'Some pod tokens cannot be kept alive: {{ $labels.reason }}'
           description: >-
-            The leader's log names each pod, and says what to do.
+            The leader's log shows the affected pods and the fix.
 
       # A new leader needs a moment to find the pods again, and max_over_time bridges that.
       - alert: KubernetesVaultSecretsBroken
@@ -248,8 +248,8 @@ groups:
         annotations:
           summary: 'Running pods hold a secret that no longer works: {{ $value }} ({{ $labels.reason }})'
           description: >-
-            `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
-            secrets, and what to do.
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods show the affected pods
+            and secrets, and the fix.
 
       # The subject is often a pod, which comes and goes, so the annotations look up the latest one.
       # The last two clauses are for controllers before 1.0.0-rc.5, which only count these pods.
@@ -287,9 +287,9 @@ groups:
             {{ if eq .Labels.cluster $labels.cluster }}{{ $subject = .Labels.subject }}{{ end }}{{ end -}}
             {{ $kubectl := print "kubectl -n " $labels.app_namespace -}}
             {{ if not $subject -}}
-            The controllers keep these pods.
+            The controllers are not replacing these pods.
             {{- else if eq $labels.reason "last-pod" -}}
-            The app's last ready pod may still work, and might not come back. If the app has lost its access, check
+            The app's last ready pod may still work, and its replacement might not start. If the app has lost its access, check
             that Vault can issue a new lease, and only then run `{{ $kubectl }} delete pod {{ $subject }}`.
             {{- else if eq $labels.reason "no-secrets" -}}
             A new pod can't get its secrets. Keep the old pods until new ones start. To see why, run
@@ -302,13 +302,13 @@ groups:
             Otherwise, check that Vault can issue the secret, and relax the budget with
             `{{ $kubectl }} edit pdb {{ $subject }}`.
             {{- else if eq $labels.reason "over-quota" -}}
-            The namespace exceeds its ResourceQuota, so a new pod would be refused. To see by how much, run
+            The namespace exceeds its ResourceQuota, so a new pod would be rejected. To see by how much, run
             `{{ $kubectl }} describe quota {{ $subject }}`.
             {{- else -}}
-            The controllers keep these pods.
+            The controllers are not replacing these pods.
             {{- end }}
-            `kubernetes-vault status` and the VaultSecretStale Events of the pods say when the secret ends, what is
-            in the way, and what to do.
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
+            the replacement, and the fix.
 
       - alert: KubernetesVaultSecretsAtRisk
         expr: |
@@ -322,17 +322,17 @@ groups:
         annotations:
           summary: >-
             {{ if eq $labels.reason "writer-missing" }}Writers of real Secrets are missing{{ else -}}
-            Running pods have a secret that is not kept current{{ end }}: {{ $value }} ({{ $labels.reason }})
+            Running pods have a secret that is not being kept up to date{{ end }}: {{ $value }} ({{ $labels.reason }})
           description: >-
             {{ if eq $labels.reason "writer-missing" -}}
             Nothing keeps the Secrets of these releases up to date:
             {{- range query "max by (cluster, writer_release) (max_over_time(kubernetesvault_writers_missing[1m]))" | sortByLabel "writer_release" }}
             {{- if eq .Labels.cluster $labels.cluster }} {{ .Labels.writer_release }}{{ end }}{{ end }}.
-            `kubernetes-vault status` lists all of them, and says what to do.
+            `kubernetes-vault status` lists all of them, and shows the fix.
             {{- else -}}
             The secret may still work, but it will expire or has been replaced in Vault.
-            `kubernetes-vault status` and the VaultSecretStale Events of the pods say which pods and
-            secrets, and what to do.
+            `kubernetes-vault status` and the VaultSecretStale Events of the pods show the affected pods
+            and secrets, and the fix.
             {{- end }}
 
       # The secret and the command change during an outage, and a change of its labels would resolve the alert. So the
@@ -373,14 +373,14 @@ groups:
           severity: warning
         annotations:
           summary: >-
-            A halted version holds back the rollouts of
+            A halted secret version is blocking the rollouts of
             {{ with $labels.workload }}{{ . }} in {{ $labels.app_namespace }}{{ else }}{{ $value }} more workloads{{ end }}
           description: >-
             {{ $latest := $labels -}}
             {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_held_workloads{app_namespace=%q,workload=%q})[4m:5s]))" $labels.app_namespace $labels.workload | query -}}
             {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
-            Any rollout would bring the latest version of {{ or $latest.secret "a shared secret" }}, which has failed in several
-            namespaces. If that value is wrong, correct it in Vault. To go ahead with it, run
+            Any rollout would deploy the latest version of {{ or $latest.secret "a shared secret" }}, which has failed in several
+            namespaces. If that value is wrong, correct it in Vault. To deploy it anyway, run
             {{ with $latest.command }}`{{ . }}`{{ else }}the command in the workload's Event{{ end }}.
 
       # A new leader needs up to an interval to read all versions again.
@@ -398,7 +398,7 @@ groups:
           description: >-
             Their rollout is stuck, was undone, or cannot start.
             `kubernetes-vault status` and the Events of the
-            workloads say why, and what to do.
+            workloads show the cause and the fix.
 
       - alert: KubernetesVaultAppWorkloadsOutdated
         expr: |
@@ -417,7 +417,7 @@ groups:
         annotations:
           summary: 'Workloads{{ with $labels.namespace }} in {{ . }}{{ end }} stay on an old version of a secret: {{ $value }} ({{ $labels.reason }})'
           description: >-
-            Their rollout is stuck, was undone, or cannot start. The Events of the workloads say why, and what to do.
+            Their rollout is stuck, was undone, or cannot start. The Events of the workloads show the cause and the fix.
 
       # The age alone proves nothing: a healthy leader needs 17 minutes for a round of 10,000 sidecars.
       - alert: KubernetesVaultChecksOverdue
@@ -446,7 +446,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.kind }}'s memory limit"
           description: >-
-            The controller stalls or crashes near the limit, and the next leader needs as much. Raise
+            The controller stalls or crashes near the limit, and the next leader will need as much memory. Raise
             resources.limits.memory{{ if eq $labels.kind "heap" }}, and --max-old-space-size in NODE_OPTIONS{{ end }}.
             `kubernetes-vault status` and the controller's log suggest values.
 
@@ -461,7 +461,7 @@ groups:
           summary: 'The metrics certificate of {{ $labels.instance }} has less than a quarter of its lifetime left'
           description: >-
             A certificate from Vault is renewed halfway through its lifetime. If that fails, the
-            controller's log says why. A certificate from files must be replaced. When it expires,
+            controller's log shows the cause. A certificate from files must be replaced. When it expires,
             the metrics cannot be read.
 
       # Each check may reach another node of Vault, so the rule looks back. The rule above covers the metrics certificate.
@@ -475,7 +475,7 @@ groups:
           summary: 'A certificate that kubernetes-vault depends on ({{ $labels.certificate }}) is valid only until {{ $value | humanizeTimestamp }}'
           description: >-
             After that, {{ if eq $labels.certificate "metrics-ca" }}the metrics cannot be read{{ else }}new connections
-            to Vault fail, and pods get no secrets{{ end }}. `kubernetes-vault status` names the certificate, and
+            to Vault fail, and pods get no secrets{{ end }}. `kubernetes-vault status` identifies the certificate, and
             docs/reference/expiry.md explains how to replace it.
 
       - alert: KubernetesVaultWatchBroken
@@ -487,4 +487,4 @@ groups:
           summary: '{{ $labels.instance }} keeps losing its pod watch'
           description: >-
             The watch breaks repeatedly. Pods get their credentials late, or not at all if the API
-            server is unreachable. The controller's log says why.
+            server is unreachable. The controller's log shows the cause.

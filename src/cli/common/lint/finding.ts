@@ -24,7 +24,7 @@ export function note(message: string): Finding {
   return { severity: 'note', message };
 }
 
-/** A note on something that the check has left out. The report then doesn't say "no mistake found". */
+/** A note on something that the check has left out. The report then doesn't say "no errors found". */
 export function unchecked(message: string): Finding {
   return { ...note(message), isUnchecked: true };
 }

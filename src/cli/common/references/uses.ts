@@ -44,7 +44,10 @@ export interface Use {
 const VARIABLE = /\.env\[\]\.valueFrom\.secretKeyRef\.name$/;
 const VOLUME = /\.volumes\[\]\.(secret\.secretName|projected\.sources\[\]\.secret\.name)$/;
 const EXPLANATIONS = [
-  [/\.envFrom\[\]/, 'it is in envFrom, but variables from Vault must be named'],
+  [
+    /\.envFrom\[\]/,
+    'it is in envFrom, but environment variables from Vault must be listed individually',
+  ],
   [/imagePullSecrets/, 'it is a pull secret, which the kubelet needs before any container runs'],
   [/\.volumes\[\]\.name$/, "a volume is named after it, and a volume's name cannot have a dot"],
 ] as const;

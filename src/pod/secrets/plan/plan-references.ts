@@ -128,7 +128,7 @@ function filesFor(need: Need, lines: readonly PlannedFile[], report: ReportProbl
   if (files.length === 0 && !optional) {
     report(
       ANNOTATION,
-      `lacks a line: the container ${sanitize(container)} needs ${what}, so add ${secret}/${key ?? 'KEY'} = PATH#FIELD`,
+      `is missing a line: the container ${sanitize(container)} needs ${what}, so add ${secret}/${key ?? 'KEY'} = PATH#FIELD`,
     );
   }
   return files;

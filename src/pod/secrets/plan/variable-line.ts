@@ -12,7 +12,7 @@ const SYNTAX_MESSAGE = `write NAME = PATH#FIELD, such as DB_PASSWORD = ${EXAMPLE
 const LIST_SYNTAX_MESSAGE = 'write A, B = PATH, without #FIELD, for the fields A and B';
 /** Wildcards cannot work, because a pod's variables are fixed at admission, before the secret has been read. */
 const NO_WILDCARD_MESSAGE =
-  'a pod gets only the variables that it names: write NAME = PATH#FIELD, or A, B = PATH; for all fields, ask for a .env file in vault-secrets';
+  'each environment variable must be listed by name: write NAME = PATH#FIELD, or A, B = PATH; for all fields, request a .env file in vault-secrets';
 
 /**
  * Parses one line of the annotation vault-env: `NAME = PATH#FIELD`, a template, or `A, B = PATH` for the fields A and

@@ -26,7 +26,10 @@ export function loadKeptVersions({ settings, readFile, clock, log }: PodSecretsD
   const { versionsPath, hash } = settings.revision;
   const revision = sanitize(hash);
   const ignore = (reason: string): KeptVersions => {
-    log.warn({ revision, reason }, 'the record of versions is ignored: reading the latest ones');
+    log.warn(
+      { revision, reason },
+      'ignoring the recorded secret versions: reading the latest ones',
+    );
     return new Map();
   };
   let record = '';
@@ -40,11 +43,14 @@ export function loadKeptVersions({ settings, readFile, clock, log }: PodSecretsD
   const pinned = pinnedVersions(record, hash, now);
   if (pinned.length > 0) {
     const versions = Object.fromEntries(pinned.map(({ path, version }) => [path, version]));
-    log.info({ revision, versions }, 'this revision keeps the versions that it has worked with');
+    log.info({ revision, versions }, 'using the secret versions recorded for this revision');
   } else if (record !== '' && parseRecord(record, now) === undefined) {
     return ignore('it has expired, is damaged, or is too long');
   } else {
-    log.info({ revision }, 'this revision keeps no versions yet: reading the latest ones');
+    log.info(
+      { revision },
+      'no secret versions are recorded for this revision yet: reading the latest ones',
+    );
   }
   return new Map(pinned.map((version) => [version.path, version]));
 }

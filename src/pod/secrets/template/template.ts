@@ -140,7 +140,7 @@ export async function renderTemplate(
 }
 
 export const KV_V1_WARNING =
-  'a template finds no field at .Data.NAME and goes on without it: in KV version 2, write .Data.data.NAME';
+  'a template finds no field at .Data.NAME and continues without it: in KV version 2, write .Data.data.NAME';
 
 /** The `.Data` of an answer. It records which fields the template looks up. */
 class SecretData extends Map<string, Value> {

@@ -32,7 +32,7 @@ function expectHeading(heading: string, cases: readonly Case[]): void {
       const { text, isServed } = check(input);
       assert.match(text, new RegExp(`^\\w+ [\\w-]+/web: ${heading} \\(web.yaml:1\\)$`, 'm'));
       if (expected) assert.match(text, expected);
-      assert.equal(isServed, heading !== 'has mistakes');
+      assert.equal(isServed, heading !== 'has errors');
       assert.equal(check(input, { strict: true }).isServed, !heading.startsWith('has '));
       const accept = text.match(/(?<= \[)[a-z-]+(?=\]$)/gm) ?? [];
       assert.ok(check(input, { strict: true, accept }).isServed);
@@ -94,7 +94,7 @@ const VOLUMES: Record<string, Fields> = {
   other: { emptyDir: {} },
 };
 
-expectHeading('has mistakes', [
+expectHeading('has errors', [
   [
     'Helm in a path',
     webWith({ env: 'A = kv/{{ .Release.Namespace }}/db#a' }),
@@ -253,7 +253,7 @@ expectHeading('gets nothing from Vault', [
   ['an unrelated name with our prefix', annotated('pod.boostport.com/app', 'team=a'), /note: /],
 ]);
 
-expectHeading('no mistake found', [
+expectHeading('no errors found', [
   ['a hook after its ConfigMap', [job(hook('post-install')), configMap('files')]],
   ['a lighter ConfigMap', [job(hook('pre-install')), configMap('files', hook('pre-install', -1))]],
   ['a policy for other pods', [webWith({ env }), denyAll({ matchLabels: { app: 'other' } })]],
@@ -291,13 +291,13 @@ test('--accept can be narrowed to one workload, and says when it is needless', (
     });
     assert.match(
       text,
-      /web: accepted .*\n {2}web.yaml:1: accepted: .*\n.*api: has mistakes .*\n.*\n$/,
+      /web: accepted .*\n {2}web.yaml:1: accepted: .*\n.*api: has errors .*\n.*\n$/,
     );
     assert.ok(!isServed);
   }
   assert.match(
     check(web, { accept: ['needs-grant'] }).text,
-    /has mistakes.*no alarm for needs-grant/s,
+    /has errors.*no alarm for needs-grant/s,
   );
 });
 
@@ -305,7 +305,7 @@ test("--accept with a Secret's name accepts no finding of that name", () => {
   const web = webWith({ env: 'A', 'as-secret': 'invalid-line/ = ./db' });
   assert.match(
     check(web, { accept: ['invalid-line'] }).text,
-    /^invalid-line: accepted.*has mistakes/s,
+    /^invalid-line: accepted.*has errors/s,
   );
 });
 

@@ -81,7 +81,7 @@ test("a chart is named without its URL's credentials, and without the lines of H
   } as const;
   assert.match(
     formatReport(check({ file: 'output', text: yaml(broken), input })),
-    /^Deployment shop\/web: has mistakes \(chart https:\/\/example.com\/web.tgz\)\n {2}the annotation/,
+    /^Deployment shop\/web: has errors \(chart https:\/\/example.com\/web.tgz\)\n {2}the annotation/,
   );
 });
 

@@ -15,7 +15,7 @@ function check(objects: readonly Fields[], options = {}): string {
   return `${isServed ? 0 : 1} ${text}`;
 }
 
-const CLEAN = /^0 Deployment shop\/web: no mistake found\n$/;
+const CLEAN = /^0 Deployment shop\/web: no errors found\n$/;
 const env = 'A = ./db#a';
 
 for (const [expected, annotations, options] of [

@@ -17,7 +17,7 @@ function notesOn(workload: Fields): string {
   const rendering = { values: {}, objects, lookups: undefined, deadValues: [], failure: undefined };
   const { text, isServed } = reportOn(rendering, { namespace: 'shop', strict: true });
   assert.ok(isServed, text);
-  assert.match(text, /: no mistake found\n/);
+  assert.match(text, /: no errors found\n/);
   return text.match(/note: a wrong value.*/g)?.join('\n') ?? '';
 }
 

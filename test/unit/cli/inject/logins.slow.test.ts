@@ -106,12 +106,12 @@ test('each mistake is named', async () => {
     [podAskingFor({ env: ENV, 'role-id': 'id' }), 'vault-role-id is only for a named AppRole'],
     [ourPod({ approle: 'shop-eu' }), "or remove vault-approle to use the namespace's own role"],
     [podAskingFor({ role: '' }), 'vault-role is empty'],
-    [podAskingFor({ renew: 'true' }), 'the pod asks for no secrets'],
+    [podAskingFor({ renew: 'true' }), 'the pod requests no secrets'],
     [
       workload('Deployment', podAskingFor({ 'on-change': 'rollout' })),
-      'the pod asks for no secrets',
+      'the pod requests no secrets',
     ],
-    [PODS.role, 'vault-role is not switched on', withoutLogin],
+    [PODS.role, 'vault-role is not enabled', withoutLogin],
   ] as const) {
     const { stderr } = await inject(by, pod);
     assert.ok(stderr.includes(warning), `${warning}\n${stderr}`);

@@ -13,7 +13,7 @@ for (const logsIn of [false, true]) {
       [first?.end(), first?.termination(), first?.saidAt('warn')],
       [0, HANDED_OVER, []],
     );
-    const line = 'the sidecar goes on with the token and leases of the init container';
+    const line = 'the sidecar continues with the token and leases of the init container';
     assert.ok(sidecar?.saidAt('info').includes(line));
     assert.deepEqual([rig.vault.tokens.size, rig.vault.leases.size, rig.pod.appStarts], [1, 1, 1]);
     assert.ok(rig.vault.hasUser('user-1'));

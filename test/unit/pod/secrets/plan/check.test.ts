@@ -127,7 +127,7 @@ test('a line of vault-env that would give no variable is refused, without its te
     ['A = hunter2', /line 1: /],
     ['A = a/b', /names no field for A/],
     ...['*', '* = a/b', 'DB_* = a/b', 'a/b', 'A = a/b#*'].map(
-      (line) => [line, /only the variables that it names: .*A, B = PATH.*\.env file/] as const,
+      (line) => [line, /must be listed by name: .*A, B = PATH.*\.env file/] as const,
     ),
     ...['A, B = a/b#A', 'A, B = {{ "hunter2" }}'].map(
       (line) => [line, /line 1: write A, B = PATH, without #FIELD/] as const,
