@@ -150,13 +150,12 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
     );
     const pod = await startPod('denied');
     await eventSaying(pod, messageFor('VaultSecretFailed', 'not-listening, both ways'));
-    const command = await advisedCommand(pod);
     assert.ok(!isReady(await onlyPod('shop', 'denied')));
 
     const usual = `kubectl -n ${CONTROLLERS} exec deploy/${CONTROLLERS} -- kubernetes-vault doctor pod shop/denied`;
     const unread = /! pod\.network +the NetworkPolicies cannot be read .*\n.* them: (.*)/;
     const report = await reader.typed(`! ${usual}`);
-    assert.equal(unread.exec(report)?.[1], command);
+    const command = unread.exec(report)?.[1] ?? assert.fail(report);
     assert.equal(/✗ pod\.port +(\S+)/.exec(report)?.[1], `${pod.status.podIP}:50000`);
 
     const first =

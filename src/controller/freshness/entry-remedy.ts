@@ -19,5 +19,6 @@ export function entryRemedy(
   const isElsewhere = names.some(
     (name) => name.includes('/') && !name.startsWith(`Secret ${writer.namespace}/`),
   );
-  return asking(isElsewhere ? 'platform' : CAUSES[reason].ask, steps);
+  // Nor can that admin raise a ResourceQuota.
+  return asking(isElsewhere || entry.cause === 'quota' ? 'platform' : CAUSES[reason].ask, steps);
 }

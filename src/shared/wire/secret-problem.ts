@@ -48,7 +48,7 @@ const FOR_A_JOB = 'in a Job, read the secret from a file instead';
 
 /** A rollout comes first, because `restart` can stop all replicas at once, and gives a wrong value to all of them. */
 export const ADD_ON_CHANGE =
-  'add the annotation pod.boostport.com/vault-on-change: rollout (or restart for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
+  'add the annotation pod.boostport.com/vault-on-change: rollout (use the value restart instead for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
 
 /** A version keeps its deletion time when the setting changes, and a secret can't override its mount's setting with 0s. */
 export const AVOID_DELETION =
@@ -71,7 +71,7 @@ const MESSAGES = {
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,
-    `restart the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
+    `replace the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
@@ -92,7 +92,7 @@ const MESSAGES = {
   ],
   'vault-unavailable': ({ time }) => [
     `Vault has not answered since ${time}, so the secret may be out of date`,
-    'check Vault, and the network between it and the pod',
+    'keep the pod, because a new one cannot start without Vault; check Vault, and the network between it and the pod',
   ],
   'write-failed': () => [
     'the new value cannot be written, so the app keeps the last value',
@@ -136,7 +136,7 @@ const MESSAGES = {
   ],
   'secret-not-written': () => [
     'the API server rejects the Secret',
-    `${FIND_CAUSE} and check the Secret's type and keys, or upgrade the release if the namespace was recreated`,
+    `${FIND_CAUSE}, and check the Secret's type and keys. If the same team has recreated the namespace, upgrade the release; if another team has reused its name, remove its entries first`,
   ],
   'api-server-unavailable': ({ time }) => [
     `the writer has not reached the API server since ${time}, so the Secret is not updated`,
@@ -144,11 +144,11 @@ const MESSAGES = {
   ],
   'secret-contested': ({ keys, editors }) => [
     `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps reverting the change`,
-    "stop the other party from writing the Secret, or remove the entry from the chart's values",
+    "follow docs/how-to/take-over.md to stop the other party without losing the Secret, or remove the entry from the chart's values",
   ],
   'secret-has-owner': () => [
     'it has an owner reference that the writer has no permission to remove, so deleting that owner would delete the Secret',
-    'stop the owner from managing the Secret, and remove metadata.ownerReferences with kubectl edit',
+    'keep the owner until you have protected the Secret and removed its metadata.ownerReferences (docs/how-to/take-over.md)',
   ],
   'ca-expires': ({ time }) => [
     `a CA in the certificate's chain is valid only until ${time}, and clients reject the certificate after that`,
@@ -164,7 +164,7 @@ const MESSAGES = {
   ],
   'variable-outdated': ({ time }) => [
     `the secret has changed, and containers that started before ${time} still hold the old value`,
-    `restart the pod, or ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
+    `replace the pod, or ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
   ],
   'variable-expires': ({ time }) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,

@@ -161,7 +161,7 @@ function explainRole(
         message: `Vault denies the controller permission to create secret_ids for "${name}" (${detail})`,
         remedy:
           role.kind === 'named'
-            ? forPlatform`allow update on auth/<mount>/role/${name}/secret-id in a policy of the controller's token; if you add another policy, replace vault.token as well (with vault.auth, wait a minute)`
+            ? forPlatform`allow update on auth/<mount>/role/${name}/secret-id in the controllers' existing Vault policy`
             : forVaultAdmin`${runSetup}, so that the controller's policy allows update on auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
       };
     case 'role-rejected':
@@ -190,7 +190,7 @@ function explainNoConnection({
   return isBothWays
     ? {
         message: `${message}, and ${HAS_NOT_CONNECTED}`,
-        remedy: forApp`allow egress from the pod to DNS, Vault and the controllers, or ingress from the controllers on TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
+        remedy: forPlatform`allow egress from the pod to DNS, Vault and the controllers (docs/how-to/network-policies.md), or ingress from the controllers on TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
       }
     : {
         message,

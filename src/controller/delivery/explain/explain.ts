@@ -37,7 +37,7 @@ export function explain(report: ProblemReport, setup?: KnownSetup): AssignedExpl
     case 'interception':
       return {
         message: INTERCEPTIONS[report.certainty],
-        remedy: forPlatform`search Vault's audit log for the accessor in the leader's log (docs/how-to/interception.md)`,
+        remedy: forPlatform`find the credential's accessor in the leader's log, and search Vault's audit log for its hash (docs/how-to/interception.md)`,
       };
   }
 }

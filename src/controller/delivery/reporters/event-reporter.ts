@@ -72,7 +72,7 @@ export function eventForReport(
         reason: 'VaultAnnotationIgnored',
         topic: '',
         sharedId: 'manifest',
-        message: `Check the pod's manifest, which has the warning ${quoted(report.detail)}.`,
+        message: `The pod's manifest has the warning ${quoted(report.detail)}. Correct the manifest, and apply it again.`,
         urgency: 'usual',
       };
     default:
@@ -90,7 +90,10 @@ function warningText(
 ): string {
   const { message, remedy } = explain(report, setup);
   const hasVaultAnswered = saysSealed(message) || saysThrottled(message);
-  if (controllers !== undefined && mayBeBlocked(report) && !hasVaultAnswered) {
+  // The remedy for this case already says which traffic to allow.
+  const isClosedBothWays =
+    report.kind === 'waiting' && report.reason.kind === 'not-listening' && report.reason.isBothWays;
+  if (controllers !== undefined && mayBeBlocked(report) && !hasVaultAnswered && !isClosedBothWays) {
     const command = runnable(networkDoctorCommand(controllers, report.pod));
     const text = inSentences({
       message,

@@ -136,7 +136,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   recreate: (_, { restart }) => [
     'the Recreate strategy would stop all pods at once',
-    forApp`use the RollingUpdate strategy, or ${USE_RESTART_REMEDY}; to accept the outage, run ${restart}`,
+    forApp`use the RollingUpdate strategy if old and new pods can run together, or ${USE_RESTART_REMEDY}; to accept the outage, run ${restart}`,
   ],
   'on-delete': () => [
     'the OnDelete strategy does not replace pods',

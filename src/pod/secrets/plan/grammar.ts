@@ -58,7 +58,7 @@ export interface OutputFolder {
 }
 
 /** How messages refer to the ConfigMap, whose name the init container doesn't know. */
-export const TEMPLATES_CONFIG_MAP = 'the ConfigMap of vault-templates';
+export const TEMPLATES_CONFIG_MAP = 'the ConfigMap named in the annotation vault-templates';
 export const MAX_LINES = 100;
 const CREDENTIALS_FOLDER: OutputFolder = {
   setting: 'CREDENTIALS_PATH',

@@ -96,7 +96,7 @@ export class AppVariables {
     warnAboutVariables(
       log,
       values,
-      `these variables have changed, but the running app keeps the old values: restart the pod, or ${ADD_ON_CHANGE}`,
+      `these variables have changed, but the running app keeps the old values: replace the pod, or ${ADD_ON_CHANGE}`,
     );
   }
 

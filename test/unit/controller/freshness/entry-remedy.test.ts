@@ -39,6 +39,11 @@ test("whom to ask depends on whether the writer is in the Secret's namespace", (
   assert.match(ofShared, /kubectl logs -n vault-secrets w+$/);
 });
 
+test('a full quota is referred to the platform team', () => {
+  const [event] = eventsOf('shop', [{ cause: 'quota' }]);
+  assert.ok(event?.includes(WHOM_TO_ASK));
+});
+
 test('another cause with the same reason gets an Event at once', () => {
   const causes = ['required-key', 'required-key', 'not-json'] as const;
   assert.equal(

@@ -142,6 +142,10 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
     assert.ok(messageOf(report).endsWith(command), messageOf(report));
   }
   assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /kubectl/);
+  const closed = messageOf(
+    waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: '', isBothWays: true }),
+  );
+  assert.match(closed, /network-policies\.md.*platform team\.$/);
   const detail = 'HTTP 429 from https://vault';
   const throttled = new RetryableVaultError('throttled', 'read', detail);
   const login = { role: 'web', serviceAccountLogin: undefined };

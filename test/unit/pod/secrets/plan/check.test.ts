@@ -160,12 +160,12 @@ test('an annotated pod can have templates, alone or beside its lines', () => {
   const environment = { ANNOTATIONS_PATH: annotations.path, TEMPLATES_PATH: templates.path };
   assert.match(
     checkSecrets(environment).text,
-    /^the ConfigMap of vault-templates is missing or empty/,
+    /^the ConfigMap named in the annotation vault-templates is missing or empty/,
   );
   templates.write('ca.crt', '{{ end }}');
   assert.match(
     checkSecrets(environment).text,
-    /^in the ConfigMap of vault-templates, ca\.crt: line 1/,
+    /^in the ConfigMap named in the annotation vault-templates, ca\.crt: line 1/,
   );
   templates.write('ca.crt', '{{with secret "kv/data/ca"}}{{.Data.data.pem}}{{end}}');
   assert.match(checkSecrets(environment).text, /^Files:\n {2}ca\.crt {2}kv\/data\/ca\n\n/);
