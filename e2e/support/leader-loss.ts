@@ -54,13 +54,13 @@ export function losing(what: Cut): Fault {
   return { begin: (worker) => cutOff(worker, what), end: heal };
 }
 
-/** Like `survives`. Also, an Event on the former leader's pod, its log and `status` say why it has stepped aside. */
+/** Like `survives`. Also, an Event on the former leader's pod, its log and `status` say why it has stepped down. */
 export function stepsAside(t: TestContext, cluster: ThreeWorkers, lost: Loss): Promise<void> {
   const meanwhile = async (former: PodSeen, successor: PodSeen) => {
     const { name, uid } = former.metadata;
     const next = successor.metadata.name;
     const selector = `--field-selector=involvedObject.uid=${uid},reason=VaultLeaderReplaced,type=Warning`;
-    await eventually(`an Event says that ${name} has stepped aside for ${next}`, async () => {
+    await eventually(`an Event says that ${name} has stepped down for ${next}`, async () => {
       const events = await kubectl('get', 'events', `--namespace=${CONTROLLERS}`, selector);
       return messageFor('VaultLeaderReplaced', lost, name, String(former.spec.nodeName), next).test(
         events,
@@ -71,7 +71,7 @@ export function stepsAside(t: TestContext, cluster: ThreeWorkers, lost: Loss): P
     const status = await statusOf(cluster, former);
     // With Raft, a controller that has lost the others knows no leader, and so it is not ready.
     assert.match(status, /standby, (?:unfit to lead|not ready)/);
-    assert.match(status, new RegExp(`stepped aside .* ago, .*${UNFIT_REASONS[lost].cannot}`));
+    assert.match(status, new RegExp(`stepped down .* ago, .*${UNFIT_REASONS[lost].cannot}`));
   };
   return survives(t, cluster, { ...losing(lost), meanwhile });
 }

@@ -7,7 +7,7 @@ const successor = 'kubernetes-vault-6c8f7d5b9-m2w6z';
 
 export const CONTROLLERS: readonly Section[] = [
   {
-    title: 'A leader steps aside',
+    title: 'A leader steps down',
     messages: keysOf(UNFIT_REASONS).flatMap((reason) =>
       writtenBy(reason, (outputs) =>
         reportFitness(

@@ -213,14 +213,14 @@ export function stateOf(controller: ControllerStatus, { leader }: Status): Verdi
   return { severity: credentials.some((one) => one.expiresSoon) ? 'warning' : 'ok', text };
 }
 
-/** When a controller has stepped aside, why it is unfit to lead, and whether it is low on memory. */
+/** When a controller has stepped down, why it is unfit to lead, and whether it is low on memory. */
 export function fitnessOf(
   { unfit, steppedAside: aside, memory = [] }: ControllerStatus,
   { time }: Status,
 ): string[] {
   return [
     ...(aside
-      ? [`stepped aside ${between(aside.time, time)} ago, because it ${aside.message}`]
+      ? [`stepped down ${between(aside.time, time)} ago, because it ${aside.message}`]
       : []),
     ...[unfit, ...memory.map(({ warning }) => warning)].flatMap((one) =>
       one ? [one.message, `→ ${one.remedy}`] : [],

@@ -41,7 +41,7 @@ const EXCUSED: readonly (readonly [RegExp, string])[] = [
   [/^A pod starts: unreadable-variables$/, 'the delivery is over, and the kubelet reports the pod'],
   [/^A pod heals: (replaced|corrected|expiring|revoked|no-replacement)$/, 'the pod is gone'],
   [/^The kubelet repeats/, 'the causes are those of the section before it'],
-  [/^A leader steps aside:/, 'another controller takes over, so only repeated changes alert'],
+  [/^A leader steps down:/, 'another controller takes over, so only repeated changes alert'],
 ];
 
 const NO_FINDINGS: Findings = { podsWithProblems: [], unchecked: 0, notYetPolled: 0, checkedAt: 0 };

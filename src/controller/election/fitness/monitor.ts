@@ -38,7 +38,7 @@ const VACANCY_MS = 5_000;
 export class FitnessMonitor implements Disposable {
   /** Undefined while this controller is fit. */
   unfitness: Unfitness | undefined;
-  /** The last time (ms, monotonic) that this controller stepped aside, and why. */
+  /** The last time (ms, monotonic) that this controller stepped down, and why. */
   steppedAside: { readonly at: number; readonly reason: UnfitReason } | undefined;
   readonly #deps: MonitorDeps;
   readonly #running = new DisposableStack();

@@ -11,7 +11,7 @@ interface Outputs extends EventReporterDeps {
   readonly nodeName: string | undefined;
 }
 
-/** Shows this controller's fitness in the log. Stepping aside also gets an Event on its pod. */
+/** Shows this controller's fitness in the log. Stepping down also gets an Event on its pod. */
 export function reportFitness(outputs: Outputs, report: FitnessReport): void {
   const { logger, write, pod, nodeName: node } = outputs;
   if (report.kind === 'fit') return logger.info({}, 'this controller is fit to lead again');
@@ -23,7 +23,7 @@ export function reportFitness(outputs: Outputs, report: FitnessReport): void {
     return logger.warn({ reason, node, remedy }, message);
   }
   const successor = podOfHolder(report.successor);
-  const news = `stepped aside for ${successor}, because it could not ${cannot}`;
+  const news = `stepped down for ${successor}, because it could not ${cannot}`;
   logger.warn({ reason, node, successor, remedy }, `this controller ${news}`);
   const where = node === undefined ? '' : ` on node ${node}`;
   const message = inSentences({

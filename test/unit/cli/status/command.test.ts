@@ -107,7 +107,7 @@ test('a controller whose node has died is not shown as healthy, from an old answ
   assert.match(text(aStatus('a', 'a', { controllers })), /! b {2}no answer/);
 });
 
-test('S48 the status names a controller that is unfit to lead, and says that it has stepped aside', async () => {
+test('S48 the status names a controller that is unfit to lead, and says that it has stepped down', async () => {
   const [own = assert.fail()] = aStatus('b').controllers;
   const unfit = { reason: 'vault', message: 'cannot use Vault: no answer', remedy: 'repair it' };
   const steppedAside = {
@@ -119,7 +119,7 @@ test('S48 the status names a controller that is unfit to lead, and says that it 
   const { read } = cluster({ a: aStatus('a'), b: aStatus('b', 'a', { controllers }) });
   assert.match(
     text(await read('')),
-    /^! .*1 controller needs attention.*\n✗ b {2}standby, unfit to lead\n +stepped aside 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
+    /^! .*1 controller needs attention.*\n✗ b {2}standby, unfit to lead\n +stepped down 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
   );
   assert.match(text(aStatus('b', 'b', { controllers })), /^✗ The leader cannot use Vault/);
 });
