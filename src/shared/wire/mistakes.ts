@@ -93,7 +93,7 @@ function missingSecret({ name, path, secret, version }: Details): Wording {
     return {
       subject,
       predicate: `, whose version ${version} is deleted`,
-      remedy: forApp`restore it with "vault kv undelete -versions=${version} ${secret}" or ${otherVersion || 'write a new version'}`,
+      remedy: forApp`${otherVersion || 'write a new version'} (or, if it was deleted by accident, run "vault kv undelete -versions=${version} ${secret}")`,
     };
   }
   return {
