@@ -189,7 +189,8 @@ async function previews(): Promise<void> {
   await printsAsShown(await developerOf('shop-pr-43'), deploy);
   const namesInVault = await admin.typed(`vault list auth/prod-pods/role
     vault list -detailed -format=json identity/entity-alias/id`);
-  assert.doesNotMatch(namesInVault, /shop-pr-/);
+  // The role's claim_mappings put the namespace of the latest login into the metadata of the shared alias.
+  assert.doesNotMatch(namesInVault.replace(/"namespace": "shop-pr-\d+"/, ''), /shop-pr-/);
   assert.equal(namesInVault.match(/"name": "https:/g)?.length, 1);
 
   const stranger = await developerOf('billing');
