@@ -32,14 +32,15 @@ export async function withLibraries(
   };
 }
 
-/** @param name the image's name on Docker Hub */
+/** @param name the image's name, which is on Docker Hub unless it begins with a registry's host */
 export async function loadStandIn(
   name: string,
   programs: Files,
   entrypoint = ['/bin/sh'],
 ): Promise<void> {
   const folder = new ScratchFolder('image');
-  const image = { name: `docker.io/${name}`, programs, entrypoint, folder: folder.path };
+  const fullName = /^[^/]*\.[^/]*\//.test(name) ? name : `docker.io/${name}`;
+  const image = { name: fullName, programs, entrypoint, folder: folder.path };
   await importImages(await buildScratchImage(image));
   folder.remove();
 }

@@ -21,6 +21,7 @@ import {
 import { developerOf } from './developer.ts';
 import { allFields, generatedConfigMap, oneFile, springBoot } from './files.ts';
 import { changeFreeze, firstApp, NEWCOMERS, vaultPolicy } from './first-app.ts';
+import { loadRecommendedImage, RECOMMENDED, recommendedManifest } from './recommended-manifest.ts';
 
 const admin = new Reader();
 let developer: Reader;
@@ -34,7 +35,7 @@ describe('the recipes', {
 }, () => {
   before(diagnosed(prepare));
   after(async () => {
-    await Promise.all([uninstall(admin), deleteNamespaces(NEWCOMERS, ON_MARIADB)]);
+    await Promise.all([uninstall(admin), deleteNamespaces(NEWCOMERS, RECOMMENDED, ON_MARIADB)]);
     await Promise.all([vault[Symbol.asyncDispose](), postgres[Symbol.asyncDispose]()]);
   });
 
@@ -43,6 +44,8 @@ describe('the recipes', {
     await firstApp(newcomer);
     await changeFreeze(newcomer);
   });
+  test('the recommended manifest gets both secrets, and rolls out a change of either', async () =>
+    recommendedManifest(await developerOf(RECOMMENDED, admin)));
   test('a Helm hook migrates, and its failure leaves the app alone', () =>
     helmHook(developer, postgres));
   test('an init container migrates, and its failure leaves the old pod', () =>
@@ -61,6 +64,7 @@ async function prepare(): Promise<void> {
     startPostgres(ADDRESSES.node),
     loadStandIn('library/busybox:1.37', busyboxShell()),
     loadPostgresImage(),
+    loadRecommendedImage(),
   ]);
   developer = await developerOf('shop', admin);
   await connectPostgres(admin, postgres);
