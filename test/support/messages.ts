@@ -9,6 +9,8 @@ import { hasCause, partsOf, phrasesOf } from '../../tools/messages/phrases.ts';
 
 const PAGE = readFileSync(new URL('../messages.md', import.meta.url), 'utf8');
 const ENTRIES = [...PAGE.matchAll(/^(?:Normal|Warning) (\w+) \((.*)\)\n(.*)/gm)];
+/** Only an Event has these words before its final command, so the patterns leave a gap there, as they do for data. */
+const BEFORE_COMMAND = / the command below\..* Command:/;
 
 type Named = readonly (string | RegExp)[];
 
@@ -33,7 +35,7 @@ function samplesOf(reason: EventReason, cause: string) {
     ([, its, sample = '']) => its === reason && hasCause(sample, cause),
   );
   if (samples.length === 0) throw new Error(`test/messages.md has no ${reason} (${cause})`);
-  return samples.map(([, , , message = '']) => partsOf(message));
+  return samples.map(([, , , message = '']) => partsOf(message.replace(BEFORE_COMMAND, ' (…)')));
 }
 
 function lineWith(sentences: readonly string[], named: Named): RegExp {

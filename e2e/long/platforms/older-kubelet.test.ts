@@ -98,7 +98,7 @@ describe('variables on a kubelet of 1.34, under a newer API server', () => {
   });
 
   test('none of this is taken for a theft', async () => {
-    assert.doesNotMatch(await kubectl('get', 'events', SHOP), /troubleshooting\.md#interception/);
+    assert.doesNotMatch(await kubectl('get', 'events', SHOP), /how-to\/interception\.md/);
   });
 });
 

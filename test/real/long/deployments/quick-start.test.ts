@@ -89,9 +89,11 @@ test('the controllers’ policy allows what they use, and nothing else', async (
 test('the controllers have the rights that they use, and no others', async () => {
   // Only a leader that steps aside writes an Event in the controllers' namespace.
   const atHome = ['create', 'patch'].map((verb) => `${verb} /events kubernetes-vault`);
+  // The leader reviews only the access of a writer of real Secrets, and the quick start has none.
+  const notNeeded = [...atHome, 'create authorization.k8s.io/localsubjectaccessreviews sample-app'];
   const all = grantedRights(objects);
-  const granted = all.filter((right) => !atHome.includes(right));
-  assert.equal(all.length - granted.length, atHome.length);
+  const granted = all.filter((right) => !notNeeded.includes(right));
+  assert.equal(all.length - granted.length, notNeeded.length);
   assert.ok(granted.includes('list /pods sample-app'), granted.join('\n'));
   // The Lease is read every 15 s to keep a connection open, and after errors.
   const unused = () => granted.filter((right) => !usedRights(plane).used.includes(right));

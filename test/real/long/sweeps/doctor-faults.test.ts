@@ -135,7 +135,7 @@ const FAULTS: readonly Fault[] = [
       return { config: { vault: { addr, tls: undefined } } };
     },
     finding:
-      /^failed vault\.reachable: .* is not from Vault \(HTTP 400\) → correct vault\.addr: scheme/,
+      /^failed vault\.reachable: .* is not from Vault \(HTTP 400\) → try https:.* correct vault\.addr: scheme/,
   },
   {
     what: 'a CA that is not Vault’s',

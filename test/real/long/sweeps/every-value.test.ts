@@ -111,7 +111,7 @@ test('values that are common in other charts arrive as they are typed', async ()
     podAnnotations: { kubectl.kubernetes.io/default-container: proxy }
     podDisruptionBudget: { minAvailable: 2, maxUnavailable: null }
     updateStrategy: { type: Recreate }
-    resources: { requests: { memory: 0.25Gi }, limits: { cpu: null } }
+    resources: { requests: { memory: 0.5Gi }, limits: { cpu: null } }
     startupProbe: null
     livenessProbe: { tcpSocket: { port: health } }
     readinessProbe: { httpGet: { path: /healthz } }
@@ -183,7 +183,7 @@ const REFUSED: readonly (readonly [
       image: { registry: 'a.example', repository: 'b.example:5000/c' },
       'livenessProbe.enabled': false,
       'injection.securityContext.enabled': false,
-      'resources.requests.memory': '0.5Gi',
+      'resources.requests.memory': '0.75Gi',
       'injection.resources.requests.memory': '135M',
       'injection.env.CREDENTIALS_MODE': 0o644,
     },
