@@ -314,11 +314,11 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+              ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
             .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
-            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
             : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
 
@@ -574,11 +574,11 @@ spec:
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
-        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
         variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
@@ -586,20 +586,20 @@ spec:
     - name: loginProblems
       expression: |-
         variables.loginMethod == 'role' && size(variables.login) == 0
-          ? ['vault-role is not switched on in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
-        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
+          ? ['vault-role is not enabled in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
+        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: specify the name of a role in Vault']
         : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
           ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
     - name: rolloutProblems
       expression: |-
         (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
         variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault reserves that name: rename yours')
     - name: restartedAppProblems
       expression: |-
         variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-          .map(app, 'vault-on-change would end the container ' + app.container.name +
-            ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+          .map(app, 'vault-on-change would stop the container ' + app.container.name +
+            ' permanently: remove its restartPolicy Never, or leave it out of vault-containers') +
         variables.restartedApps
           .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
             app.action.?protocol.orValue('HTTP1') != 'HTTP1')
@@ -608,17 +608,17 @@ spec:
     - name: onChangeProblems
       expression: |-
         !variables.restartsOnChange && !variables.rollsOutOnChange ? []
-        : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+        : !variables.hasSecrets ? ['vault-on-change has no secrets to watch: add vault-env or vault-secrets']
         : variables.rollsOutOnChange ? variables.rolloutProblems
-        : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+        : !variables.isSidecar ? ['vault-on-change requires the sidecar: remove vault-renew']
         : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-          ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+          ? ['vault-on-change requires a pod with restartPolicy Always: remove the annotation']
         : variables.restartedAppProblems
     - name: tooManyLines
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
           size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
-          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or ask for a .env file in vault-secrets'
+          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
             : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
     - name: problems

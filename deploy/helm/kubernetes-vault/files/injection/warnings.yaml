@@ -263,11 +263,11 @@ spec:
         !variables.hasReferences ? []
         : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
             .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
-              ', but variables from Vault must be named: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+              ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
           variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
             .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
           variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
-            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault needs that name: rename yours') +
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
           (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
             : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
 
@@ -496,11 +496,11 @@ spec:
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
-        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
         variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
@@ -508,20 +508,20 @@ spec:
     - name: loginProblems
       expression: |-
         variables.loginMethod == 'role' && size(variables.login) == 0
-          ? ['vault-role is not switched on in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
-        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: write the name of a role in Vault']
+          ? ['vault-role is not enabled in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
+        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: specify the name of a role in Vault']
         : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
           ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
     - name: rolloutProblems
       expression: |-
         (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
         variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
-          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault needs that name: rename yours')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault reserves that name: rename yours')
     - name: restartedAppProblems
       expression: |-
         variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
-          .map(app, 'vault-on-change would end the container ' + app.container.name +
-            ' for good: remove its restartPolicy Never, or leave it out of vault-containers') +
+          .map(app, 'vault-on-change would stop the container ' + app.container.name +
+            ' permanently: remove its restartPolicy Never, or leave it out of vault-containers') +
         variables.restartedApps
           .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
             app.action.?protocol.orValue('HTTP1') != 'HTTP1')
@@ -530,17 +530,17 @@ spec:
     - name: onChangeProblems
       expression: |-
         !variables.restartsOnChange && !variables.rollsOutOnChange ? []
-        : !variables.hasSecrets ? ['vault-on-change has no secrets to follow: add vault-env or vault-secrets']
+        : !variables.hasSecrets ? ['vault-on-change has no secrets to watch: add vault-env or vault-secrets']
         : variables.rollsOutOnChange ? variables.rolloutProblems
-        : !variables.isSidecar ? ['vault-on-change needs the sidecar: remove vault-renew']
+        : !variables.isSidecar ? ['vault-on-change requires the sidecar: remove vault-renew']
         : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
-          ? ['vault-on-change needs a pod with restartPolicy Always: remove the annotation']
+          ? ['vault-on-change requires a pod with restartPolicy Always: remove the annotation']
         : variables.restartedAppProblems
     - name: tooManyLines
       expression: |-
         ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
           size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
-          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or ask for a .env file in vault-secrets'
+          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
             : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
     # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
     - name: problems
@@ -831,11 +831,11 @@ spec:
         (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
             ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
-        variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
         variables.injector_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another folder') +
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another directory') +
         variables.containers
           .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
@@ -983,15 +983,15 @@ spec:
         !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'ask your platform team to set injection.fromVault in the chart, or define the Secret in vault-as-secret'
         : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
           ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
-        : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
-          'name it in the original manifest, or run `kubernetes-vault inject` again'
-        : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+        : variables.isInjected ? 'the reference was added after the init container was injected, by a webhook or in a copy of the pod; ' +
+          'add it to the original manifest, or run `kubernetes-vault inject` again'
+        : !variables.canInject ? 'virtual Secrets do not work with an init container of your own; remove that container and vault-init-container'
         : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle'
     - name: unusedDefinitions
       expression: |-
         variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.hasFailedInjection &&
           !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
-          .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
+          .map(name, 'vault-as-secret defines the Secret ' + name + ', which no environment variable or volume of the pod references: correct the name, or remove the line')
     - name: unservedReferences
       expression: |-
         variables.pullSecretsFromVault +
@@ -1025,17 +1025,17 @@ spec:
     - name: whyNoLogin
       expression: |-
         'role' in variables.ourAnnotations && size(variables.login) == 0
-          ? 'vault-role is not switched on in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
+          ? 'vault-role is not enabled in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
         : size(variables.namespaceRoles) > 0 && variables.canInject
-          ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
-        : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
+          ? 'the pod requests no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod specifies no AppRole: add pod.boostport.com/vault-approle'
     - name: unfollowedAnnotations
       expression: |-
         size(variables.changedAnnotations) > 0
-          ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
-            ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
+          ? ['the init container was injected before the last change of ' + variables.changedAnnotations.join(' and ') +
+            ', and does not reflect that change: create the pod from its original manifest, or run `kubernetes-vault inject` again']
         : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
-          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove that container and vault-init-container']
         : []
     - name: ignoredRequest
       expression: |-
@@ -1051,13 +1051,13 @@ spec:
     - name: ineffectiveAnnotations
       expression: |-
         !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
-        : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
+        : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect when vault-approle is set: remove one'] : []) +
           (variables.rollsOutOnChange && !variables.rollouts
-            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps its first secrets'] : []) +
+            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps the secrets that it started with'] : []) +
           (variables.refresh == '' ? []
             : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
             : variables.refresh != variables.ourAnnotations.refresh
-              ? ['vault-refresh is raised to ' + variables.minRefresh + ', the shortest time that this cluster allows'] : [])
+              ? ['vault-refresh is raised to ' + variables.minRefresh + ', the minimum interval that this cluster allows'] : [])
     # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file,
     # or has lost its source, which the policy kubernetes-vault-repair may yet put back.
     - name: shadowedVariables
@@ -1067,7 +1067,7 @@ spec:
             [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.hasValue() &&
               (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ||
               !(name in variables.envNames) ? []
-            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
+            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which overrides the secret' +
               (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
                 ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
                 : ': remove that entry')]).flatten()).flatten()
@@ -1173,8 +1173,8 @@ spec:
       expression: |-
         variables.lines.env.map(line,
           (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
-            ? ['a pod gets only the variables that it names, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
-              'for all fields, ask for a .env file in vault-secrets']
+            ? ['each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
+              'for all fields, request a .env file in vault-secrets']
             : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
               && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
             ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
@@ -1200,14 +1200,14 @@ spec:
     - name: lateAnnotations
       expression: |-
         has(request.operation) && request.kind.kind == 'Pod' && variables.asksUs
-          ? ['the pod got no init container, probably because a webhook added its annotations after the admission ' +
-            'policies had run: write them into the manifest'] : []
+          ? ['the pod has no init container, probably because a webhook added its annotations after the admission ' +
+            'policies had run: add the annotations to the manifest'] : []
     # The controllers push only to a pod with annotations, and our container reads from them which secrets to get.
     - name: missingAnnotations
       expression: |-
         request.kind.kind == 'Pod' && size(variables.ourAnnotations) == 0 && variables.containers.exists(c, c.name == 'kubernetes-vault' &&
           ('VAULT_APPROLE' in c.env || 'VAULT_ROLE_ID_LOGIN' in c.env || size(variables.projectedAnnotations) > 0))
-          ? ['the pod has our init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
+          ? ['the pod has the kubernetes-vault init container without its annotations, and will not start: if it is a copy from `kubectl debug`, ' +
             'add --keep-annotations'] : []
     - name: hasSidecar
       expression: |-
@@ -1217,8 +1217,8 @@ spec:
     - name: sharedHostPort
       expression: |-
         variables.pod.spec.?hostNetwork.orValue(false) && !('init-port' in variables.ourAnnotations) && variables.hasSidecar
-          ? ["with hostNetwork, the sidecar takes the node's port 50000, and no other such pod can run on that node: give " +
-            'each workload its own port, as with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
+          ? ["with hostNetwork, the sidecar uses the node's port 50000, and no other such pod can run on that node: give " +
+            'each workload its own port, for example with the annotation pod.boostport.com/vault-init-port: "61000"'] : []
     # A workload's pod comes back from a backup without its owner, which adopts it later.
     - name: isPodOfWorkload
       expression: |-

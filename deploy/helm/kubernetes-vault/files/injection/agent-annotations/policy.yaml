@@ -417,11 +417,11 @@ spec:
         (variables.loginMethod != 'approle' || variables.roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
             ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
-        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
         variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another folder') +
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
         variables.containers
           .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +

@@ -642,11 +642,11 @@ spec:
         (variables.injector_loginMethod != 'approle' || variables.injector_roleId != '' ? []
           : ['the AppRole ' + strings.quote(variables.injector_role) + ' has no role_id in the namespace ' + request.namespace +
             ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.injector_roleIdAdvice]) +
-        variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault needs that name: rename yours') +
+        variables.injector_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
         variables.injector_listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
           .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
         variables.injector_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.injector_folder, variables.injector_folder + '/']))
-          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another folder') +
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.injector_folder + ': remove that mount, or choose another directory') +
         variables.containers
           .filter(c, variables.injector_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.injector_port))
           .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.injector_port) +
@@ -794,15 +794,15 @@ spec:
         !(variables.unservedSecrets[0] in variables.vaultSecrets) ? 'ask your platform team to set injection.fromVault in the chart, or define the Secret in vault-as-secret'
         : !variables.hasReferences || variables.projectedAnnotations.exists(key, key.startsWith('vault.hashicorp.com/'))
           ? "the pod uses the Vault Agent Injector's annotations; replace those with vault-secrets"
-        : variables.isInjected ? 'it was named after our init container was added, by a webhook or in a copy; ' +
-          'name it in the original manifest, or run `kubernetes-vault inject` again'
-        : !variables.canInject ? 'that does not work with an init container of your own; remove it, and vault-init-container'
+        : variables.isInjected ? 'the reference was added after the init container was injected, by a webhook or in a copy of the pod; ' +
+          'add it to the original manifest, or run `kubernetes-vault inject` again'
+        : !variables.canInject ? 'virtual Secrets do not work with an init container of your own; remove that container and vault-init-container'
         : 'this cluster has no namespace roles, so add pod.boostport.com/vault-approle'
     - name: unusedDefinitions
       expression: |-
         variables.definedSecrets.distinct().filter(name, !(name in variables.namedSecrets) && !variables.hasFailedInjection &&
           !variables.injectedEnv.exists(entry, entry.name == 'SECRET_REFERENCES' && entry.?value.orValue('').contains('"secret":"' + name + '"')))
-          .map(name, 'vault-as-secret defines the Secret ' + name + ', which no variable or volume of the pod names: correct the name, or remove the line')
+          .map(name, 'vault-as-secret defines the Secret ' + name + ', which no environment variable or volume of the pod references: correct the name, or remove the line')
     - name: unservedReferences
       expression: |-
         variables.pullSecretsFromVault +
@@ -836,17 +836,17 @@ spec:
     - name: whyNoLogin
       expression: |-
         'role' in variables.ourAnnotations && size(variables.login) == 0
-          ? 'vault-role is not switched on in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
+          ? 'vault-role is not enabled in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
         : size(variables.namespaceRoles) > 0 && variables.canInject
-          ? 'the pod asks for no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
-        : 'the pod names no AppRole: add pod.boostport.com/vault-approle'
+          ? 'the pod requests no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod specifies no AppRole: add pod.boostport.com/vault-approle'
     - name: unfollowedAnnotations
       expression: |-
         size(variables.changedAnnotations) > 0
-          ? ['our init container was added before the last change of ' + variables.changedAnnotations.join(' and ') +
-            ', and does not follow it: create the pod from its original manifest, or run `kubernetes-vault inject` again']
+          ? ['the init container was injected before the last change of ' + variables.changedAnnotations.join(' and ') +
+            ', and does not reflect that change: create the pod from its original manifest, or run `kubernetes-vault inject` again']
         : variables.hasAnnotatedSecrets && !variables.containers.exists(c, 'ANNOTATIONS_PATH' in c.env)
-          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove it, and vault-init-container']
+          ? ['vault-env and vault-secrets have no effect with an init container of your own: remove that container and vault-init-container']
         : []
     - name: ignoredRequest
       expression: |-
@@ -862,13 +862,13 @@ spec:
     - name: ineffectiveAnnotations
       expression: |-
         !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
-        : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect beside vault-approle: remove one'] : []) +
+        : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect when vault-approle is set: remove one'] : []) +
           (variables.rollsOutOnChange && !variables.rollouts
-            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps its first secrets'] : []) +
+            ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps the secrets that it started with'] : []) +
           (variables.refresh == '' ? []
             : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
             : variables.refresh != variables.ourAnnotations.refresh
-              ? ['vault-refresh is raised to ' + variables.minRefresh + ', the shortest time that this cluster allows'] : [])
+              ? ['vault-refresh is raised to ' + variables.minRefresh + ', the minimum interval that this cluster allows'] : [])
     # The variables of vault-env that an app sets itself. An entry is ours if it or the next one reads its name from a file,
     # or has lost its source, which the policy kubernetes-vault-repair may yet put back.
     - name: shadowedVariables
@@ -878,7 +878,7 @@ spec:
             [int(i), int(i) + 1].exists(at, at < size(c.env) && c.spec.env[at].?valueFrom.hasValue() &&
               (size(c.spec.env[at].valueFrom) == 0 ? c.env[at] : c.spec.env[at].valueFrom.?fileKeyRef.?key.orValue('')) == name) ||
               !(name in variables.envNames) ? []
-            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which replaces the secret' +
+            : ['the container ' + c.name + ' sets ' + name + ' in its own env, which overrides the secret' +
               (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
                 ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
                 : ': remove that entry')]).flatten()).flatten()
