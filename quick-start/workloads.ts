@@ -147,7 +147,7 @@ function refusedPods({ metadata, status }: Deployment): Verdict | undefined {
   const failure = status.conditions?.find(({ type }) => type === 'ReplicaFailure');
   if (failure?.status !== 'True') return undefined;
   const what = `the cluster refuses the pods of ${metadata.name}: ${failure.message ?? 'no reason'}`;
-  const look = `kubectl describe replicasets -n ${metadata.name}`;
+  const look = `kubectl describe replicasets -n ${metadata.name} --show-events`;
   const remedies = what.includes('security context constraint') ? [SCC, look] : [look];
   return { state: 'stuck', what, remedies };
 }

@@ -163,7 +163,7 @@
     !variables.asksUs && !variables.isInjected && !variables.followsRealSecrets ? []
     : ('role' in variables.ourAnnotations && variables.loginMethod != 'role' ? ['vault-role has no effect when vault-approle is set: remove one'] : []) +
       (variables.rollsOutOnChange && !variables.rollouts
-        ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team: the pod keeps the secrets that it started with'] : []) +
+        ? ['vault-on-change: rollout has no effect until rollouts.enabled is set in the chart by your platform team (it requires KV v2): the pod keeps the secrets that it started with'] : []) +
       (variables.refresh == '' ? []
         : !variables.isSidecar ? ['vault-refresh has no effect, because the pod has no sidecar']
         : variables.refresh != variables.ourAnnotations.refresh

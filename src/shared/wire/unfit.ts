@@ -4,7 +4,8 @@ export const UNFIT_REASONS = {
   vault: {
     cannot: 'use Vault',
     ask: 'nobody',
-    advice: (node = 'its node') => `check that Vault is unsealed, and that ${node} can reach it`,
+    advice: (node = 'its node') =>
+      `check that Vault is unsealed, that its certificate is trusted, and that ${node} can reach it`,
   },
   watch: {
     cannot: 'see the changes of pods that other controllers see',

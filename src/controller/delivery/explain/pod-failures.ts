@@ -161,7 +161,9 @@ function grantRemedy(
   // A pod may suggest a grant only for its own namespace.
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace)
     return undefined;
-  const engines = grant.mayNeedEngine ? 'list any further KV engine under engines, ' : '';
+  const engines = grant.mayNeedEngine
+    ? 'list any other KV engine and its version under engines, '
+    : '';
   if (isConfigured(grant, setup?.grants ?? []))
     return forVaultAdmin`the grant is in access.yaml, but not in effect in Vault: ${engines && `${engines}and `}have a Vault administrator ${setUpAgain(setup)}`;
   return forVaultAdmin`correct the path, or add "${formatGrant(grant)}" under grants in access.yaml, ${engines}and then have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
