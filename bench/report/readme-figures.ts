@@ -22,8 +22,8 @@ export function withFigures(readme: string, report: string): string {
     ['Memory used by the sidecar', ...medians(MEMORY)],
     ['Additional memory reserved', ...medians('memory reserved by default')],
   ]);
-  const text = `By default, the init container keeps running as a sidecar. With rollouts, it exits before the app starts. These figures are for an app
-that requests 128 MiB, on a node with ${settingOf(report).get('cores')} cores:
+  const text = `By default, the init container keeps running as a sidecar. With \`vault-on-change: rollout\`, it exits before the app starts.
+These figures are for an app that requests 128 MiB, on a node with ${settingOf(report).get('cores')} cores:
 
 ${table}
 
