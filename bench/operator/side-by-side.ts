@@ -107,9 +107,9 @@ export function measuringMethod(size: Size): string {
   const { changeCount, seconds } = windowOf(size);
   return (
     `The measurement begins one interval after all Secrets exist, and lasts ${seconds} s. During its first interval, ${changeCount} ` +
-    'random secrets change at even times. The clock runs from the request that writes a secret until a watch shows the value in ' +
+    'random secrets change, evenly spaced. Time is measured from the request that writes a secret until a watch shows the value in ' +
     'the Secret. Requests are those in the audit log. Memory is the median of the private memory, without a container’s limit. ' +
-    'CPU time and memory leave out what the tools cost Vault, the API server and the nodes. If the last row comes close to ' +
+    'CPU time and memory exclude what the tools cost Vault, the API server and the nodes. If the last row comes close to ' +
     '1000 ms/s for each core, the times show the machine’s limit, not a tool’s.'
   );
 }

@@ -55,11 +55,12 @@ export const admission: Scenario = {
   name: 'admission',
   title: 'Admission of a pod that asks for nothing',
   method:
-    'The pod has two containers, 30 variables of which 6 are `secretKeyRef`s, five volumes and ' +
-    'one annotation. It is created in a dry run, in two namespaces of one API server in turn. ' +
-    "All of the chart's admission policies select the one namespace, and none the other. Each " +
-    `run takes the median of the differences in ${TURNS} such pairs. CPU is the API server's, and depends ` +
-    'less on the load of the machine. A pod without an owner passes one more condition.',
+    'The pod has two containers, five volumes, one annotation and 30 environment variables, 6 of which use ' +
+    '`secretKeyRef`. It is created in a dry run, alternately in two namespaces of one API server. All of the ' +
+    'chart’s admission policies select the first namespace, and none selects the second. Each run takes the ' +
+    `median of the differences in ${TURNS} such pairs. CPU time is that of the API server, and depends less on ` +
+    'the machine’s load than elapsed time does. For a pod without an owner, the policies evaluate one more ' +
+    'condition.',
   figures: [
     { id: 'without-time', label: 'without the policies: request → answer', unit: 'ms' },
     { id: 'without-cpu', label: 'without the policies: CPU', unit: 'ms' },

@@ -40,14 +40,14 @@ export function externalSecrets(size: Size): Scenario {
 function methodOf(size: Size): string {
   const { namespaces, secretsEach, intervalSeconds } = size;
   return (
-    `Each of ${namespaces} namespaces has ${secretsEach} secrets of 1 kB, and may read only its own. Both tools copy all of them ` +
+    `Each of ${namespaces} namespaces has ${secretsEach} secrets of 1 kB, and has read access only to those. Both tools copy all of them ` +
     `into real Secrets, side by side, with an interval of ${intervalSeconds} s. They run as plain processes on the same ` +
     'kube-apiserver and OpenBao, which has TLS and an audit log.\n\n' +
     '- **kubernetes-vault** is installed with `setup` and its charts: three controllers, and a writer in each namespace. ' +
     'Both containers of each writer count, and they get the kubelet’s probes. A writer waits for 80 to 100% of the interval, ' +
     'so it reads about a tenth more often, and copies that much sooner.\n' +
-    `- **The External Secrets Operator** ${THEIR_VERSION} has a SecretStore in each namespace, which logs in with a service account. ` +
-    `It is tuned with \`${TUNING.join(' ')}\`, because by default it refreshes one secret at a time and logs in for each. ` +
+    `- **The External Secrets Operator** ${THEIR_VERSION} has a SecretStore in each namespace, which authenticates with a service account. ` +
+    `It is tuned with \`${TUNING.join(' ')}\`, because by default it refreshes one secret at a time and authenticates for each. ` +
     'It still looks up its token before each read. It is built with only the provider for Vault. Its one controller counts, and its ' +
     'webhook and certificate controller don’t run. Later versions may differ.\n\n' +
     measuringMethod(size)

@@ -54,19 +54,19 @@ const ROLLING: readonly Figure[] = [
 ];
 
 const METHOD =
-  'Three controllers run in separate network namespaces, as if on separate machines, while an ' +
-  'init container starts every 50 ms. This is the rig of the fault tests: Vault writes ' +
-  'an audit log, the controllers log at the level `debug`, and a run fails if a pod gets ' +
-  'no push. The leader is killed, stopped, or cut off from the network, or it loses only Vault, ' +
-  'or only the pods and the other controllers. Finally, all three are restarted in turn. Each ' +
-  'fault strikes three new controllers once they are ready; within 30 s of a takeover, another ' +
-  'can take 5 s. The longest wait is the slowest pod’s, from sending its “Running” status to its ' +
-  'first push, whereas “push by another” counts from the fault. Second pushes are harmless: the ' +
-  'init container answers 409.';
+  'Three controllers run in separate network namespaces, as if on separate machines, while an init container ' +
+  'starts every 50 ms. As in the fault tests, Vault writes an audit log, the controllers log at the `debug` ' +
+  'level, and a run fails if a pod receives no push. The leader is killed, stopped, or cut off from the ' +
+  'network. In two more cases, it can’t reach Vault, or it can’t reach the pods and the other controllers. ' +
+  'Finally, all three controllers are restarted in turn.\n\n' +
+  'Each fault is applied to three new controllers once they are ready. A second failover within 30 s of the ' +
+  'first can take 5 s, and isn’t measured. The longest wait is that of the slowest pod, from sending its ' +
+  '“Running” status until its first push. “Push by another” is measured from the fault. Second pushes are ' +
+  'harmless, because the init container rejects them with status 409.';
 
 const BY_RAFT =
-  'The same faults with `election: raft` and a key, each striking when all three controllers are ' +
-  'voters. They find each other through the Service, and keep their data across restarts.';
+  'These are the same faults, with `election: raft` and a key. Each is applied once all three controllers are ' +
+  'voters. They discover each other through the Service, and keep their data across restarts.';
 
 /** One of three controllers goes while pods keep arriving. */
 export function failover(engine: Engine): Scenario {

@@ -36,10 +36,11 @@ export const initCpu: Scenario = {
   name: 'init-cpu',
   title: 'CPU time until a pod’s file is written, compared with the agent',
   method:
-    `In each run, the sidecar of a default pod and OpenBao’s agent take turns to start, ${PAIRS} times each, as plain processes. Each ` +
-    'logs in over TLS and writes one secret to a file. The sidecar gets a push and uses its namespace’s role, and the agent logs in with ' +
-    'its service account. The figures are the CPU time of all threads until the file exists. A pod of the Injector starts the agent ' +
-    'twice, and only one start counts here.',
+    `In each run, the sidecar of a default pod and OpenBao’s agent take turns to start, ${PAIRS} times each, as ` +
+    'plain processes. Each authenticates over TLS and writes one secret to a file. The sidecar receives a push ' +
+    'and uses its namespace’s role, and the agent uses its service account. The figures are the CPU time of all ' +
+    'threads until the file exists. The Injector starts the agent twice in each pod, but only one start is ' +
+    'counted here.',
   figures: [
     { id: 'ours', label: 'the sidecar', unit: 'ms' },
     { id: 'agent', label: 'OpenBao’s agent', unit: 'ms' },

@@ -18,9 +18,9 @@ export const initStart: Scenario = {
   name: 'init',
   title: 'Start of the init container',
   method:
-    `Each run takes the median of ${STARTS} starts, measuring time and peak memory until the ` +
-    'port accepts a TCP connection. The init container is asked for a secret, so it loads the code for secrets. The floor is Node.js with a bare https server. Both have ' +
-    'the options and variables of the image.',
+    `Each run takes the median of ${STARTS} starts, and measures time and peak memory until the port accepts a ` +
+    'TCP connection. The pod requests a secret, so the init container loads the code for secrets. The floor is ' +
+    'Node.js with a bare HTTPS server. Both run with the image’s options and environment variables.',
   figures: [
     { id: 'listening', label: 'process start → listening', unit: 'ms' },
     {

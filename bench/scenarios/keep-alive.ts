@@ -42,13 +42,12 @@ export const keepAlive: Scenario = {
   name: 'keep-alive',
   title: 'Renewing tokens in the controllers',
   method:
-    `What \`tokens.keepAlive\` costs with ${PODS.toLocaleString('en')} simulated pods whose ` +
-    'tokens have a period of one day. The requests are counted on virtual time. The CPU time is ' +
-    `extrapolated from ${RENEWALS.toLocaleString('en')} renewals, each with its lookup, at an ` +
-    'in-memory OpenBao without TLS; 10 ms/s is 1% of a core. With the setting, the secret_id of a ' +
-    'pod without a sidecar is tagged with the pod’s UID. To show what that costs Vault, ' +
-    `${LOGINS.toLocaleString('en')} logins of each kind go to one role on a single node with Raft ` +
-    `storage, ${LOGINS_AT_ONCE} at a time. The kinds take ${TURNS} turns.`,
+    `This is the cost of \`tokens.keepAlive\` with ${PODS.toLocaleString('en')} simulated pods whose tokens have a ` +
+    'period of one day. The requests are counted on virtual time. The CPU time is extrapolated from ' +
+    `${RENEWALS.toLocaleString('en')} renewals, each with its lookup, against an in-memory OpenBao without TLS. ` +
+    '10 ms/s is 1% of a core. With this setting, the secret_id of a pod without a sidecar is tagged with the ' +
+    `pod’s UID. To show what that costs Vault, ${LOGINS.toLocaleString('en')} logins of each kind go to one role ` +
+    `on a single node with Raft storage, ${LOGINS_AT_ONCE} at a time. The kinds take ${TURNS} turns.`,
   figures: [
     { id: 'heap', label: 'additional heap of a controller', unit: 'MB' },
     { id: 'firstHour', label: 'requests to Vault, in a leader’s first hour', unit: 'a second' },

@@ -88,29 +88,33 @@ function rotated(kinds: readonly PodKind[], steps: number): PodKind[] {
 function methodOf({ singles, many }: Size): string {
   const { openbao, 'vault-k8s': injector } = servers;
   return (
-    'kubernetes-vault is installed with `setup`, [as the manual says](../docs/start/install.md), on the single node of ' +
-    'the end-to-end tests. Vault runs beside the cluster, in memory, with TLS and an audit log. ' +
-    'Each app gets the same secret as a file, requests 128 MiB of memory and no CPU, and just sleeps.\n\n' +
-    '- **The default pod** names its secret in an annotation, and has its namespace’s role. The admission policies give it the sidecar.\n' +
-    '- **The pod with rollouts** also has `vault-on-change: rollout`, so its init container exits. It belongs to no ' +
-    'workload; the usual mix has the leader’s share.\n' +
-    `- **The Vault Agent Injector** (vault-k8s ${injector.version}) adds OpenBao ${openbao.version}’s fork of Vault ` +
-    'Agent as both an init container and a sidecar. It keeps its defaults, apart from the CPU requests and limits, ' +
-    'which would leave room for only a few pods. The admission policies ignore its pods.\n' +
+    'kubernetes-vault is installed with `setup`, [as in the installation guide](../docs/start/install.md), on the ' +
+    'single node of the end-to-end tests. Vault runs outside the cluster, in memory, with TLS and an audit log. ' +
+    'Each app gets the same secret as a file, requests 128 MiB of memory and no CPU, and does nothing else.\n\n' +
+    '- **The default pod** requests its secret with an annotation, and uses its namespace’s role. The admission ' +
+    'policies add the sidecar.\n' +
+    '- **The pod with rollouts** also has `vault-on-change: rollout`, so its init container exits. It belongs to ' +
+    'no workload, so the leader’s work for rollouts is measured separately, in the `mix` scenarios.\n' +
+    `- **The Vault Agent Injector** (vault-k8s ${injector.version}) adds OpenBao ${openbao.version}’s fork of ` +
+    'Vault Agent as both an init container and a sidecar. It keeps its defaults, except for the CPU requests and ' +
+    'limits, with which only a few pods would fit on the node. The admission policies ignore its pods.\n' +
     '- **The empty init container** is the floor. It runs `node --version` and fetches no secret, which shows ' +
     'what any init container costs.\n' +
-    '- **The closed pod** is a default pod that no other pod can reach: the node drops the packets to its port, as for ' +
-    'a NetworkPolicy. Its log must show that it got its push over a reverse connection.\n\n' +
-    `The kinds take turns, in an order that rotates. For each kind, a run takes the mean of ${singles} pods started one by one, ` +
-    'at moments spread evenly over the kubelet’s one-second cycle. That cycle makes single pods ' +
-    '[differ by up to a second](../docs/adr/0018-native-sidecar.md#when-the-app-starts). ' +
-    `The run then starts ${many} pods at once. ` +
-    'The clock runs from the request that creates the first pod until a watch shows the last app ' +
-    'running. CPU time covers the whole machine, including Kubernetes, Vault and the controllers, until ' +
-    '6 s after that. Requests are those in the audit log until then, except the controllers’ routine checks of their own token. ' +
-    'The memory is the private memory of whatever still runs beside the app. A pod reserves the requests that it gets in a dry run, ' +
-    'added up as the scheduler does, minus the app’s own; for that, the Injector keeps all its defaults. Image sizes are ' +
-    'gzipped; the agent’s image holds only its binary and a shell.'
+    '- **The closed pod** is a default pod that no other pod can reach: the node drops the packets to its port, ' +
+    'as a NetworkPolicy would. Its log must show that it received its push over a reverse connection.\n\n' +
+    `The kinds of pod take turns, in a rotating order. For each kind, a run takes the mean of ${singles} pods ` +
+    'that start one by one, at times spread evenly over the kubelet’s one-second cycle. That cycle makes single ' +
+    'pods [differ by up to a second](../docs/adr/0018-native-sidecar.md#when-the-app-starts). The run then starts ' +
+    `${many} pods at once.\n\n` +
+    '- **Time** is measured from the request that creates the first pod until a watch shows the last app running.\n' +
+    '- **CPU time** covers the whole machine, including Kubernetes, Vault and the controllers, until 6 s after ' +
+    'that.\n' +
+    '- **Requests** are those in the audit log during the same time, except for the controllers’ routine lookups ' +
+    'of their own token.\n' +
+    '- **Memory** is the private memory of any container that is still running besides the app.\n' +
+    '- **Reserved resources** are the pod’s resource requests in a dry run, added up as the scheduler does, minus ' +
+    'the app’s own requests. For this figure, the Injector keeps all of its defaults.\n' +
+    '- **Image sizes** are after compression with gzip. The agent’s image contains only its binary and a shell.'
   );
 }
 

@@ -11,9 +11,10 @@ export const quota: Scenario = {
   name: 'quota',
   title: 'A burst under a rate limit quota',
   method:
-    `A burst of ${PODS.toLocaleString('en')} pods, while Vault has a global quota of ${QUOTA.rate} requests a second, ` +
-    `a \`block_interval\` of ${QUOTA.block_interval}, and no response headers. The controller has not met the quota ` +
-    `before, so the time includes the blocks from which it learns. A run ends after ${WITHIN_MS / 1_000} s.`,
+    `${PODS.toLocaleString('en')} pods start at once, while Vault has a global quota of ${QUOTA.rate} requests a ` +
+    `second, a \`block_interval\` of ${QUOTA.block_interval}, and no rate limit response headers. The controller ` +
+    'doesn’t know the quota yet, so the time includes the blocks from which it infers the rate. A run ends after ' +
+    `${WITHIN_MS / 1_000} s.`,
   figures: [{ id: 'total', label: 'first status sent → last push', unit: 's' }, ...faultFigures],
   withoutFloor: true,
   runSeconds: 110,

@@ -9,9 +9,10 @@ export const realSecrets: Scenario = {
   name: 'real-secrets',
   title: `The writer of ${SECRETS} real Secrets`,
   method:
-    `The chart vault-secrets keeps ${SECRETS} Secrets of 1 kB on the node, with a refresh of ${REFRESH_SECONDS} s. Each run changes all ` +
-    'of their secrets in Vault, and then polls the Secrets about once a second. The clock starts after the last change. The memory ' +
-    'is the private memory of both containers, at each poll.',
+    `The chart \`vault-secrets\` maintains ${SECRETS} Secrets of 1 kB on the node, and refreshes them every ` +
+    `${REFRESH_SECONDS} s. Each run changes all of their secrets in Vault, and then polls the Secrets about once ` +
+    'a second. Time is measured from the last change. Memory is the private memory of both containers, sampled at ' +
+    'each poll.',
   figures: [
     {
       id: 'memory',

@@ -46,12 +46,14 @@ export function recovery(order: RecoveryOrder): Scenario {
     name: 'recovery',
     title: 'A secret that is written after its pod has started',
     method:
-      `On a node like that of the scenario \`peers\`, ${pods} pods of each kind wait side by side, each for a secret of its own that ` +
-      'does not exist. The default pod and the Injector’s pod are the same as there. The third kind has a `secretKeyRef` to a plain ' +
-      `Kubernetes Secret. After ${waitSeconds} s, the secrets are written one by one over ${spreadSeconds} s, with the kinds taking turns, ` +
-      'so that the writes fall at different points between retries. The clock runs from the request that writes a secret until a watch ' +
-      `shows its app running. Requests are those in Vault’s audit log in the last ${waitSeconds / 2} s before the first write. ` +
-      'The controllers’ requests count for the default pod, except the routine checks of their own token.',
+      `On the same kind of node as in the scenario \`peers\`, ${pods} pods of each kind wait at the same time, each ` +
+      'for a different secret that doesn’t exist. The default pod and the Injector’s pod are the same as in that ' +
+      `scenario. The third kind has a \`secretKeyRef\` to an ordinary Kubernetes Secret. After ${waitSeconds} s, the ` +
+      `secrets are written one by one over ${spreadSeconds} s, with the kinds taking turns, so that the writes fall ` +
+      'at different points between retries. Time is measured from the request that writes a secret until a watch ' +
+      `shows its app running. Requests are those in Vault’s audit log in the last ${waitSeconds / 2} s before the ` +
+      'first write. The default pod’s figure includes the controllers’ requests, except for the routine lookups of ' +
+      'their own token.',
     figures: ROWS.flatMap(({ id, target, ...row }) =>
       WAITING_KINDS.map((kind) => ({
         ...row,

@@ -36,21 +36,25 @@ const FIGURES = Object.entries(SOURCES).flatMap(([source, what]) =>
 
 export const rotation: Scenario = {
   name: 'rotation',
-  title: 'A login that changes under load',
+  title: 'Rotating database credentials under load',
   method:
-    `On a node like that of the scenario \`peers\`, six Deployments of ${REPLICAS} replicas run side by side. Their app needs ${START_SECONDS} s to start, ` +
-    'and logs in to a real PostgreSQL for each request. It has a startup probe that allows 30 s, a readiness probe and a `preStop` sleep of 5 s, ' +
-    `and finishes its requests after SIGTERM. Each Service gets ${REQUESTS_A_SECOND} requests a second, on new connections and without retries. ` +
-    `A request fails if it has no good answer within ${TIMEOUT_SECONDS} s. Each run deploys the apps anew and changes each login once, so that ` +
-    'the kubelet doesn’t delay a restart.\n\n' +
-    `- **A database user** comes from Vault’s database engine, with a max TTL of ${LEASE_SECONDS} s. Each tool decides when to replace it. ` +
-    'The clock starts when Vault creates the first new user.\n' +
-    `- **A KV secret** gets a new user, and the old one stays valid. The clock starts at the write. All three read Vault every ${REFRESH_SECONDS} s. ` +
-    'With `rollout`, the app uses a real Secret of the chart vault-secrets, by `envFrom`.\n' +
-    '- **With `rollout` and `restart`**, the app has its login in variables. `restart` spreads the restarts over 300 s. ' +
-    'This short lease leaves it less than that, so both replicas are down together more often than with a lease of a day.\n' +
-    '- **The Injector’s app** reads its file again for each request, and is never restarted. That is the best case, and an app can ' +
-    'do the same with our sidecar. The Injector itself restarts no app.',
+    `On the same kind of node as in the scenario \`peers\`, six Deployments of ${REPLICAS} replicas run at the same ` +
+    `time. Their app takes ${START_SECONDS} s to start, and authenticates to a real PostgreSQL server for each ` +
+    'request. It has a startup probe that allows 30 s, a readiness probe and a `preStop` sleep of 5 s, and ' +
+    `finishes its requests after SIGTERM. Each Service gets ${REQUESTS_A_SECOND} requests a second, on new ` +
+    `connections and without retries. A request fails if it has no successful response within ${TIMEOUT_SECONDS} ` +
+    's. Each run redeploys the apps and rotates their credentials only once, so that the kubelet’s back-off ' +
+    'doesn’t delay a restart.\n\n' +
+    `- **A database user** comes from Vault’s database secrets engine, with a max TTL of ${LEASE_SECONDS} s. Each ` +
+    'tool decides when to replace it. Time is measured from when Vault creates the first new user.\n' +
+    '- **A KV secret** is updated with a new user, and the old user stays valid. Time is measured from that ' +
+    `write. All three methods read from Vault every ${REFRESH_SECONDS} s. With \`rollout\`, the app uses \`envFrom\` ` +
+    'with a real Secret from the chart `vault-secrets`.\n' +
+    '- **With `rollout` and `restart`**, the app has its credentials in environment variables. `restart` spreads ' +
+    'the restarts over 300 s. This short lease leaves less time than that, so both replicas are down together ' +
+    'more often than with a lease of a day.\n' +
+    '- **The Injector’s app** rereads its file for each request, and is never restarted. That is the best case, ' +
+    'and an app can do the same with the kubernetes-vault sidecar. The Injector itself doesn’t restart apps.',
   figures: FIGURES,
   withoutFloor: true,
   runSeconds: 400,

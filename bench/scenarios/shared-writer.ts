@@ -84,7 +84,7 @@ function methodOf(size: Size): string {
     `- **The External Secrets Operator** ${THEIR_VERSION} has one ClusterSecretStore with read access to the whole folder, and the ` +
     'three processes of its chart: the controller, the webhook, which validates each ExternalSecret, and the cert-controller. They ' +
     `get no probes, and serve no metrics. The controller is tuned with \`${TUNING.join(' ')}\`, because by default it refreshes one ` +
-    'secret at a time and logs in for each. It is built with only the provider for Vault. Later versions may differ.\n\n' +
+    'secret at a time and authenticates for each. It is built with only the provider for Vault. Later versions may differ.\n\n' +
     measuringMethod(size)
   );
 }

@@ -44,16 +44,15 @@ export function tokenLife(life: Life): Scenario {
   const probes = life.probes.toLocaleString('en');
   return {
     name: 'token-life',
-    title: 'Renewing the token beside the app',
+    title: 'Renewing the token in a sidecar',
     method:
-      `${PODS} native sidecars, with the options and variables of the image, run for ${minutes} ` +
-      `minutes alongside ${PODS} OpenBao agents. All render the same three templates (two KV ` +
-      'secrets and a certificate) from a Vault at an `https://` address. Each sidecar gets a ' +
-      `readiness probe every ${PROBE_PERIOD_S} s, on a new TLS connection, as from the kubelet. ` +
-      'The agents get none, as with the Injector. Memory is read after each probe, and the ' +
-      'highest reading counts. The figures are medians over the processes. “Private” is ' +
-      'anonymous memory; the rest is mostly the binary, which all pods on a node share. The ' +
-      'minutes pass while the other scenarios run.',
+      `${PODS} native sidecars, with the image’s options and environment variables, run for ${minutes} minutes ` +
+      `alongside ${PODS} OpenBao agents. All render the same three templates (two KV secrets and a certificate) ` +
+      `from a Vault at an \`https://\` address. Each sidecar gets a readiness probe every ${PROBE_PERIOD_S} s, on a ` +
+      'new TLS connection, as from the kubelet. The agents get none, as with the Injector. Memory is read after ' +
+      'each probe, and the highest reading counts. The figures are medians over the processes. Private memory is ' +
+      'anonymous memory. The rest is mostly the binary, which all pods on a node share. This scenario runs in the ' +
+      'background, during the others.',
     figures: [
       ...figuresOf('sidecar', 'native sidecar'),
       {
