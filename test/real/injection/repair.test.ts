@@ -18,6 +18,7 @@ import { admissionOn, inNamespace, mutatingWebhook } from './admission.ts';
 
 const PODS = '/api/v1/namespaces/shop/pods';
 const REFUSED = /valueFrom.*must specify one of/;
+const WARNINGS = 'pod.boostport.com/warnings';
 
 const env = 'A, B = secret/shop/db\nMAYBE [optional] = secret/shop/db#maybe';
 const times = <T>(length: number, make: (at: number) => T) =>
@@ -83,6 +84,11 @@ const restored = (pod: KubeObject) => copied(pod, { 'velero.io/restore-name': 'n
 const create = (name: string, pod: KubeObject): Promise<KubeObject> =>
   plane.request('POST', PODS, inNamespace('shop', { ...pod, metadata: { ...pod.metadata, name } }));
 const byName = (a: KubeObject, b: KubeObject) => a.name.localeCompare(b.name);
+/** Warnings are written whenever a pod is created, so their wording is that of the installed release. */
+const withWarningsCounted = ({ annotations, spec }: KubeObject) => ({
+  annotations: { ...annotations, [WARNINGS]: annotations?.[WARNINGS]?.split('\n').length },
+  spec,
+});
 const backupOf = (pods: Record<string, KubeObject>) =>
   Promise.all(
     Object.entries(pods).map(async ([name, pod]) => [name, await admitted(pod)] as const),
@@ -112,7 +118,8 @@ test('a restored pod is exactly what it was', async () => {
 });
 
 test('so is a pod of rc.4, unless its variables could be its own', async () => {
-  for (const [name, pod] of former.usual) assert.deepEqual(await restored(pod), pod, name);
+  for (const [name, pod] of former.usual)
+    assert.deepEqual(withWarningsCounted(await restored(pod)), withWarningsCounted(pod), name);
   for (const [name, pod] of former.doubtful) await assert.rejects(restored(pod), REFUSED, name);
 });
 
