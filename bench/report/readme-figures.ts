@@ -17,10 +17,10 @@ export function withFigures(readme: string, report: string): string {
   const medians = (row: string): string[] => columns.map((column) => figure('peers', row, column));
   const startTimes = columns.map((column) => cell(rowsIn(section('peers')), ONE_POD, column));
   const table = markdown([
-    ['Cost per pod', 'Default, with a sidecar', 'Recommended, with rollouts', INJECTOR],
-    ['Startup time, with the range across runs', ...startTimes],
+    ['For each pod', 'Default, with a sidecar', 'Recommended, with rollouts', INJECTOR],
+    ['Time from creation until the app runs (range across runs)', ...startTimes],
     ['Memory used by the sidecar', ...medians(MEMORY)],
-    ['Additional memory reserved', ...medians('memory reserved by default')],
+    ['Memory reserved in addition to the app’s request', ...medians('memory reserved by default')],
   ]);
   const text = `By default, the init container keeps running as a sidecar. With \`vault-on-change: rollout\`, it exits before the app starts.
 These figures are for an app that requests 128 MiB, on a node with ${settingOf(report).get('cores')} cores:
@@ -28,7 +28,7 @@ These figures are for an app that requests 128 MiB, on a node with ${settingOf(r
 ${table}
 
 - After you add a missing secret to Vault, the waiting pod starts in ${figure('recovery', RECOVERY)}. With the Injector, it takes ${figure('recovery', RECOVERY, 'Injector')}.
-- One controller serves 1,000 simulated pods in ${figure('burst1000', 'first status sent → last push')}.
+- When 1,000 simulated pods start at once, one controller sends all of them their credentials in ${figure('burst1000', 'first status sent → last push')}.
 `;
   return replacePart(readme, 'figures', text);
 }
