@@ -159,7 +159,7 @@ const KNOWN = [
   {
     sign: /forbidden/i,
     remedies: [
-      'the quick start creates namespaces, roles and bindings: you need the rights of a cluster admin',
+      'the quick start creates namespaces, roles and bindings: you need the permissions of a cluster administrator',
       'check who you are logged in as: kubectl auth whoami',
       'choose another context: --context NAME',
     ],

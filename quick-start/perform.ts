@@ -87,7 +87,7 @@ async function requireRights(kubectl: Kubectl, kind: Kind): Promise<void> {
   }
   if (missing.length === 0) return;
   throw new Trouble(
-    `you don't have the rights for this: ${missing.join(', ')}`,
+    `you don't have these required permissions: ${missing.join(', ')}`,
     'use the credentials of a cluster admin: --context NAME',
     'check who you are logged in as: kubectl auth whoami',
   );

@@ -172,7 +172,7 @@ const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
 
 export const POD_REPORTS: readonly Section[] = [
   {
-    title: 'A starting pod has an everyday mistake',
+    title: 'A starting pod has a common error',
     messages: [
       ...keysOf(MISTAKES).flatMap((kind) =>
         MISTAKES[kind].flatMap((details) => reported(kind, mistaken({ kind, ...details }), POD)),
@@ -182,7 +182,7 @@ export const POD_REPORTS: readonly Section[] = [
         new InitError('secret-missing', diagnose(missing('api'))),
       ),
       ...reported(
-        'three mistakes',
+        'three errors',
         mistaken(missing('api'), missing('mail'), {
           kind: 'missing-field',
           path,
@@ -195,7 +195,7 @@ export const POD_REPORTS: readonly Section[] = [
         mergeErrors(mistaken(missing('api')), denied('secret/shared/a'), denied('secret/shared/b')),
       ),
       ...reported(
-        '100 mistakes',
+        '100 errors',
         mistaken(...Array.from({ length: 100 }, (_, at) => missing(`key_${at}`))),
       ),
     ],

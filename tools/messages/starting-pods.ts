@@ -180,7 +180,7 @@ export const STARTING_PODS: readonly Section[] = [
     ],
   },
   {
-    title: 'A pod lacks the init container',
+    title: 'A pod is missing the init container',
     messages: keysOf(MISSING_CAUSES).flatMap((cause) =>
       [{}, { secret: 'from-vault.db' }].flatMap((reference) =>
         eventOf(`${cause}, ${'secret' in reference ? 'reference' : 'annotation'}`, {

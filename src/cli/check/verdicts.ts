@@ -172,8 +172,7 @@ function judge(
   const unknown = new Set(
     lookups.flatMap(({ path, effect }) => (effect === 'unknown' ? path : [])),
   );
-  const switchOn =
-    "check the value's key, and that the part of the chart that uses it is switched on";
+  const switchOn = "check the value's key, and that the part of the chart that uses it is enabled";
   const problems = {
     'probably a typo': ifSo(
       !(isDefined || name.startsWith(FROM_VAULT_PREFIX)),

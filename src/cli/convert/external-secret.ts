@@ -135,7 +135,7 @@ function templatesOf(template: Template, namespace: string, objects: Objects): M
     return configMap.items.map(({ key }) => {
       if (typeof data[key] === 'string') return [key, data[key]] as const;
       throw new UnconvertibleError(
-        `needs the key ${key}, which the ConfigMap ${configMap.name} lacks`,
+        `needs the key ${key}, which is missing from the ConfigMap ${configMap.name}`,
       );
     });
   });

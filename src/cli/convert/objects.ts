@@ -171,7 +171,7 @@ export function specOf<Spec>(object: InputObject, schema: z.ZodMiniType<Spec>): 
   throw new UnconvertibleError(
     issue?.code === 'unrecognized_keys'
       ? `has the unknown field ${where(issue.keys.slice(0, 1))}`
-      : `lacks a known value for ${where([])}`,
+      : `has a missing or unsupported value for ${where([])}`,
   );
 }
 

@@ -70,7 +70,7 @@ export function requireConditionsMet(
   if (!matches.includes(undefined)) {
     throw new UnconvertibleError(
       `is in a namespace that the conditions of the ${nameOf(store)} exclude`,
-      "remove the object. If the namespace may read this secret, add it to the store's conditions, and convert again",
+      "remove the object. If the namespace should have access to this secret, add the namespace to the store's conditions, and convert again",
     );
   }
   requireServed(object, `uses the ${nameOf(store)}, whose namespaceRegexes can't be checked here`);

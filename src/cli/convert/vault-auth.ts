@@ -137,11 +137,11 @@ function requireAllowed(object: InputObject, namespace: string, shared: InputObj
   const { allowedNamespaces: allowed = [] } = specOf(shared, SHARED);
   if (namespace === shared.namespace || allowed.includes(namespace) || allowed.join() === '*')
     return;
-  const what = `uses the ${nameOf(shared)}, whose allowedNamespaces lack ${namespace}`;
+  const what = `uses the ${nameOf(shared)}, whose allowedNamespaces don't include ${namespace}`;
   if (shared.name !== 'default' || allowed.length > 0) {
     throw new UnconvertibleError(
       what,
-      'remove the object. If the namespace may read this secret, add it to allowedNamespaces, and convert again',
+      'remove the object. If the namespace should have access to this secret, add the namespace to allowedNamespaces, and convert again',
     );
   }
   // Some versions of the operator open the default in their own namespace to all.

@@ -123,7 +123,9 @@ function gather(own: z.infer<typeof TRANSFORMATION>, home: string, objects: Obje
     for (const { name, keyOverride } of ref.templateRefs ?? []) {
       const template = Object.hasOwn(templates, name) ? templates[name] : undefined;
       if (template === undefined)
-        throw new UnconvertibleError(`needs the template ${name}, which ${ref.name} lacks`);
+        throw new UnconvertibleError(
+          `needs the template ${name}, which is missing from ${ref.name}`,
+        );
       all.push([keyOverride || name, template]);
     }
   }

@@ -93,9 +93,9 @@ const OTHER_CLUSTER_ADVICE =
 const NAMESPACE_NOT_WATCHED =
   'no controller watches its namespace: name the right one with --namespace, or add it to watchNamespace';
 const NO_AGENT_POLICY =
-  "the policy for the Vault Agent Injector's annotations is switched off: set injection.agentAnnotations=true in the chart, or remove the component without-agent-annotations";
+  "the policy for the Vault Agent Injector's annotations is disabled: set injection.agentAnnotations=true in the chart, or remove the component without-agent-annotations";
 const NO_WARNING_POLICY =
-  'the ValidatingAdmissionPolicy of kubernetes-vault was not found, so some mistakes in the annotations go unreported: get the right to list validatingadmissionpolicies, or name the whole output of `helm template` with --policy';
+  'the ValidatingAdmissionPolicy of kubernetes-vault was not found, so some errors in the annotations are not reported: get permission to list validatingadmissionpolicies, or pass the whole output of `helm template` with --policy';
 
 /**
  * Runs `kubernetes-vault inject`, and returns its exit code. It prints either all the manifests, or none if there is an

@@ -130,15 +130,15 @@ export class PortForwards implements Disposable {
   #mayNotList(): Error {
     return this.#missingRight(
       this.#namespace === undefined
-        ? 'list pods in all namespaces to find the controllers (if you may in theirs, name it with --namespace)'
+        ? 'list pods in all namespaces to find the controllers (if you can list pods in their namespace, specify it with --namespace)'
         : `list pods in the namespace ${this.#namespace}`,
     );
   }
 
   #missingRight(action: string): Error {
     return new Error(
-      `you may not ${action}. status needs the rights to list pods and to create pods/portforward in the controllers' namespace, so ask your platform team. ` +
-        `To see your own namespace's problems without them, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
+      `you don't have permission to ${action}. status requires permission to list pods and to create pods/portforward in the controllers' namespace, so ask your platform team. ` +
+        `To see your own namespace's problems without those permissions, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
     );
   }
 

@@ -71,7 +71,7 @@ function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | u
     return JSON.parse(list).flatMap((entry: Entry, _: number, all: Entry[]): Written[] => {
       const sources = parseSources(entry, namespaceFolder(layoutOf(app), namespace));
       if (sources instanceof Error) {
-        unresolved(app, `the entry ${entry.key ?? entry.name} has a mistake: ${sources.message}`);
+        unresolved(app, `the entry ${entry.key ?? entry.name} has an error: ${sources.message}`);
         return [];
       }
       return inOwnNamespace(entry, namespace, all).namespaces.flatMap((target) =>

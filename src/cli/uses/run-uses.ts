@@ -61,7 +61,7 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
   }
   if (forbidden.length === 0) return 0;
   deps.complain(
-    `error: the list is incomplete, because you may not list ${forbidden.join(', ')} in ${namespace ?? 'all namespaces'}: name your own namespace with -n, or ask the cluster's administrator for the ClusterRole view\n`,
+    `error: the list is incomplete, because you don't have permission to list ${forbidden.join(', ')} in ${namespace ?? 'all namespaces'}: specify your own namespace with -n, or ask the cluster's administrator for the ClusterRole view\n`,
   );
   return 1;
 }

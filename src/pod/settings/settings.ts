@@ -317,7 +317,9 @@ function parseFileMode(text: string): number {
   const decimal = /^[1-9]\d\d$/.test(text) ? Number(text) : Number.NaN;
   const mode = [Number.parseInt(octal, 8), decimal].find(isAllowedMode);
   if (mode !== undefined) return mode;
-  throw new Error('is not an octal mode within 0664 that its owner may read, such as 0440');
+  throw new Error(
+    'is not an octal mode within 0664 that gives the owner read access, such as 0440',
+  );
 }
 
 function parseLogLevel(text: string): LogLevel {

@@ -67,11 +67,11 @@ test('it finds what only Vault can tell, and prints no value', async () => {
     ],
     [
       `G = ${withDb('{{ (secret (print "./" .Data.data.password)).Data.data.b }}')}`,
-      /G: a secret lacks the field b/,
+      /G: a secret doesn't have the field b/,
     ],
     ['H = pki/issue/web#certificate common_name=a.test', /H was not tried.*takes a write/],
-    ['I = database/creds/web#password', /I was not tried.*may not read/],
-    ['J = secret/apps/bank/db#a', /J was not tried.*may not read/],
+    ['I = database/creds/web#password', /I was not tried.*no permission to read/],
+    ['J = secret/apps/bank/db#a', /J was not tried.*no permission to read/],
     ['K = ./$(POD_NAME)#a', /K was not tried.*running pod/],
     [
       `L = ${withDb('{{ if .Data.password }}a{{ end }}')}`,
@@ -158,7 +158,7 @@ test('it names the nearest engine, and is sure only if the token may list them a
   const sure = await check(typos, '--vault', root);
   assert.match(sure, /^1 /);
   assert.equal(sure.split('no such engine (did you mean secret/apps/shop/db?)').length, 3, sure);
-  assert.doesNotMatch(sure, /may not read|grant/);
+  assert.doesNotMatch(sure, /no permission to read|grant/);
   const unsure = await check(typos);
   assert.match(unsure, /^0 .*or Vault has no such engine \(did you mean secret\/apps/s);
   assert.doesNotMatch(unsure, /no errors found/);

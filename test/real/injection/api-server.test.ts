@@ -400,7 +400,7 @@ test('with the right to list only the mutating policies, the program says what i
     }),
   );
   assert.equal(envOf(parse(stdout).spec.initContainers[0]).VAULT_ROLE_ID, 'id-of-web');
-  assert.match(stderr, /^warning: .* get the right to list validatingadmissionpolicies/);
+  assert.match(stderr, /^warning: .* get permission to list validatingadmissionpolicies/);
 });
 
 test("with the chart's rights, the doctor names the nodes whose kubelet is too old", async () => {

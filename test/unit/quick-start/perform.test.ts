@@ -88,7 +88,10 @@ test('one kind of installation does not replace the other', async () => {
 test('missing rights are reported all at once, before any change', async () => {
   const cluster = new FakeCluster();
   cluster.intercept = (line) => (/namespaces|clusterroles/.test(line) ? printing('no') : undefined);
-  assert.match((await cluster.run('up --yes')).printed, /for this: create namespaces\n.*--context/);
+  assert.match(
+    (await cluster.run('up --yes')).printed,
+    /required permissions: create namespaces\n.*--context/,
+  );
   assert.match((await cluster.run('up --secured --yes')).printed, /spaces, create clusterroles/);
   assert.deepEqual(cluster.objects, []);
 });

@@ -153,7 +153,9 @@ export class CallerRenderer {
     const hint = meant ? ` (did you mean ${meant}?)` : '';
     return (await this.#lacksEngine(request.path))
       ? new NoEngineError('secret-missing', `${name}: Vault has no such engine${hint}`)
-      : new DeniedError(`your token may not read ${name}, or Vault has no such engine${hint}`);
+      : new DeniedError(
+          `your token has no permission to read ${name}, or Vault has no such engine${hint}`,
+        );
   }
 
   /** Says why an output has failed, if it has. */
@@ -164,7 +166,7 @@ export class CallerRenderer {
     if (field === 'data' && isKvV1)
       return `${name}: in KV version 1, write .Data.NAME instead of .Data.data.NAME`;
     if (field !== undefined && sources.some(({ request }) => !this.#isLiteral(request)))
-      return `${name}: a secret lacks the field ${field}: add it, or correct the template`;
+      return `${name}: a secret doesn't have the field ${field}: add it, or correct the template`;
     const hasName = error.message.split(/[ ",:]/).includes(name);
     return hasName ? error.message : `${name}: ${error.message}`;
   }
@@ -191,7 +193,9 @@ export class CallerRenderer {
     const isLiteral = this.#isLiteral(request);
     if (isVaultError(error)) {
       if (error.kind === 'denied')
-        return new DeniedError(`your token may not ${request.args ? 'write' : 'read'} ${name}`);
+        return new DeniedError(
+          `your token has no permission to ${request.args ? 'write' : 'read'} ${name}`,
+        );
       if (error.retryable)
         return new InputError(
           `Vault did not deliver ${name}: ${isLiteral ? error.detail : error.kind}`,

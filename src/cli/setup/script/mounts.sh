@@ -36,5 +36,5 @@ plan_mounts() {
   # With lockout, five failed logins of one pod would lock its whole namespace.
   contains "$(auth_mount "$PODS")" '"user_lockout_disable": true' ||
     plan write "sys/auth/$PODS/tune" '{"user_lockout_config": {"lockout_disable": true}}' \
-      "turn off the lockout of auth/$PODS"
+      "disable the user lockout of auth/$PODS"
 }

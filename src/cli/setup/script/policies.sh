@@ -20,7 +20,7 @@ read_policy() {
   show_progress
   if grep -q "^$MARKER" "$WORK/stored/$1"; then return; fi
   has_mount "$ACCOUNTS" || has_mount "$PODS" || refuse_taken_name "The policy $1"
-  stop "The policy $1 lacks the marker of setup, so nothing was changed. If it is someone else's, rename it." \
+  stop "The policy $1 doesn't have the comment that marks the policies of setup, so nothing was changed. If it is someone else's, rename it." \
     'Otherwise, put this comment back on a line of its own, below the rules of setup and above yours:' "$MARKER"
 }
 

@@ -143,7 +143,7 @@ plan_mounts() {
 
 print_leftovers() {
   if [ -n "$UNMARKED" ]; then
-    lines "These policies stay, because they lack the marker of setup. Unless they are someone else's, run:$UNMARKED"
+    lines "These policies are kept, because they don't have the comment that marks the policies of setup. Unless they are someone else's, run:$UNMARKED"
   elif ! $DRY_RUN; then
     lines "Vault has nothing left of kubernetes-vault for the cluster $CLUSTER."
   fi

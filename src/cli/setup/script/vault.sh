@@ -67,13 +67,13 @@ json_object() { lines "{$(with_commas "$@")}"; }
 require_rights() {
   request="{\"paths\": \"$(lines "$1" | cut -d ' ' -f 1 | paste -s -d , -)\"}"
   held=$(lines "$request" | vault write -format=json -field=data sys/capabilities-self -) ||
-    refuse 'Cannot ask Vault for the rights of your token.' \
-      'Log in with a token that may update sys/capabilities-self, as the policy "default" allows.'
+    refuse 'Cannot look up the permissions of your token in Vault.' \
+      'Log in with a token that has permission to update sys/capabilities-self, as the policy "default" allows.'
   needed=$1
   if $DRY_RUN; then needed=$(only "$1" ' (read|list)' | sed -E 's/ (create|update|delete)//g'); fi
   missing=$({ one_line_each "$held"; lines "$needed"; } | missing_rights)
-  [ -z "$missing" ] || refuse 'Your token lacks some of these rights:' "$missing" \
-    'docs/reference/setup.md has the smallest policy that suffices.'
+  [ -z "$missing" ] || refuse 'Your token is missing some of these permissions:' "$missing" \
+    'docs/reference/setup.md has a policy with the minimum permissions.'
 }
 
 # Reads the rights that the token has, and then those that it needs. Prints a rule for each path that lacks one.

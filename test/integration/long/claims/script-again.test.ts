@@ -263,7 +263,7 @@ test('a policy that has lost its marker stops the script, and the removal names 
   const bare = String((await read(path))['policy']).replace(/^#.*\n/gm, '');
   await write(path, { policy: bare });
   const message = await refusal(() => administrator.setsUp(planOf('bare')));
-  assert.match(message, /^The policy bare-grants.shop lacks/);
+  assert.match(message, /^The policy bare-grants.shop doesn't have the comment/);
   assert.ok(message.endsWith(`\n${POLICY_MARKER}\n`));
   await write(path, { policy: `${bare}\n${POLICY_MARKER}` });
   await administrator.setsUp(planOf('bare'));

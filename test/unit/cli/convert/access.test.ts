@@ -189,7 +189,7 @@ for (const allowedNamespaces of [undefined, ['pay'], ['*', 'pay']]) {
       ['VaultAuth', using('vso/a')],
       ['VaultAuthGlobal', own, using('app')],
     ] as const) {
-      const says = new RegExp(`${kind} vso/a, whose allowedNamespaces lack shop`);
+      const says = new RegExp(`${kind} vso/a, whose allowedNamespaces don't include shop`);
       await assertSkipped(says, inVso(kind, 'a', { allowedNamespaces }), ...others);
       for (const wider of [['*'], ['pay', 'shop']])
         await assertConverts(inVso(kind, 'a', { allowedNamespaces: wider }), ...others);
@@ -209,7 +209,7 @@ test('the VaultAuth default is shared only as far as the input shows', async () 
   const auth = (spec: object) => inVso('VaultAuth', 'default', spec);
   const open = auth({ allowedNamespaces: ['*'] });
   await assertConverts(open, STATIC);
-  await assertSkipped(/lack shop/, auth({ allowedNamespaces: ['pay'] }), STATIC);
+  await assertSkipped(/don't include shop/, auth({ allowedNamespaces: ['pay'] }), STATIC);
   for (const [object, ...auths] of [
     [STATIC, auth({})],
     [STATIC, open, ofVso('VaultAuth', {}, { name: 'default' })],

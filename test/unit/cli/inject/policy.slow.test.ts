@@ -393,7 +393,7 @@ test("without the injector's policy, `inject` refuses to serve or report on its 
   for (const options of [{ agentAnnotations: true }, { report: true }]) {
     const { code, stdout, stderr } = await inject(off, SERVED.agent, options);
     assert.deepEqual([code, stdout], [2, '']);
-    assert.match(stderr, /is switched off: set injection.agentAnnotations=true/);
+    assert.match(stderr, /is disabled: set injection.agentAnnotations=true/);
   }
 });
 

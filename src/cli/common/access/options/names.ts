@@ -115,7 +115,9 @@ export function readGrantedPath(text: string): string | InvalidValue {
   if (/[*+]/.test(path)) {
     return refuse('has a wildcard that is not allowed. Only a final /* is, after the mount');
   }
-  if (FORMS.mount.test(path)) return refuse('lacks the mount of its engine, or the name after it');
+  if (FORMS.mount.test(path)) {
+    return refuse("is missing either the mount of its secrets engine or the secret's name");
+  }
   return refuse('is not a path with letters, digits and _ . @ - between its slashes');
 }
 

@@ -44,7 +44,7 @@ function sizeProblem(options: SetupOptions): Contradiction | undefined {
     path,
     message,
     remedy:
-      'use patterns in `namespaces`, and grant a folder with /* if its namespaces may read all of it',
+      'use patterns in `namespaces`, and grant a folder with /* if its namespaces should have read access to all of it',
   });
   const tooManyEntries = `brings the names and paths to more than ${MAX_ENTRIES}`;
   if (entries > MAX_ENTRIES) {

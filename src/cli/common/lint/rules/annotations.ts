@@ -109,7 +109,7 @@ export function unusedValues(values: unknown, objects: readonly ManifestObject[]
     .map(({ key, path }) =>
       warning(
         'unused-value',
-        `${key} ${path ? `in ${path}` : 'at the top level'} reaches no pod: check the value's key, and that the part of the chart that uses it is switched on`,
+        `${key} ${path ? `in ${path}` : 'at the top level'} reaches no pod: check the value's key, and that the part of the chart that uses it is enabled`,
       ),
     );
 }

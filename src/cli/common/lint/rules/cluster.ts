@@ -167,7 +167,7 @@ export function neededRole({ policy, pod, locate }: PlannedPod): Finding[] {
   return [
     warning(
       'needs-role',
-      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod may use it, and what it may read`,
+      `the role ${text(annotationsOf(pod)[key])} was not checked. Ask your platform team whether this pod is allowed to use it, and which paths it can read`,
       locate.annotation(key),
     ),
   ];

@@ -115,7 +115,7 @@ const PATHS: readonly [access: string, paths: readonly string[], says: RegExp][]
   ['write', ['secret/a', 'teams/kv/a'], /may only read; move it to `read`/],
   ['read', ['secret/data/a', 'secret/metadata/a', 'secret/a#key'], /write `(- )?secret\/a`/],
   ['read', ['secret/a/'], /write `- secret\/a\/\*`/],
-  ['read', ['secret', 'teams/kv'], /lacks the mount|is a KV engine/],
+  ['read', ['secret', 'teams/kv'], /is missing either the mount|is a KV engine/],
   ['read', ['secret/{namespace}/a', 'secret/{{identity.entity.id}}'], /has a placeholder/],
   [
     'read',
