@@ -13,7 +13,7 @@ export interface Subjects {
 }
 
 /**
- * Calls `work` for each scenario in turn, also after one has failed, because a complete run takes most of an hour.
+ * Calls `work` for each scenario in turn, also after one has failed, because a complete run takes about two hours.
  * Those that wait in the background are prepared before all others.
  * @returns the error of each scenario that failed, by its name
  */
