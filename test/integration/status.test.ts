@@ -155,7 +155,7 @@ test('if there is nothing to ask, the command says what to do', async () => {
   );
   for (const [variables, expected] of [
     [{ PATH: '/nowhere' }, /kubectl is not on the PATH. Install it/],
-    [none, /have permission to list pods in all namespaces.*--namespace/],
+    [none, /don't have permission to list pods in all namespaces.*--namespace/],
     [kubectlWith('a', 'b'), /choose one with\n +--namespace kv --selector \S+=a\n/],
   ] as const) {
     const { code, printed } = await run([], variables);

@@ -50,8 +50,8 @@ async function runningPod(name: string, labels = {}): Promise<void> {
 test('status and doctor pod name the missing right, and a command that works without it', async () => {
   await runningPod('web');
   for (const [command, right] of [
-    ['status', /have permission to list pods.*exit 1/s],
-    ['status --namespace kubernetes-vault', /have permission to list pods.*exit 1/s],
+    ['status', /don't have permission to list pods.*exit 1/s],
+    ['status --namespace kubernetes-vault', /don't have permission to list pods.*exit 1/s],
     ['doctor pod shop/web', /pods\/exec.*exit 2/s],
   ] as const) {
     const printed = await typed(`kubernetes-vault --context c ${command}`);
@@ -66,7 +66,7 @@ test('status says the same to someone who sees the controllers, but may not forw
   await runningPod('controller', { app: 'seen' });
   const viewer = await teamMember(kube, 'shop', 'view');
   const printed = await typed('kubernetes-vault status -n shop --selector app=seen', viewer);
-  assert.match(printed, /have permission to forward.*pods\/portforward.*kubectl events/s);
+  assert.match(printed, /don't have permission to forward.*pods\/portforward.*kubectl events/s);
 });
 
 test('each command in an Event is allowed, unless the Event says whom to ask', async () => {

@@ -206,7 +206,7 @@ test('with view and no pods, it asks for the folder, and takes it', async () => 
 test('neither a missing right nor a path with a field looks like a secret without users', async () => {
   await assert.rejects(uses(editor, API, '-A'), {
     stdout: '',
-    stderr: /have permission to list .*pods.* in all namespaces/,
+    stderr: /don't have permission to list .*pods.* in all namespaces/,
   });
   await assert.rejects(uses(editor, `${API}#key`), { stdout: '', stderr: /without #/ });
 });
