@@ -19,7 +19,7 @@ export function meshOrderWarnings(pod: PodTemplate): string[] {
   return (pod.spec?.initContainers ?? []).flatMap(({ name }) => {
     const command = COMMAND_BY_CONTAINER.get(name);
     if (command === undefined) return [];
-    const problem = `it already has the mesh's container ${name}, so our container starts before the proxy, and the mesh may not exclude its ports`;
+    const problem = `it already has the mesh's container ${name}, so our container starts before the proxy, and the mesh might not exclude its ports`;
     return [
       `${problem}: pass the original manifest through inject first, and then through ${command}`,
     ];

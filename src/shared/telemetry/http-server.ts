@@ -125,7 +125,7 @@ function explain(
     case 'EADDRINUSE':
       return `${place} is in use: set ${portKey} to a free port`;
     case 'EACCES':
-      return `this process may not listen on ${place}: set ${portKey} to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0`;
+      return `this process doesn't have permission to listen on ${place}: set ${portKey} to 1024 or higher, or set the pod's sysctl net.ipv4.ip_unprivileged_port_start to 0`;
     case 'EADDRNOTAVAIL':
       return `${address} is not an address of this machine: correct ${addressKey}`;
     default:

@@ -262,7 +262,10 @@ test('when a rotation has locked out the controllers too, the doctor says so', a
 test('the doctor reports lockout and a missing mount, and its remedy repairs both', async () => {
   const lockout = { user_lockout_config: { lockout_disable: false } };
   await vault.request('POST', 'sys/auth/prod-pods/tune', lockout);
-  assertFinds(await complaints(), /^warning namespace-roles\.lockout: it is on at auth\/prod-pods/);
+  assertFinds(
+    await complaints(),
+    /^warning namespace-roles\.lockout: user lockout is enabled at auth\/prod-pods/,
+  );
   await vault.request('DELETE', 'sys/auth/prod-pods');
   assertFinds(
     await complaints(),

@@ -41,7 +41,9 @@ export async function examinePodSecrets(
   if (pod === undefined) return [];
   if (pod === 'unknown') {
     return [
-      it.skipped('its init image is too old to say, or the controller may not connect to it'),
+      it.skipped(
+        "its init image is too old to report the state of its secrets, or the controller isn't allowed to connect to it",
+      ),
     ];
   }
   if (pod.kind === 'no-sidecar') {

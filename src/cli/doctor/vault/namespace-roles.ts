@@ -186,8 +186,8 @@ function examineRoleMount(
 function checkLockout(roles: NamespaceRoleSettings, config: Fields): Finding {
   const it = about('namespace-roles.lockout');
   const lockout = fields(config['user_lockout_config']);
-  if (lockout['user_lockout_disable'] === true) return it.ok('it is off');
-  const reason = `it is on at auth/${roles.mount}, so five failed logins of one pod lock its whole namespace for 15 minutes`;
+  if (lockout['user_lockout_disable'] === true) return it.ok('user lockout is disabled');
+  const reason = `user lockout is enabled at auth/${roles.mount}, so five failed logins by one pod lock out its whole namespace for 15 minutes`;
   // Terraform cannot read this setting, so an apply does not notice that it has changed.
   const command = `echo '{"user_lockout_config": {"lockout_disable": true}}' | vault write sys/auth/${roles.mount}/tune -`;
   return it.warning(reason, roles.managedBy === 'terraform' ? command : setUpAgain(roles));

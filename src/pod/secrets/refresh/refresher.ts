@@ -194,7 +194,7 @@ export class SecretRefresher {
     if (result.kind === 'denied') {
       const logFields = { ...this.#logFields(), reason: result.reason, rule: result.rule };
       const warning =
-        'the token may not renew a lease, so its secret is replaced instead: add the rule to the policy';
+        "the token doesn't have permission to renew a lease, so its secret is replaced instead: add the rule to its Vault policy";
       if (!this.#renewalDenied) log.warn(logFields, warning);
       this.#renewalDenied ??= {
         reason: 'renewal-denied',

@@ -88,7 +88,7 @@ function brokenByRole(role: RoleFacts): BrokenRule[] {
       return [{ message, remedy: newRoleAndToken(role.name) }];
     }
     case 'unreadable': {
-      const message = `may not read its own token role (${role.detail})`;
+      const message = `doesn't have permission to read its own token role (${role.detail})`;
       const rule = `path "auth/token/roles/${inCommand(role.name)}" { capabilities = ["read"] }`;
       return [{ message, remedy: `add to its policy: ${rule}` }];
     }

@@ -67,7 +67,7 @@ const FAILURES: readonly [code: string, address: string | undefined, message: st
   [
     'EACCES',
     undefined,
-    'this process may not listen on port 80: set prometheus.port to 1024 or higher, or have the pod set the sysctl net.ipv4.ip_unprivileged_port_start to 0',
+    "this process doesn't have permission to listen on port 80: set prometheus.port to 1024 or higher, or set the pod's sysctl net.ipv4.ip_unprivileged_port_start to 0",
   ],
   [
     'EADDRNOTAVAIL',

@@ -65,7 +65,7 @@ const BROKEN: readonly [string, Partial<TokenFacts>, RegExp, RegExp][] = [
   [
     'a role that it may not read',
     { role: { kind: 'unreadable', name: 'own', detail: 'HTTP 403' } },
-    /^may not read its own token role \(HTTP 403\)$/,
+    /^doesn't have permission to read its own token role \(HTTP 403\)$/,
     /path "auth\/token\/roles\/own" \{ capabilities = \["read"\] \}$/,
   ],
   [
