@@ -42,7 +42,7 @@ kv_path() {
 expect_kv() {
   find_engine "$1"
   correction="In the access file, write: engines: { $engine: $version }"
-  [ -n "$version" ] || refuse "Found no KV engine at $1/. Correct \"engines\" in the access file."
+  [ -n "$version" ] || refuse "Found no KV engine at $1/. Enable it, or correct \"engines\" in the access file."
   [ "$engine" = "$1" ] || refuse "$1/ is not an engine, but a folder in the engine $engine/. $correction"
   [ "$version" = "$2" ] || refuse "$1/ is a KV engine of version $version. $correction"
 }

@@ -66,14 +66,29 @@ json_object() { lines "{$(with_commas "$@")}"; }
 # Stops unless the token has some rights. Each line of the argument is a path and its capabilities.
 require_rights() {
   request="{\"paths\": \"$(lines "$1" | cut -d ' ' -f 1 | paste -s -d , -)\"}"
-  held=$(lines "$request" | vault write -format=json -field=data sys/capabilities-self -) ||
-    refuse 'Cannot look up the permissions of your token in Vault.' \
-      'Log in with a token that has permission to update sys/capabilities-self, as the policy "default" allows.'
+  held=$(lines "$request" | vault write -format=json -field=data sys/capabilities-self - 2>"$WORK/error") ||
+    refuse "$(cat "$WORK/error")" "$(explain_first_failure "$(cat "$WORK/error")")"
   needed=$1
   if $DRY_RUN; then needed=$(only "$1" ' (read|list)' | sed -E 's/ (create|update|delete)//g'); fi
   missing=$({ one_line_each "$held"; lines "$needed"; } | missing_rights)
   [ -z "$missing" ] || refuse 'Your token is missing some of these permissions:' "$missing" \
     'docs/reference/setup.md has a policy with the minimum permissions.'
+}
+
+# That lookup is the script's first request, so it meets every problem with Vault, the connection or the token.
+explain_first_failure() {
+  again='and generate the script again'
+  case $1 in
+    *'Vault is sealed'*) lines 'Vault is sealed. Unseal it, and run the script again.' ;;
+    *x509:*) lines "The CLI can't verify Vault's certificate. Correct VAULT_CACERT or VAULT_ADDR, $again." ;;
+    *'namespace not found'*) lines "Vault has no namespace $NAMESPACE_IN_VAULT. Correct VAULT_NAMESPACE, $again." ;;
+    *'Code: 403'* | *'missing client token'*)
+      lines 'Vault rejects your token. It may have expired, or belong to another Vault namespace.' \
+        'Log in again, with a token that has permission to update sys/capabilities-self, as the policy "default" allows.' \
+        "If you use a Vault namespace, export VAULT_NAMESPACE, $again."
+      ;;
+    *) lines "Cannot use Vault at $ADDRESS. Check that Vault is running. If the address is wrong, correct VAULT_ADDR, $again." ;;
+  esac
 }
 
 # Reads the rights that the token has, and then those that it needs. Prints a rule for each path that lacks one.
