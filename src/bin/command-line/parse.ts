@@ -84,9 +84,9 @@ function whereDoctorRuns(
   const [doctor, events] = pod
     ? [`doctor pod ${pod.namespace}/${pod.name}`, `-n ${pod.namespace} describe pod ${pod.name}`]
     : ['doctor', 'events --types=Warning'];
-  return `the doctor runs in a controller, which takes the right to create pods/exec in the controllers' namespace. Run this, or ask your platform team to:
+  return `the doctor runs in a controller, which requires permission to create pods/exec in the controllers' namespace. Run this, or ask your platform team to:
   ${kubectl} -n kubernetes-vault exec deploy/kubernetes-vault -- kubernetes-vault ${doctor}
-Without that right, read the Events, which name most causes:
+Without that permission, read the Events, which name most causes:
   ${kubectl} ${events}`;
 }
 

@@ -152,12 +152,22 @@ test('it reaches a Vault that requires a client certificate', async () => {
   assert.match(await check([elsewhere], '--vault', variables), /^0 /);
 });
 
+test('a sealed Vault and a misspelt Vault namespace each get their own remedy', async () => {
+  await using vault = await startOpenBao();
+  const login = { VAULT_ADDR: vault.addr, VAULT_TOKEN: vault.rootToken };
+  const misspelt = await check([elsewhere], '--vault', { ...login, VAULT_NAMESPACE: 'taem' });
+  assert.match(misspelt, /correct VAULT_NAMESPACE/);
+  await vault.seal();
+  assert.match(await check([elsewhere], '--vault', login), /sealed.*unseal it/s);
+});
+
 test('it names the nearest engine, and is sure only if the token may list them all', async () => {
-  const typos = [webWith({ env: 'A = secrets/apps/shop/db#password\nB = apps/shop/db#password' })];
+  const env = 'A = secrets/apps/shop/db#password\nB = apps/shop/db#password\nC = kv/apps/shop/db#a';
+  const typos = [webWith({ env })];
   const root = { VAULT_ADDR: secrets.vault.addr, VAULT_TOKEN: secrets.vault.rootToken };
   const sure = await check(typos, '--vault', root);
   assert.match(sure, /^1 /);
-  assert.equal(sure.split('no such engine (did you mean secret/apps/shop/db?)').length, 3, sure);
+  assert.equal(sure.split('no such engine (did you mean secret/apps/shop/db?)').length, 4, sure);
   assert.doesNotMatch(sure, /no permission to read|grant/);
   const unsure = await check(typos);
   assert.match(unsure, /^0 .*or Vault has no such engine \(did you mean secret\/apps/s);

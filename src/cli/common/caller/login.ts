@@ -7,7 +7,12 @@ import { Secret } from '../../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
 import { routesOf } from '../../../shared/vault/client/http-agents.ts';
 import { ask, createVaultClient } from '../../../shared/vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import {
+  isVaultError,
+  saysSealed,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { storedTokens, tokenIn } from './token-sources.ts';
@@ -150,10 +155,14 @@ async function listVisibleMounts(
   } catch (error) {
     if (!isVaultError(error)) throw error;
     if (error.kind === 'denied') return undefined;
-    const remedy =
-      error.kind === 'unavailable' || error.kind === 'throttled'
-        ? 'try again later'
-        : `check ${prefix}_ADDR, ${prefix}_CACERT and the other variables in docs/reference/check.md`;
-    throw new InputError(`${error.detail}\n${remedy}`);
+    throw new InputError(`${error.detail}\n${remedyFor(error, prefix)}`);
   }
+}
+
+function remedyFor({ kind, detail }: VaultError, prefix: Prefix): string {
+  if (saysSealed(detail)) return 'have a Vault administrator unseal it';
+  if (detail.includes('namespace not found')) return `correct ${prefix}_NAMESPACE`;
+  return kind === 'unavailable' || kind === 'throttled'
+    ? 'try again later'
+    : `check ${prefix}_ADDR, ${prefix}_CACERT and the other variables in docs/reference/check.md`;
 }

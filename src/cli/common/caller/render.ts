@@ -150,7 +150,9 @@ export class CallerRenderer {
   async explainUnknownEngine(request: SecretRequest): Promise<InitError> {
     const name = this.nameOf(request);
     const meant = this.isPublic(request) && nearestPath(request.path, this.#caller.visibleMounts);
-    const hint = meant ? ` (did you mean ${meant}?)` : '';
+    const hint = meant
+      ? ` (did you mean ${meant}?)`
+      : ' (if you use a Vault namespace, check VAULT_NAMESPACE)';
     return (await this.#lacksEngine(request.path))
       ? new NoEngineError('secret-missing', `${name}: Vault has no such engine${hint}`)
       : new DeniedError(
@@ -216,12 +218,15 @@ function quotes({ source }: PlannedFile, path: string): boolean {
   return [path, relative].some((one) => text.includes(`secret "${one}"`));
 }
 
-/** Corrects a misspelt mount, or adds one that was left out. */
+const USUAL_KV_MOUNT = /^(secrets?|kv)\b/;
+
+/** Corrects a misspelt mount, replaces another usual name of a KV mount, or adds a mount that was left out. */
 function nearestPath(path: string, mounts: readonly string[]): string | undefined {
   const [first = '', ...rest] = path.split('/');
   const names = mounts.map((mount) => mount.slice(0, -1));
   const meant = nearestName(first, names);
   if (meant !== undefined) return meant === first ? undefined : [meant, ...rest].join('/');
-  const kv = names.find((name) => /^(secrets?|kv)\b/.test(name));
-  return kv && !looksLikeAction(path) ? `${kv}/${path}` : undefined;
+  const kv = names.find((name) => USUAL_KV_MOUNT.test(name));
+  if (kv === undefined || looksLikeAction(path)) return undefined;
+  return [kv, ...(USUAL_KV_MOUNT.test(first) ? [] : [first]), ...rest].join('/');
 }
