@@ -206,6 +206,13 @@ export const POD_REPORTS: readonly Section[] = [
       ...keysOf(FAILURES).flatMap((reason) =>
         FAILURES[reason].flatMap((error) => reported(reason, error)),
       ),
+      ...reported(
+        'bad certificate',
+        new InitError(
+          'vault-unavailable',
+          'the certificate of https://vault:8200 leads to a root that is not trusted here',
+        ),
+      ),
       ...reported('no grant can allow it', denied('identity/oidc/token/app')),
       ...reported('login-refused, with vault-role', refusedLogin, OWN_LOGIN_POD),
       ...eventOf('silent, with vault-role', {

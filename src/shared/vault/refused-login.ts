@@ -44,7 +44,7 @@ export function explainRefusedLogin(
   const { mount } = facts;
   // Vault does not tell these apart to someone who has not logged in.
   return kind === 'denied'
-    ? `${mount} is not enabled, or its TokenReview fails (check kubernetes_host, its CA, and system:auth-delegator), or token_bound_cidrs excludes the pod`
+    ? `${mount} is not enabled, or token_bound_cidrs excludes the pod, or it is a Kubernetes auth method and its TokenReview fails (check kubernetes_host, its CA, and system:auth-delegator)`
     : `${mount} refuses the login: ${wordsOf(detail)}`;
 }
 

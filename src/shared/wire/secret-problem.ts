@@ -75,7 +75,7 @@ const MESSAGES = {
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
-    `add the grant or rule shown in ${SIDECAR_LOG}, and recreate the pod if that is the namespace's first grant or a new policy for the role`,
+    `follow the advice in ${SIDECAR_LOG}, and recreate the pod if you add the namespace's first grant or a new policy for the role`,
   ],
   missing: () => [
     'the secret is no longer in Vault, so the app keeps the last value',
@@ -91,7 +91,7 @@ const MESSAGES = {
     `${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
   ],
   'vault-unavailable': ({ time }) => [
-    `Vault has not answered since ${time}, so the secret may be out of date`,
+    `Vault has been unavailable since ${time}, so the secret may be out of date`,
     'keep the pod, because a new one cannot start without Vault; check Vault, and the network between it and the pod',
   ],
   'write-failed': () => [

@@ -5,7 +5,7 @@ export const UNFIT_REASONS = {
     cannot: 'use Vault',
     ask: 'nobody',
     advice: (node = 'its node') =>
-      `check that Vault is unsealed, that its certificate is trusted, and that ${node} can reach it`,
+      `check that Vault is unsealed, that the controllers can authenticate to it, that its certificate is trusted, and that ${node} can reach it`,
   },
   watch: {
     cannot: 'see the changes of pods that other controllers see',

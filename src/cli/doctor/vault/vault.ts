@@ -130,7 +130,8 @@ async function examineHealth(
 }
 
 function remedyForName(serverName: string | undefined): string {
-  const setting = 'vault.tls.serverName (in the chart: vault.tlsServerName)';
+  const setting =
+    'vault.tls.serverName (in the chart: vault.tlsServerName; in access.yaml: pod-vault-server-name)';
   return serverName === undefined
     ? `have it issued for the address in use, use an address that it names, or set ${setting} to one of its names`
     : `change ${setting} from ${serverName} to one of its names, or have it issued for ${serverName}`;
@@ -214,12 +215,17 @@ function checkSeal({ initialized, sealed }: Fields): Finding {
   return it.ok('it is unsealed');
 }
 
+const WITH_THE_CHART =
+  'with the chart, follow docs/how-to/new-ca.md#if-vaults-certificate-has-already-changed';
 const TRUST = {
   system: {
     by: "the system's roots",
-    remedy: 'set vault.tls.caCert to a PEM file of the CA that issued it',
+    remedy: `set vault.tls.caCert to a PEM file of the CA that issued it; ${WITH_THE_CHART}`,
   },
-  file: { by: 'vault.tls.caCert', remedy: 'add the issuing CA to that file, as PEM' },
+  file: {
+    by: 'vault.tls.caCert',
+    remedy: `add the issuing CA to that file, as PEM; ${WITH_THE_CHART}`,
+  },
   mounts: {
     by: 'the CAs from vault.tls.vaultCABackends',
     remedy: 'list the mounts of the issuing CA in vault.tls.vaultCABackends',

@@ -1,8 +1,15 @@
 /** Explains what holds up the delivery of a credential. */
-import { advise, asking, forApp, forPlatform, forVaultAdmin } from '../../../shared/base/advice.ts';
+import {
+  advise,
+  asking,
+  forApp,
+  forPlatform,
+  forVaultAdmin,
+  runnable,
+} from '../../../shared/base/advice.ts';
 import { type AssignedExplanation, quoted } from '../../../shared/base/explanation.ts';
 import { timeoutRemedy } from '../../../shared/base/timeouts.ts';
-import { saysSealed } from '../../../shared/vault/client/vault-error.ts';
+import { saysBadCertificate, saysSealed } from '../../../shared/vault/client/vault-error.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import {
@@ -12,7 +19,7 @@ import {
   type VaultProblem,
 } from '../reporters/delivery-report.ts';
 import { NATIVE_SIDECAR_REMEDY } from './ineligible.ts';
-import { explainInitFailure, type PodLogin, SEALED } from './pod-failures.ts';
+import { CERTIFICATE_REMEDY, explainInitFailure, type PodLogin, SEALED } from './pod-failures.ts';
 
 export function explainDelay(
   reason: DelayReason,
@@ -103,11 +110,12 @@ function explainVault({ problem, detail, timeout }: VaultProblem): AssignedExpla
   if (problem === 'token-invalid') {
     return {
       message: `Vault no longer accepts the controller's token (${detail})`,
-      remedy: forPlatform`configure a new token for the controller`,
+      remedy: forPlatform`wait for the controller to authenticate again, or replace its token if it uses a stored one; if the problem persists, run ${runnable('kubernetes-vault doctor')}`,
     };
   }
   if (saysSealed(detail)) return SEALED;
   const message = `the controller cannot get credentials from Vault (${detail})`;
+  if (saysBadCertificate(detail)) return { message, remedy: CERTIFICATE_REMEDY };
   if (timeout)
     return {
       message,

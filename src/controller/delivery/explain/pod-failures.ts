@@ -14,6 +14,7 @@ import { type AssignedExplanation, inSentences, quoted } from '../../../shared/b
 import { isTimeout, TIMEOUT_WORDS, timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import {
+  saysBadCertificate,
   saysOverRateQuota,
   saysSealed,
   saysThrottled,
@@ -43,6 +44,9 @@ export const SEALED: AssignedExplanation = {
   message: 'Vault is sealed',
   remedy: forPlatform`unseal it, so that pods can start`,
 };
+
+/** A pod keeps the CA and the server name that it was created with. */
+export const CERTIFICATE_REMEDY = forPlatform`correct Vault's certificate; or correct the configured CA or server name, and then replace the pod (docs/how-to/new-ca.md#if-vaults-certificate-has-already-changed)`;
 
 const NO_SECRETS = 'the pod cannot get its secrets';
 const NO_VAULT = [
@@ -135,6 +139,8 @@ export function explainInitFailure(
 
 function wordingFor(reason: ReportedFailure['reason'], { text, cause }: Diagnosis): Wording {
   if (cause === 'old-kubelet') return ['the pod cannot get its variables on this node'];
+  if (saysBadCertificate(text))
+    return ["the pod cannot verify Vault's certificate", CERTIFICATE_REMEDY];
   if (!saysThrottled(text)) return WORDINGS[reason];
   return saysOverRateQuota(text) ? OVER_RATE_QUOTA : THROTTLED;
 }

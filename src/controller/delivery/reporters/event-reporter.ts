@@ -6,7 +6,11 @@ import {
   MAX_MESSAGE_LENGTH,
   type PodNotice,
 } from '../../../shared/kube/events/events-api.ts';
-import { saysSealed, saysThrottled } from '../../../shared/vault/client/vault-error.ts';
+import {
+  saysBadCertificate,
+  saysSealed,
+  saysThrottled,
+} from '../../../shared/vault/client/vault-error.ts';
 import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { isNormalAtStart } from '../eligibility.ts';
@@ -72,7 +76,7 @@ export function eventForReport(
         reason: 'VaultAnnotationIgnored',
         topic: '',
         sharedId: 'manifest',
-        message: `The pod's manifest has the warning ${quoted(report.detail)}. Correct the manifest, and apply it again.`,
+        message: `The pod's manifest has the warning ${quoted(report.detail)}. Correct the manifest, and apply it again. If the warning names a setting of the chart instead, have your platform team change it, and then replace the pod.`,
         urgency: 'usual',
       };
     default:
@@ -89,7 +93,8 @@ function warningText(
   controllers?: ControllersService,
 ): string {
   const { message, remedy } = explain(report, setup);
-  const hasVaultAnswered = saysSealed(message) || saysThrottled(message);
+  const hasVaultAnswered =
+    saysSealed(message) || saysThrottled(message) || saysBadCertificate(message);
   // The remedy for this case already says which traffic to allow.
   const isClosedBothWays =
     report.kind === 'waiting' && report.reason.kind === 'not-listening' && report.reason.isBothWays;

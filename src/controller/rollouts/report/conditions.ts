@@ -284,7 +284,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   unversioned: (paths) => [
     `a change of ${paths} starts no rollout, because only KV version 2 has versions`,
-    forPlatform`move it to KV version 2, or ${USE_RESTART_REMEDY}`,
+    forPlatform`move it to KV version 2 if it isn't there yet, and restart the workload; or ${USE_RESTART_REMEDY}`,
   ],
   'no-report': () => [
     'a changed secret would start no rollout, because the init container has not reported which versions it read',

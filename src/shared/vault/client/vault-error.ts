@@ -75,6 +75,11 @@ export function saysSealed(detail: string): boolean {
   return detail.includes('Vault is sealed');
 }
 
+/** Whether the client has reached Vault, but has not accepted its certificate. */
+export function saysBadCertificate(detail: string): boolean {
+  return detail.includes('the certificate of ');
+}
+
 /** Whether Vault, or a proxy in front of it, has answered that there are too many requests. */
 export function saysThrottled(detail: string): boolean {
   return detail.includes('HTTP 429');

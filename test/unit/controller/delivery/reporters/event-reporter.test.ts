@@ -9,6 +9,7 @@ import { eventForReport } from '../../../../../src/controller/delivery/reporters
 import { explainReadError } from '../../../../../src/pod/secrets/read/read-errors.ts';
 import { requestFor } from '../../../../../src/pod/secrets/read/request.ts';
 import type { PodNotice } from '../../../../../src/shared/kube/events/events-api.ts';
+import { HttpFailure } from '../../../../../src/shared/vault/client/http-round-trip.ts';
 import { RetryableVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
 import type { Result } from '../../../../../src/shared/wire/push-answer.ts';
 import {
@@ -159,5 +160,20 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
   ]) {
     assert.doesNotMatch(messageOf(report), /kubectl/);
     assert.match(messageOf(report), messageFor('VaultSecretFailed', 'vault-unreachable, proxy'));
+  }
+});
+
+test('an Event about Vault’s certificate leads to its guide, and not to NetworkPolicies', () => {
+  const cause = Object.assign(new Error(), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
+  const { message: detail } = new HttpFailure(cause, 'https://vault:8200', false);
+  const failure = parseFailure(encodeFailure(new InitError('vault-unavailable', detail)));
+  for (const report of [
+    answered('vault-unreachable', detail),
+    waiting({ kind: 'vault-unavailable', problem: 'unreachable', detail }),
+    { kind: 'init-waiting', pod: POD, failure } as const,
+  ]) {
+    const event = eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' });
+    assert.match(event?.message ?? '', /replace the pod \(docs\/how-to\/new-ca\.md/);
+    assert.doesNotMatch(event?.message ?? '', /NetworkPolicy/);
   }
 });
