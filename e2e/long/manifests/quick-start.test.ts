@@ -221,9 +221,11 @@ async function timeOutAfter(duration: string): Promise<void> {
 async function scaled(replicas: number): Promise<void> {
   await scale(APPS, 'deployment/sample-app', replicas);
   await rolledOut(APPS, 'deployment/sample-app');
-  await eventually('the other pods are gone', async () => {
+  const areOthersGone = async () => {
     const which = [`--namespace=${APPS}`, '--selector=app=sample-app'];
     const names = await kubectl('get', 'pods', ...which, '--output=name');
     return names.trim().split('\n').filter(Boolean).length === replicas;
-  });
+  };
+  // A busy node takes as long to stop 50 pods as to start them.
+  await eventually('the other pods are gone', areOthersGone, 300_000, 1_000);
 }
