@@ -181,7 +181,7 @@ describe('the pods that people really have', {
         `kubectl apply --dry-run=server -f - 2>&1 <<'EOF'\n${set}\nEOF`,
       );
       assert.match(printed, /Warning: .*vault-init-port: "61000"/);
-      pod.metadata.annotations['pod.boostport.com/vault-init-port'] = `5000${at + 1}`;
+      pod.metadata.annotations['pod.boostport.com/vault-init-port'] = String(61_000 + at);
       await applyObjects(workload('DaemonSet', pod));
     }
     await readyPods('shop', 'case=host', 2);
