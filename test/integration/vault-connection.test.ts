@@ -66,7 +66,7 @@ test('an init container that cannot verify Vault reports that when it gives up, 
     const { items } = await home.servers.plane.request<Events>('GET', events);
     return items.find(({ message }) => why.test(message));
   });
-  assert.match(event.message, messageFor('VaultSecretFailed', 'vault-unreachable'));
+  assert.match(event.message, messageFor('VaultSecretFailed', 'bad certificate'));
   await until('it has given up', () => {
     const lines = pod.printed.split('\n') ?? [];
     return lines.some(
