@@ -179,17 +179,15 @@ test('members with IPv6 know each other', async (t) => {
     const port = await freePort('::1');
     const endpoint = { host: '::1', port };
     const bind = { port, address: undefined, portKey: 'cluster.gossipPort' };
-    return aLiveNode(t, { endpoint, bind, rules: QUICK });
+    // A late answer to a probe would be reported, and a busy machine answers late.
+    const rules = { ...QUICK, probeEveryMs: 10_000, probeTimeoutMs: 5_000 };
+    return aLiveNode(t, { endpoint, bind, rules });
   };
   const [a, b] = [await member(), await member()];
   await join(b, a);
   a.node.describe(tagged({ role: 'leader' }));
   await until('b knows', () => b.tags(a.name)?.['role'] === 'leader');
-  // A busy machine answers probes late, so only errors of sockets and messages count.
-  const errors = [...a.reports, ...b.reports].filter(({ kind }) =>
-    ['dropped', 'unsent', 'failed'].includes(kind),
-  );
-  assert.deepEqual(errors, []);
+  assert.deepEqual([...a.reports, ...b.reports], []);
 });
 
 test('a meta above the limit is refused', async (t) => {
