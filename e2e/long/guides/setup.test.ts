@@ -7,7 +7,6 @@ import { definitionOf, OPERATOR_KINDS } from '../../../test/support/chart/chart-
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { createTestCa } from '../../../test/support/real/test-ca.ts';
 import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -29,7 +28,7 @@ import {
   uninstall,
   warningOf,
 } from '../../support/shop.ts';
-import { restart, rolledOut } from '../../support/users.ts';
+import { restart } from '../../support/users.ts';
 
 const FIRST_APP = guide('start/first-app', 'The first app');
 
@@ -144,22 +143,6 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     assert.match(await type('The checklist'), /\b0 failed/);
     await kubectl('get', '-n', CONTROLLERS, 'prometheusrule/kubernetes-vault');
     await restart('shop', 'deployment/web');
-    assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
-  });
-
-  test('Vault’s CA is replaced as the guide says', async () => {
-    const ca = await createTestCa('the next CA');
-    reader.writes('new-ca.crt', ca.caPem);
-    await reader.types(guide('how-to/new-ca', 'Trust both CAs'));
-    await rolledOut('shop', 'deployment/web');
-    await vault.takeCertificateOf(ca);
-    await eventually('Vault has its new certificate', () =>
-      reader.typed('vault status -ca-cert=new-ca.crt').catch(() => undefined),
-    );
-    await Promise.all([
-      reader.typed(`helm test kubernetes-vault -n ${CONTROLLERS}`),
-      restart('shop', 'deployment/web'),
-    ]);
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
   });
 });

@@ -172,8 +172,8 @@ export class OpenBao implements AsyncDisposable {
   }
 
   /** Takes a certificate of another CA, without a restart. After that, `request` no longer trusts it. */
-  async takeCertificateOf(ca: TestCa): Promise<void> {
-    const { certPem, keyPem } = await ca.issue('tls', [this.#setup.address]);
+  async takeCertificateOf(ca: TestCa, names = [this.#setup.address]): Promise<void> {
+    const { certPem, keyPem } = await ca.issue('tls', names);
     this.#folder.write('tls.crt', certPem);
     this.#folder.write('tls.key', keyPem);
     if (this.#process?.pid) process.kill(this.#process.pid, 'SIGHUP');
