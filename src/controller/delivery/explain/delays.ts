@@ -198,7 +198,7 @@ function explainNoConnection({
   return isBothWays
     ? {
         message: `${message}, and ${HAS_NOT_CONNECTED}`,
-        remedy: forPlatform`allow egress from the pod to DNS, Vault and the controllers (docs/how-to/network-policies.md), or ingress from the controllers on TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
+        remedy: forPlatform`check the NetworkPolicies (docs/how-to/network-policies.md): allow egress from the pod to DNS, Vault and the controllers, or ingress from the controllers on TCP port ${address.slice(address.lastIndexOf(':') + 1)}`,
       }
     : {
         message,
