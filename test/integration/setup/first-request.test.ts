@@ -20,7 +20,9 @@ test('the script names the cause when its first request fails', async () => {
 
   assert.match(await refusal({ VAULT_TOKEN: 'expired' }), /rejects your token.*expired/);
   assert.match(await refusal({ VAULT_CACERT: '' }), /x509.*Correct VAULT_CACERT/s);
-  assert.match(await refusal({}, { namespace: 'taem' }), /no namespace taem/);
+  // The community edition of Vault ignores the namespace of a request.
+  if (await vault.hasNamespaces())
+    assert.match(await refusal({}, { namespace: 'taem' }), /no namespace taem/);
   await vault.seal();
   assert.match(await refusal(), /Unseal it/);
   await vault.stop();
