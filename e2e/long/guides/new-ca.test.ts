@@ -7,6 +7,7 @@ import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { adviceFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { createTestCa, type TestCa } from '../../../test/support/real/test-ca.ts';
+import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
@@ -27,7 +28,7 @@ import {
 import { restart, rolledOut } from '../../support/users.ts';
 
 const DROP_THE_OLD_CA = guide('how-to/new-ca', 'Drop the old CA');
-const HELM_TEST = /^helm test .*/m;
+const HELM_TEST = `helm test kubernetes-vault -n ${CONTROLLERS} --logs`;
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -56,7 +57,9 @@ describe('a new certificate for Vault', {
     await reader.types(guide('how-to/new-ca', 'Trust both CAs'));
     await rolledOut('shop', 'deployment/web');
     await changeCertificate();
-    await restart('shop', 'deployment/web');
+    await Promise.all([reader.typed(HELM_TEST), restart('shop', 'deployment/web')]);
+    assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
+
     assert.match(await reader.types(DROP_THE_OLD_CA), /\D0 failed/);
     await restart('shop', 'deployment/web');
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
@@ -109,12 +112,11 @@ async function recovers() {
     );
   }
 
-  const commands = commandsIn(passage(DROP_THE_OLD_CA));
-  await reader.typed(commands.replace(HELM_TEST, ''));
+  await reader.typed(commandsIn(passage(DROP_THE_OLD_CA)).replace(HELM_TEST, ''));
   await kubectl('rollout', 'restart', SHOP, 'deployment/web', 'statefulset/web');
   await kubectl('delete', SHOP, 'pod/web-0');
   for (const pod of [await readyPod(), ...(await readyPods('shop', 'app=set', 1))])
     assert.equal((await environmentOf(pod)).DB_PASSWORD, 'example');
-  assert.match(await reader.typed(HELM_TEST.exec(commands)?.[0] ?? ''), /\D0 failed/);
+  assert.match(await reader.typed(HELM_TEST), /\D0 failed/);
   await kubectl('delete', SHOP, 'statefulset/web', '--cascade=foreground');
 }
