@@ -71,7 +71,7 @@ export const GENERATORS: readonly Generator[] = [
   { files: 'deploy/helm/*/Chart.yaml', rewrite: (text) => withChartVersion(text, version()) },
   { files: README, rewrite: (text) => withFigures(text, read(FULL_REPORT)) },
   {
-    files: 'docs/how-to/{gitops,writers-from-git,from-release}.md',
+    files: 'docs/how-to/{gitops,from-external-secrets,from-release}.md',
     rewrite: (text) => withPinnedChart(text, version()),
   },
   {
