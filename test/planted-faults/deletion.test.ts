@@ -18,6 +18,7 @@ noticedBy('simulation/healing', {}, [
   fault('forgets a StatefulSet without pods', HEALING, 'return !!last &&', 'return false &&'),
   fault('forgets a deletion without an answer', HEALING, '!asKubeError(error).retryable', 'true'),
   fault('deletes without Vault', 'rules', '!limits.hasVault &&', 'false &&'),
+  fault('deletes under a full quota', 'limits', "missed?.started === 'app'", 'false'),
   fault('spends a budget twice', HEALING, 'spentBudgets.has(one.state)', 'false'),
   fault(
     'acts on an old decision',

@@ -328,6 +328,28 @@ test('an exceeded quota keeps the pods that it covers, for each resource that th
     await world.clock.advanceAsync(2 * MINUTE);
     assert.deepEqual(deletedNames(world), ['other-0'], resource);
     assert.match(world.remedyOf(app), holdsBack('over-quota'));
+    status.hard[resource] = resource === 'cpu' ? '3' : '2';
+    await world.clock.advanceAsync(MINUTE);
+    assert.deepEqual(world.missedOf(app), []);
+  }
+});
+
+test('a full quota for CPU or memory keeps a running pod, because its replacement is larger', async () => {
+  for (const resource of ['cpu', 'requests.memory', 'limits.cpu']) {
+    const app: App = { name: 'web' };
+    const world = await missedFor(
+      MINUTE,
+      app,
+      { name: 'stuck', missed: 'stuck' },
+      { name: 'uncovered', podSpec: { activeDeadlineSeconds: 600 } },
+    );
+    const status = { hard: { [resource]: '1' }, used: { [resource]: '1000m' } };
+    world.quotas = [
+      { metadata: { name: 'compute' }, spec: { scopes: ['NotTerminating'] }, status },
+    ];
+    await world.clock.advanceAsync(2 * MINUTE);
+    assert.deepEqual(deletedNames(world).sort(), ['stuck-0', 'uncovered-0'], resource);
+    assert.match(world.remedyOf(app), holdsBack('over-quota', 'compute'));
     status.hard[resource] = '2';
     await world.clock.advanceAsync(MINUTE);
     assert.deepEqual(world.missedOf(app), []);

@@ -69,7 +69,7 @@ const SIGNS_OF_FAILURE = {
   'no-replacement': ({ owner }) =>
     forApp`${ONCE} the workload has all its replicas; ${findRefusal(owner.namespace)}`,
   'over-quota': ({ detail }) =>
-    forPlatform`${ONCE} the namespace is within its ResourceQuota ${detail}; raise the quota, or reduce the namespace's usage`,
+    forPlatform`${ONCE} the ResourceQuota ${detail} has capacity for a new pod; raise the quota, or reduce the namespace's usage`,
   'no-vault': () =>
     forPlatform`${ONCE} they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
   'no-policy': () =>

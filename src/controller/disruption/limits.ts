@@ -58,7 +58,7 @@ export async function budgetsOf(
 /** Returns the names of the quotas that would refuse the pod's replacement. */
 export async function exceededQuotasOf(
   kube: Kube,
-  { owner, quotaUse = {} }: Replica,
+  { owner, quotaUse, missed }: Replica,
   signal: AbortSignal,
 ): Promise<string[]> {
   const { items } = await kube.json<List<ResourceQuota>>({
@@ -67,8 +67,10 @@ export async function exceededQuotasOf(
     parse: parseTenantJson,
     signal,
   });
+  // A missed pod's replacement also has our init container. That is worth a try if the app has never started.
+  const use = { ...quotaUse, grows: missed?.started === 'app' };
   return (items ?? [])
-    .filter((quota) => refusesReplacement(quota, quotaUse))
+    .filter((quota) => refusesReplacement(quota, use))
     .map(({ metadata }) => metadata?.name ?? '');
 }
 

@@ -175,7 +175,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['over-quota'],
-    when: 'A ResourceQuota that covers the pod is exceeded, for any resource that the pod requests',
+    when: 'A ResourceQuota that covers the pod is exceeded, for any resource that the pod requests. For a missed pod whose app has started, it is enough that the quota for CPU or memory is full',
     needs: 'exceededQuotas',
     test: ({ limits: { exceededQuotas: [subject] = [] } }) =>
       subject !== undefined && { kind: 'over-quota', subject },

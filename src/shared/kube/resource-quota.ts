@@ -10,10 +10,13 @@ export interface QuotaUse {
   readonly priorityClass?: string;
   readonly hasDeadline?: true;
   readonly isBestEffort?: true;
+  /** The replacement needs more CPU and memory than the pod frees. */
+  readonly grows?: boolean;
 }
 
 /** A quota for CPU or memory refuses a pod that doesn't specify them. */
 const OF_EVERY_POD = /^((count\/)?pods|((requests|limits)\.)?(cpu|memory))$/;
+const CPU_OR_MEMORY = /^((requests|limits)\.)?(cpu|memory)$/;
 
 /** Unlike its template, a pod also shows what a LimitRange or a webhook adds. */
 export function decodeQuotaUse(spec: PodSpec, status: PodStatus): QuotaUse {
@@ -37,15 +40,17 @@ export function decodeQuotaUse(spec: PodSpec, status: PodStatus): QuotaUse {
   };
 }
 
-/** A quota that is only full has room again once the pod is gone. */
+/** A quota that is only full has room again once the pod is gone, unless the replacement is larger. */
 export function refusesReplacement(quota: ResourceQuota, use: QuotaUse): boolean {
   const { hard = {}, used = {} } = quota.status ?? {};
   const isUsed = (name: string) =>
     OF_EVERY_POD.test(name) ||
     use.resources?.some((one) => [name, `requests.${name}`].includes(one));
-  const isExceeded = (name: string) =>
-    quantity(String(used[name] ?? 0)) > quantity(String(hard[name]));
-  return covers(quota, use) && Object.keys(hard).filter(isUsed).some(isExceeded);
+  const lacksRoom = (name: string) => {
+    const free = quantity(String(hard[name])) - quantity(String(used[name] ?? 0));
+    return use.grows && CPU_OR_MEMORY.test(name) ? free <= 0 : free < 0;
+  };
+  return covers(quota, use) && Object.keys(hard).filter(isUsed).some(lacksRoom);
 }
 
 function covers({ spec }: ResourceQuota, use: QuotaUse): boolean {
