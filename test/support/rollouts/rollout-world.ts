@@ -374,10 +374,7 @@ function guardAdmits({ spec }: ModelWorkload, pod: ModelWorkload['pods'][number]
 
 /** The quota has no room for a further pod, and with `isOverQuota` not even for a replacement. */
 function quotaOf({ isOverQuota }: ModelWorkload): object {
-  const status = {
-    hard: { 'requests.cpu': '2' },
-    used: { 'requests.cpu': `${isOverQuota ? 2_500 : 2_000}m` },
-  };
+  const status = { hard: { pods: '2' }, used: { pods: isOverQuota ? '3' : '2' } };
   return { metadata: { name: 'compute' }, status };
 }
 
