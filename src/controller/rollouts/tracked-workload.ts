@@ -8,6 +8,7 @@ import type { Revision } from '../../shared/wire/revision-record.ts';
 import type { Limits } from '../disruption/limits.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { findInterruption, type Outage } from './decide/outage.ts';
+import { mayBeRolling } from './decide/pacing.ts';
 import { pinVersions } from './decide/pins.ts';
 import {
   currentRevision,
@@ -295,6 +296,7 @@ export class TrackedWorkload implements ObservedWorkload {
       this.blocker !== undefined ||
       this.recordProblem !== undefined ||
       suspectsOf(this.revisions).length > 0 ||
+      mayBeRolling(this) ||
       this.deadlines.size > 0;
     return !this.isDirty && (progress.state === 'current' || this.waitsForTurn()) && !hasProblem;
   }

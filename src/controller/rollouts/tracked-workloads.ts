@@ -1,7 +1,7 @@
 import { roundRobin } from '../../shared/base/round-robin.ts';
 import { type Owner, ownerKey } from '../../shared/kube/owner.ts';
 import type { RevisionRecord } from '../../shared/wire/revision-record.ts';
-import { mayHaveFailed } from './decide/pacing.ts';
+import { mayBeRolling, mayHaveFailed } from './decide/pacing.ts';
 import { MAX_REVISIONS } from './decide/revisions.ts';
 import { type GrantSettings, grantedInRecord } from './granted-paths.ts';
 import type { RolloutPod } from './rollout-pod.ts';
@@ -84,8 +84,9 @@ export class TrackedWorkloads {
     const { min, max } = FETCHES_PER_SECOND;
     const rate = Math.min(max, Math.max(min, Math.ceil(this.#workloads.size / 60)));
     // A workload that an earlier leader has recorded as good is less urgent than one that is new or has changed.
-    const sortKey = ({ fetchedAt, facts, revisions }: TrackedWorkload) =>
-      fetchedAt ?? (facts === undefined && !mayHaveFailed(revisions) ? -1 : -2);
+    const canWait = (one: TrackedWorkload) =>
+      one.facts === undefined && !mayHaveFailed(one.revisions) && !mayBeRolling(one);
+    const sortKey = (one: TrackedWorkload) => one.fetchedAt ?? (canWait(one) ? -1 : -2);
     const due = this.all().filter((workload) => workload.needsFetch(now, intervalMs));
     const groupOf = ({ status, deadlines }: TrackedWorkload) =>
       status.progress.state === 'current' && deadlines.size === 0 ? 'current' : 'others';

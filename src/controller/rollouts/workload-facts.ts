@@ -81,6 +81,11 @@ export function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFac
   });
 }
 
+/** Whether one of our controllers has started a rollout since that time. The API server rounds down to whole seconds. */
+export function isPatchedSince({ patchedAt }: WorkloadFacts, since: number): boolean {
+  return patchedAt !== undefined && patchedAt + 1_000 > since;
+}
+
 /** Returns all of them or none, because an apply gives up the fields that it leaves out. */
 function findAnnotationsToClaim(
   template: PodTemplate | undefined,

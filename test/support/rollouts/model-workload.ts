@@ -32,6 +32,8 @@ export interface WorkloadSpec {
   readonly hasSpareLease?: boolean;
   /** How many ready pods a Deployment's rollout stops before a new one is ready. None by default. */
   readonly maxUnavailable?: number;
+  /** A pod that a rollout stops terminates for a while, and is then gone for a while before the next pod is created. */
+  readonly gap?: { readonly terminatingMs: number; readonly goneMs: number };
   /** The pods have `vault-role`, and log in at this address. */
   readonly logsInAt?: string;
   /** A pod is ready only while its lease works. */
@@ -142,6 +144,8 @@ export class ModelWorkload {
   /** Since when the workload has been unable to create a pod that it wants. */
   #failingSince: number | undefined;
   #hasFailedCreate = false;
+  /** The pods that the rollout has stopped last, if the workload has a `gap`. */
+  #stopped: { readonly at: number; readonly pods: ModelledPod[] } = { at: -Infinity, pods: [] };
 
   constructor(deps: ModelDeps, spec: WorkloadSpec) {
     [this.#deps, this.spec] = [deps, spec];
@@ -151,6 +155,13 @@ export class ModelWorkload {
   /** The values of its ready pods. */
   serving(): string[] {
     return this.pods.flatMap(({ state, init }) => (state === 'ready' && init?.values) || []);
+  }
+
+  /** With those that a rollout has stopped, and that are still terminating. */
+  listedPods(): ModelledPod[] {
+    const { at, pods } = this.#stopped;
+    const areTerminating = this.#now() < at + (this.spec.gap?.terminatingMs ?? 0);
+    return areTerminating ? [...pods, ...this.pods] : this.pods;
   }
 
   setVersionsAnnotation(versionsAnnotation: string | undefined, isByController = false): void {
@@ -298,7 +309,7 @@ export class ModelWorkload {
   }
 
   protected replacePods(): void {
-    const { kind, replicas, spec } = this.spec;
+    const { kind, replicas, spec, gap } = this.spec;
     const isFrozen =
       this.isWithheld ||
       (spec !== undefined && /"paused":true|OnDelete/.test(JSON.stringify(spec)));
@@ -306,6 +317,9 @@ export class ModelWorkload {
     const isReady = ({ state }: ModelledPod) => state === 'ready';
     const remove = (some: ModelledPod[]) => {
       this.pods = this.pods.filter((pod) => !some.includes(pod));
+      if (!gap || some.length === 0) return;
+      const at = this.#now();
+      this.#stopped = { at, pods: some.map((pod) => ({ ...pod, state: 'starting', lostAt: at })) };
     };
     if (!this.#hasFailedCreate) this.#failingSince = undefined;
     this.#hasFailedCreate = false;
@@ -323,7 +337,8 @@ export class ModelWorkload {
     const isReplacing = surge > 0 && this.pods.some((pod) => !this.#isUpdated(pod));
     const updated = this.pods.filter((pod) => this.#isUpdated(pod)).length;
     const hasRoom = this.pods.length < replicas + (isReplacing ? 1 : 0) && updated < replicas;
-    if (hasRoom && this.#owed.length === 0) this.#create(this.template);
+    const isInGap = gap && this.#now() < this.#stopped.at + gap.terminatingMs + gap.goneMs;
+    if (hasRoom && !isInGap && this.#owed.length === 0) this.#create(this.template);
   }
 
   /** Returns whether the API server has admitted the pod. */

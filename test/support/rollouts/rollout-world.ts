@@ -284,7 +284,7 @@ export class RolloutWorld {
   #sendPodEvents(): void {
     const gone = new Set(this.#sentPods.keys());
     for (const workload of this.workloads) {
-      for (const pod of workload.pods) {
+      for (const pod of workload.listedPods()) {
         const uid = `${workload.spec.namespace}/${pod.name}`;
         const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans} ${pod.refreshAt}`;
         gone.delete(uid);

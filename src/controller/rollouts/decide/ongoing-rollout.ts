@@ -4,6 +4,7 @@ import { firstOf } from '../../../shared/base/rules.ts';
 import { isReady } from '../../pods/replica.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation, listsUnversioned } from '../versions-annotation.ts';
+import { isPatchedSince } from '../workload-facts.ts';
 import { awaitedPod } from './correction.ts';
 import { hasAllPods, isAborted, isPromoted, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
 import type { Finding, Situation } from './situation.ts';
@@ -33,7 +34,7 @@ const OVER = { state: 'current' } as const;
  * An Argo Rollout can also be `waiting` for its promotion, or `outdated` after an abort.
  */
 export function ongoingRollout(situation: Situation): Progress | undefined {
-  if (situation.pods.length === 0 || !bringsNewSecrets(situation)) return undefined;
+  if (!awaitsFirstPod(situation) && !bringsNewSecrets(situation)) return undefined;
   const progress = firstOf(RULES, situation) ?? { state: 'stuck', reason: 'no-new-pod' };
   return progress === OVER ? undefined : progress;
 }
@@ -136,8 +137,22 @@ export function staysAfterAbort(pod: RolloutPod, { facts, revisions }: Situation
   return isAborted(facts) && isStable && revision?.release === facts?.release;
 }
 
+/**
+ * Between a workload's only old pod and the moment when its successor has read its secrets, no pod shows what the
+ * rollout brings. The workload itself shows the patch, also to a new leader.
+ */
+function awaitsFirstPod({ pods, facts, revisions, versionsAnnotation, now }: Situation): boolean {
+  if (!facts?.desiredPods) return false;
+  if (pods.some((pod) => pod.isReady && pod.versionsAnnotation === versionsAnnotation))
+    return false;
+  // Without a record of a complete rollout, only its age tells a pending patch from one that later releases have kept.
+  const completedAt = Math.max(0, ...revisions.map((one) => one.completedAt ?? 0));
+  return isPatchedSince(facts, completedAt || now - STUCK_AFTER_MS);
+}
+
 /** A release with the same versions as the one before it is none of our business, however it goes. */
 function bringsNewSecrets({ pods, facts, comparison, changes }: Situation): boolean {
+  if (pods.length === 0) return false;
   const annotation = (facts ?? pods[0])?.versionsAnnotation ?? '';
   const bringsUnversioned = comparison?.isSameRelease === true && listsUnversioned(annotation);
   return (

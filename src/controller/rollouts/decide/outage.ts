@@ -5,6 +5,7 @@
 
 import type { Revision } from '../../../shared/wire/revision-record.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
+import { isPatchedSince } from '../workload-facts.ts';
 import { differingVersions, isGood, STUCK_AFTER_MS } from './revisions.ts';
 import type { ObservedWorkload } from './situation.ts';
 
@@ -23,8 +24,6 @@ export interface Outage extends Interruption {
 
 /** How long Kubernetes may take to create a pod, and that pod to get its secrets. */
 const START_WITHIN_MS = 180_000;
-/** The API server gives the time of a patch in whole seconds. */
-const ROUNDING_MS = 1_000;
 
 /** @param now milliseconds since the Unix epoch */
 export function findOutage(workload: ObservedWorkload, now: number): Outage | undefined {
@@ -48,11 +47,10 @@ export function findInterruption(
   if (lastGood === undefined) return undefined;
 
   // The annotation alone proves nothing, because it stays in the template through later releases and restarts.
-  const isPatchedSince =
-    facts.patchedAt !== undefined && facts.patchedAt + ROUNDING_MS > (lastGood.completedAt ?? 0);
+  const isPatched = isPatchedSince(facts, lastGood.completedAt ?? 0);
   if (pods.length === 0) {
     const isSameRelease = facts.release === lastGood.release;
-    const isOurs = isPatchedSince && isSameRelease && facts.template !== lastGood.template;
+    const isOurs = isPatched && isSameRelease && facts.template !== lastGood.template;
     return isOurs ? { pod: undefined, revision: undefined, lastGood } : undefined;
   }
   const revisionOf = (pod: RolloutPod) => revisions.find(({ hash }) => hash === pod.revision);
@@ -60,7 +58,7 @@ export function findInterruption(
     const revision = revisionOf(pod);
     if (revision === lastGood || revision?.release !== lastGood.release) return false;
     const hasOtherSecrets =
-      isPatchedSince ||
+      isPatched ||
       pod.versionsAnnotation !== facts.versionsAnnotation ||
       differingVersions(revision.versions, lastGood.versions).length > 0;
     return hasOtherSecrets && pod.versionsAnnotation !== '';

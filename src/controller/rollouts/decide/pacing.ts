@@ -60,9 +60,12 @@ class RolloutCounter {
   readonly #stuckNamespaces = new Set<string>();
   /** Those, and the namespaces with a workload that a new leader has yet to fetch, and that may turn out to be stuck. */
   readonly #suspectNamespaces = new Set<string>();
+  /** The rollouts that may be for any change, so that they take places here too. */
+  readonly #unidentified: RolloutCounter | undefined;
 
-  constructor(limit: number) {
+  constructor(limit: number, unidentified?: RolloutCounter) {
     this.limit = limit;
+    this.#unidentified = unidentified;
   }
 
   /**
@@ -86,12 +89,18 @@ class RolloutCounter {
   }
 
   hasRoomInCluster(): boolean {
-    return this.#clusterWide < this.limit;
+    return this.#sum((one) => one.#clusterWide) < this.limit;
   }
 
   hasRoomFor(namespace: string): boolean {
-    const isNamespaceFull = (this.#byNamespace.get(namespace) ?? 0) >= MAX_ROLLOUTS_PER_NAMESPACE;
-    return this.hasRoomInCluster() && !isNamespaceFull && !this.mayBeHalted();
+    const inNamespace = this.#sum((one) => one.#byNamespace.get(namespace) ?? 0);
+    return (
+      this.hasRoomInCluster() && inNamespace < MAX_ROLLOUTS_PER_NAMESPACE && !this.mayBeHalted()
+    );
+  }
+
+  #sum(count: (counter: RolloutCounter) => number): number {
+    return count(this) + (this.#unidentified ? count(this.#unidentified) : 0);
   }
 }
 
@@ -127,11 +136,13 @@ function countAll(
   limitOf: (changeId: string) => number,
   now: number,
 ): Counters {
-  const [ofChange, ofPath] = [countersBy(limitOf), countersBy(() => Infinity)];
+  const unidentified = new RolloutCounter(Infinity);
+  const [ofChange, ofPath] = [countersBy(limitOf, unidentified), countersBy(() => Infinity)];
   const ofTrial = ({ metadataPath = '' }: Change) => ofPath(metadataPath);
   const failedPaths = new Set<string | undefined>();
   for (const workload of workloads) {
     const { namespace } = workload.owner;
+    if (mayBeRolling(workload)) unidentified.add(namespace, 'active');
     const failures = failuresOf(workload);
     for (const failure of failures) {
       failedPaths.add(failure.metadataPath);
@@ -145,10 +156,13 @@ function countAll(
   return { ofChange, ofTrial, failedPaths };
 }
 
-function countersBy(limitOf: (key: string) => number): (key: string) => RolloutCounter {
+function countersBy(
+  limitOf: (key: string) => number,
+  unidentified?: RolloutCounter,
+): (key: string) => RolloutCounter {
   const counters = new Map<string, RolloutCounter>();
   return (key) => {
-    const counter = counters.get(key) ?? new RolloutCounter(limitOf(key));
+    const counter = counters.get(key) ?? new RolloutCounter(limitOf(key), unidentified);
     counters.set(key, counter);
     return counter;
   };
@@ -193,6 +207,12 @@ function countOf(
 /** A record without a failure rules out that a version is held back, so a new term need not fetch every workload before it goes on. */
 export function mayHaveFailed(revisions: readonly Revision[]): boolean {
   return revisions.length === 0 || !revisions.every(isGood);
+}
+
+/** Until a new leader has fetched a recorded workload, any missing or unready pod may be due to its predecessor's patch. */
+export function mayBeRolling({ facts, blocker, revisions, pods }: EvaluatedWorkload): boolean {
+  if (facts !== undefined || blocker !== undefined || revisions.length === 0) return false;
+  return pods.length === 0 || pods.some((pod) => !pod.isReady || pod.isTerminating);
 }
 
 /** Without `patchedAt`, someone else has written the annotation, and could do so again and again. */

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventType } from '../../../../../src/shared/kube/events/reasons.ts';
 import { AT_SCALE } from '../../../../support/brief.ts';
-import type { WorkloadSpec } from '../../../../support/rollouts/model-workload.ts';
+import type { ModelWorkload, WorkloadSpec } from '../../../../support/rollouts/model-workload.ts';
 import { API, RolloutWorld } from '../../../../support/rollouts/rollout-world.ts';
 
 const SHARED = 'shared/ca';
@@ -176,4 +176,132 @@ test('a bad version stays halted when the workloads that it broke are rolled bac
   for (const workload of world.workloads) if (workload.history.length > 0) workload.undo();
   await world.advanceSeconds(60);
   assert.equal(world.patches.length, 5);
+});
+
+const GAP = { terminatingMs: 4_000, goneMs: 3_000 };
+const STOPS_FIRST = { kind: 'StatefulSet', gap: GAP, readsAfterMs: 4_000, readyAfterMs: 8_000 };
+
+/** Runs until all workloads serve the new value, and returns the most that were without a ready pod at once. */
+async function mostDown(world: RolloutWorld, eachSecond = () => {}): Promise<number> {
+  let most = 0;
+  for (let second = 0; servingNew(world).length < world.workloads.length; second += 1) {
+    assert.ok(second < 600);
+    eachSecond();
+    await world.advanceSeconds(1);
+    most = Math.max(most, world.workloads.filter((one) => one.serving().length === 0).length);
+  }
+  return most;
+}
+
+for (const spec of [
+  { kind: 'StatefulSet' },
+  { kind: 'DaemonSet' },
+  { kind: 'Deployment', maxUnavailable: 1 },
+]) {
+  test(`a ${spec.kind} keeps its place between its old and its new pod`, async () => {
+    for (const [value, namespaces, limit] of [
+      ['new', 14, 5],
+      ['new', 1, 3],
+      ['bad', 14, 5],
+      ['bad', 1, 3],
+    ] as const) {
+      const world = new RolloutWorld(5);
+      addSharing(world, 14, namespaces, { ...STOPS_FIRST, ...spec });
+      await changed(world, value);
+      if (value === 'new') assert.equal(await mostDown(world), limit);
+      else await world.advanceSeconds(100);
+      assert.equal(world.patches.length, value === 'new' ? 14 : limit);
+    }
+  });
+}
+
+for (const [phase, seconds] of [
+  ['are terminating', 2],
+  ['are gone', 5],
+  ['have successors without secrets', 8],
+] as const) {
+  test(`a leader that takes over while the old pods ${phase} keeps their places`, async () => {
+    const world = new RolloutWorld(5);
+    // The new leader needs seconds to fetch these workloads, each with an unready pod, before it comes to the others.
+    world.kv.put('shared/other', 'new');
+    const others = addSharing(world, 30, 30, { secrets: ['shared/other'], replicas: 2 });
+    for (const one of others) one.failProbes(600, one.pods.slice(1));
+    for (let at = 0; at < 10; at += 1)
+      addSharing(world, 1, 1, { ...STOPS_FIRST, namespace: `shop-${at}` });
+    await changed(world, 'new');
+    let sincePatch = 0;
+    const takeOver = () =>
+      world.patches.length > 0 && ++sincePatch === seconds && world.newLeader();
+    assert.equal(await mostDown(world, takeOver), 5);
+  });
+}
+
+test('unready pods of other apps hold up a new leader only until it has fetched their workloads, which it does first', async () => {
+  const world = new RolloutWorld(5);
+  addSharing(world, 200, 10, { secrets: ['shared/other'] });
+  const unready = addSharing(world, 6, 6, { secrets: ['shared/other'] });
+  addSharing(world, 1, 1);
+  await world.advanceSeconds(40);
+  for (const one of unready) one.failProbes(600);
+  world.killLeader();
+  await changed(world, 'new');
+  await world.advanceSeconds(30);
+  world.newLeader();
+  await world.advanceSeconds(8);
+  assert.equal(world.patches.length, 1);
+});
+
+test('a limit that has grown also holds between the old and the new pods', async () => {
+  const world = new RolloutWorld(5, { settings: { maxConcurrent: 8 } });
+  addSharing(world, 40, 40, STOPS_FIRST);
+  await changed(world, 'new');
+  assert.equal(await mostDown(world), 8);
+});
+
+for (const [what, act] of [
+  ['scaled to zero', (one: ModelWorkload) => one.scale(0)],
+  ['deleted', (one: ModelWorkload) => Object.assign(one, { isMissing: true })],
+] as const) {
+  test(`a workload without pods gives up its place when it is ${what}`, async () => {
+    const world = new RolloutWorld(5);
+    const first = addSharing(world, 3, 1, STOPS_FIRST);
+    addSharing(world, 1, 1, STOPS_FIRST);
+    for (const one of first) one.isRefused = true;
+    await changed(world, 'new');
+    await world.advanceSeconds(60);
+    assert.equal(world.patches.length, 3);
+    first.forEach(act);
+    await world.advanceSeconds(10);
+    assert.equal(world.patches.length, 4);
+  });
+}
+
+test('a rollout that gets no new pod is stuck after ten minutes, and then holds up only its own namespace', async () => {
+  const world = new RolloutWorld(5);
+  for (const one of addSharing(world, 8, 2, STOPS_FIRST)) one.isRefused = true;
+  await changed(world, 'new');
+  await world.advanceSeconds(590);
+  assert.equal(world.patches.length, 5);
+  await world.advanceSeconds(100);
+  assert.equal(world.patches.length, 6);
+});
+
+test('a failing release takes no place, even if no leader has recorded the end of the rollout before it', async () => {
+  for (const [kind, isRecordLost] of [
+    ['Deployment', false],
+    ['StatefulSet', true],
+  ] as const) {
+    const world = new RolloutWorld(5);
+    const web = world.add({ kind, replicas: 1, secrets: [SHARED] });
+    await changed(world, 'new');
+    while (world.patches.length === 0) await world.advanceSeconds(1);
+    world.killLeader();
+    await world.advanceSeconds(600);
+    web.deploy('broken');
+    if (isRecordLost) world.records.clear();
+    await world.advanceSeconds(30);
+    world.newLeader();
+    await world.advanceSeconds(30);
+    assert.deepEqual(world.conditions(), ['current'], kind);
+  }
 });
