@@ -238,6 +238,29 @@ test('a pod that has failed long after our rollout, or with its own release, is 
   }
 });
 
+for (const how of ['its first deployment', 'a restart before any rollout']) {
+  test(`a StatefulSet that got a wrong value by ${how} is repaired by the command in its Event`, async () => {
+    const isFirst = how === 'its first deployment';
+    for (const wrong of ['bad', 'silent']) {
+      const { world, web, kv, write } = await anApp({ replicas: isFirst ? 0 : 1 });
+      kv.put(API, wrong);
+      if (isFirst) web.scale(1);
+      else web.restart();
+      await world.advanceSeconds(180);
+      await write('good', 600);
+      assert.deepEqual([web.serving(), world.deleted, world.denied], [[], [], []]);
+      const event = world.events().at(-1) ?? '';
+      assert.match(event, messageFor('VaultRolloutStuck', 'pod-to-delete'));
+      const named = web.pods.find(({ name }) =>
+        event.endsWith(`kubectl delete pod ${name} -n shop`),
+      );
+      web.delete(named ?? assert.fail(event));
+      await world.advanceSeconds(30);
+      assert.deepEqual([web.serving(), world.conditions()], [['good'], ['current']]);
+    }
+  });
+}
+
 test('a rollout that resumes after a long stall gets another 10 minutes to create its next pod', async () => {
   const { world, web, write } = await anApp({ replicas: 3 }, false);
   await write('bad');
