@@ -59,6 +59,12 @@ initImage:
 # Secrets for pulling the controllers' image: [{name: registry}]. The apps' pods use injection.imagePullSecrets.
 imagePullSecrets: []
 
+# Makes `helm upgrade` fail before it changes anything if a new image can't be pulled. See
+# docs/reference/chart.md#the-upgrade-check.
+upgradeCheck:
+  # Start each new image once, in a pod in the namespace of the release, before the upgrade.
+  enabled: false
+
 # How the controllers connect and authenticate to Vault. See docs/reference/controller-logins.md.
 vault:
   # Address of Vault, such as https://vault.vault:8200. Pods also use this address, so it must be reachable from their

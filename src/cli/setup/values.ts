@@ -39,6 +39,7 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
     injection: { ...injectionSwitches(plan), fromVault: true },
     healing: { enabled: true },
     tokens: { keepAlive: true },
+    upgradeCheck: { enabled: true },
   };
 }
 

@@ -1,5 +1,23 @@
-{{- /* Shared by the controllers and the pod of `helm test`. Both read the configuration. */ -}}
+{{- /* What all pods of the chart have in common: the controllers, the pod of `helm test`, and those of the upgrade check. */ -}}
+{{- define "kubernetes-vault.podSettings" -}}
+enableServiceLinks: false
+{{- with include "kubernetes-vault.pullSecrets" (list . .Values.imagePullSecrets) | fromJsonArray }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- end -}}
 
+{{- /* The variables and volumes are shared by the controllers and the pod of `helm test`. Both read the configuration. */ -}}
 {{- define "kubernetes-vault.env" -}}
 - name: KUBERNETES_NAMESPACE
   valueFrom:

@@ -31,22 +31,10 @@ spec:
     spec:
       serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
       automountServiceAccountToken: true
-      enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      {{- with include "kubernetes-vault.pullSecrets" (list . .Values.imagePullSecrets) | fromJsonArray }}
-      imagePullSecrets:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "kubernetes-vault.podSettings" . | nindent 6 }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . | quote }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations:
-        {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with include "kubernetes-vault.affinity" . | fromYaml }}
       affinity:
@@ -56,8 +44,6 @@ spec:
       topologySpreadConstraints:
         {{- include "kubernetes-vault.spread" . | nindent 8 }}
       {{- end }}
-      securityContext:
-        {{- toYaml .Values.podSecurityContext | nindent 8 }}
       containers:
         - name: kubernetes-vault
           image: {{ include "kubernetes-vault.image" (list . .Values.image) | quote }}

@@ -345,16 +345,21 @@ spec:
     spec:
       serviceAccountName: "kv-vault-controller"
       automountServiceAccountToken: true
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 60
+      enableServiceLinks: false
       imagePullSecrets:
         - name: shared
         - name: registry
-      priorityClassName: "system-cluster-critical"
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
         - operator: Exists
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        seccompProfile:
+          type: RuntimeDefault
+      priorityClassName: "system-cluster-critical"
       affinity:
         nodeAffinity: {}
         podAntiAffinity:
@@ -384,11 +389,6 @@ spec:
           maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        seccompProfile:
-          type: RuntimeDefault
       containers:
         - name: kubernetes-vault
           image: "kubernetes-vault@sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
@@ -532,8 +532,6 @@ spec:
     - name: registry
   nodeSelector:
     kubernetes.io/os: linux
-  affinity:
-    nodeAffinity: {}
   tolerations:
     - operator: Exists
   securityContext:
@@ -541,6 +539,8 @@ spec:
     runAsUser: 1000
     seccompProfile:
       type: RuntimeDefault
+  affinity:
+    nodeAffinity: {}
   containers:
     - name: doctor
       image: "kubernetes-vault@sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -397,10 +397,14 @@ spec:
     spec:
       serviceAccountName: "kv-kubernetes-vault"
       automountServiceAccountToken: true
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 15
+      enableServiceLinks: false
       nodeSelector:
         kubernetes.io/os: linux
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -432,10 +436,6 @@ spec:
           maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-      securityContext:
-        runAsNonRoot: true
-        seccompProfile:
-          type: RuntimeDefault
       containers:
         - name: kubernetes-vault
           image: "registry.example/team/kubernetes-vault:VERSION"

@@ -308,10 +308,14 @@ spec:
     spec:
       serviceAccountName: "kv-kubernetes-vault"
       automountServiceAccountToken: true
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 15
+      enableServiceLinks: false
       nodeSelector:
         kubernetes.io/os: linux
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -343,10 +347,6 @@ spec:
           maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
-      securityContext:
-        runAsNonRoot: true
-        seccompProfile:
-          type: RuntimeDefault
       containers:
         - name: kubernetes-vault
           image: "kubernetes-vault:VERSION"

@@ -32,6 +32,8 @@ values:
       enabled: true
     tokens:
       keepAlive: true
+    upgradeCheck:
+      enabled: true
   terraform: |-
     yamlencode({
         vault = {
@@ -67,6 +69,9 @@ values:
         }
         tokens = {
           keepAlive = true
+        }
+        upgradeCheck = {
+          enabled = true
         }
         rollouts = {
           enabled = true
@@ -144,10 +149,14 @@ objects:
   Deployment kubernetes-vault:
     serviceAccountName: kubernetes-vault
     automountServiceAccountToken: true
-    enableServiceLinks: false
     terminationGracePeriodSeconds: 15
+    enableServiceLinks: false
     nodeSelector:
       kubernetes.io/os: linux
+    securityContext:
+      runAsNonRoot: true
+      seccompProfile:
+        type: RuntimeDefault
     affinity:
       podAntiAffinity:
         preferredDuringSchedulingIgnoredDuringExecution:
@@ -179,10 +188,6 @@ objects:
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
-    securityContext:
-      runAsNonRoot: true
-      seccompProfile:
-        type: RuntimeDefault
     containers:
       - name: kubernetes-vault
         image: kubernetes-vault:VERSION

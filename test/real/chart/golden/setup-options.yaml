@@ -52,6 +52,8 @@ values:
       enabled: true
     tokens:
       keepAlive: true
+    upgradeCheck:
+      enabled: true
   terraform: |-
     yamlencode({
         global = {
@@ -106,6 +108,9 @@ values:
         }
         tokens = {
           keepAlive = true
+        }
+        upgradeCheck = {
+          enabled = true
         }
         rollouts = {
           enabled = true
@@ -199,10 +204,14 @@ objects:
   Deployment kubernetes-vault:
     serviceAccountName: kubernetes-vault
     automountServiceAccountToken: true
-    enableServiceLinks: false
     terminationGracePeriodSeconds: 15
+    enableServiceLinks: false
     nodeSelector:
       kubernetes.io/os: linux
+    securityContext:
+      runAsNonRoot: true
+      seccompProfile:
+        type: RuntimeDefault
     affinity:
       podAntiAffinity:
         preferredDuringSchedulingIgnoredDuringExecution:
@@ -234,10 +243,6 @@ objects:
         maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
-    securityContext:
-      runAsNonRoot: true
-      seccompProfile:
-        type: RuntimeDefault
     containers:
       - name: kubernetes-vault
         image: registry.example.com/platform/kubernetes-vault:VERSION

@@ -19,25 +19,11 @@ spec:
   restartPolicy: Never
   serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
   automountServiceAccountToken: true
-  enableServiceLinks: false
-  {{- with include "kubernetes-vault.pullSecrets" (list . .Values.imagePullSecrets) | fromJsonArray }}
-  imagePullSecrets:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  {{- with .Values.nodeSelector }}
-  nodeSelector:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "kubernetes-vault.podSettings" . | nindent 2 }}
   {{- with .Values.affinity }}
   affinity:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.tolerations }}
-  tolerations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  securityContext:
-    {{- toYaml .Values.podSecurityContext | nindent 4 }}
   containers:
     - name: doctor
       image: {{ include "kubernetes-vault.image" (list . .Values.image) | quote }}
