@@ -53,6 +53,10 @@ await runTool('push', async () => {
   }
   console.log(`\nPushed, for nodes with linux/${settings.platform.architecture}:`);
   for (const name of [...images.map(({ tag }) => tag), ...charts]) console.log(`  ${name}`);
+  console.log(
+    '\nA node that already has an image of the same name and tag keeps running the old code. ' +
+      'To upgrade within one version, push to a new path: docs/how-to/upgrading.md#get-the-new-version',
+  );
 });
 
 /** @returns their addresses */

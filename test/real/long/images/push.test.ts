@@ -89,6 +89,7 @@ test('a missing or expired login stops it before the build, and the advised comm
   await person.types(`${login} --username ${user} --password-stdin`, password);
   const { stdout, stderr } = await person.types(`${PUSH} ${settings}`);
   assert.match(stdout, /^Pushing the charts.*^Building.*^Pushing \S+-init:.*^Pushed, /ms);
+  assert.match(stdout, /same name and tag keeps running the old code/);
   assert.ok(!`${stdout}${stderr}`.includes(password));
   await assertPushed(registry, 'team', OWN);
 });
