@@ -1,6 +1,7 @@
 import { messageOf } from '../shared/base/errors.ts';
 import { createLog } from '../shared/base/logger.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
+import { DEFAULT_DEADLINE_MS } from '../shared/vault/client/vault-client.ts';
 import type { ClientToken } from '../shared/vault/token.ts';
 import {
   encodeFailure,
@@ -121,7 +122,7 @@ async function writeFiles(
   let secrets: WrittenSecrets | undefined;
   try {
     if (newToken !== undefined) {
-      const areOldLeasesGone = await tokens.revokeUnused(vault);
+      const areOldLeasesGone = await tokens.revokeUnused(vault, DEFAULT_DEADLINE_MS);
       tokens.setAside(newToken);
       if (!areOldLeasesGone) throw new InitError('vault-unavailable', LEASES_NOT_REVOKED);
     }

@@ -3,7 +3,11 @@ import { pause, type Timing } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Secret } from '../../shared/base/secret.ts';
-import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
+import {
+  type CallOptions,
+  DEFAULT_DEADLINE_MS,
+  type VaultClient,
+} from '../../shared/vault/client/vault-client.ts';
 import { isVaultError, RetryableVaultError } from '../../shared/vault/client/vault-error.ts';
 import { type ClientToken, revokeSelf } from '../../shared/vault/token.ts';
 
@@ -21,8 +25,6 @@ interface RetryOptions {
 }
 
 const BACKOFF: Backoff = { baseMs: 100, capMs: 2_000 };
-/** The timeout of one attempt, which leaves time for a retry if Vault hangs in the middle of a request. */
-const ATTEMPT_TIMEOUT_MS = 6_000;
 /** An attempt with less time can run out at a step that works, so its error says little about the cause. */
 const TELLING_ATTEMPT_MS = 1_000;
 /** The time allowed for a revocation. It is well within the pod's termination grace period, which defaults to 30 s. */
@@ -41,7 +43,7 @@ export async function retryUntilDeadline<T>(
   for (let failures = 1; ; failures += 1) {
     const leftMs = Math.max(0, deadlineAt - clock.now());
     try {
-      return await attempt({ deadlineMs: Math.min(ATTEMPT_TIMEOUT_MS, leftMs) });
+      return await attempt({ deadlineMs: Math.min(DEFAULT_DEADLINE_MS, leftMs) });
     } catch (error) {
       if (!(error instanceof RetryableVaultError)) throw error;
       if (error.maybeDone && onResponseLost?.(error) === false) throw error;

@@ -36,10 +36,15 @@ export interface Answer {
 /** A controller reads no more of an answer's headers, and no more of its body. */
 export const MAX_ANSWER_BYTES = 4096;
 
-/** An exchange ends after this, or after the pushed TTL if that is shorter, with `vault-unreachable`. */
+/**
+ * An exchange that is stuck ends after this, or after the pushed TTL if that is shorter, with `vault-unreachable`. The
+ * controller can then report the cause early.
+ */
 export const EXCHANGE_BUDGET_MS = 20_000;
+/** An exchange that makes progress may take this long. A namespace role needs five requests of up to 10 s each. */
+export const MAX_EXCHANGE_MS = 55_000;
 /** Longer than an exchange may take. The outcome of a push without an answer by then is unknown. */
-export const PUSH_DEADLINE_MS = 25_000;
+export const PUSH_DEADLINE_MS = MAX_EXCHANGE_MS + 5_000;
 
 /** Controllers that read only `reason` show no more of it, apart from the grant. */
 const MAX_REASON_LENGTH = 200;

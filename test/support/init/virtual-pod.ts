@@ -28,6 +28,8 @@ interface VirtualPodOptions {
   readonly planPodSecrets?: Machine['planPodSecrets'];
   /** If this is set, it supplies the token, and the test does not need to call `logIn`. */
   readonly newToken?: (timeoutAt: number) => Promise<ClientToken>;
+  /** Whether the container exchanges the pushes that it gets, so that the test supplies no token. */
+  readonly exchangesPushes?: boolean;
 }
 
 /**
@@ -79,7 +81,8 @@ export function virtualPod(options: VirtualPodOptions) {
     [Symbol.dispose]() {},
   });
   let exitCode: number | undefined;
-  void run(machine, environment['VAULT_ROLE'] ? undefined : logIn).then((code) => {
+  const hasRealLogin = environment['VAULT_ROLE'] || options.exchangesPushes;
+  void run(machine, hasRealLogin ? undefined : logIn).then((code) => {
     exitCode = code;
     options.onExit?.();
   });

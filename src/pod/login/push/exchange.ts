@@ -6,7 +6,10 @@ import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
-import type { CallOptions } from '../../../shared/vault/client/vault-client.ts';
+import {
+  type CallOptions,
+  DEFAULT_DEADLINE_MS,
+} from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { type Unwrapped, unwrapSecretId } from '../../../shared/vault/secret-id.ts';
 import { loginAppRole } from '../../../shared/vault/token.ts';
@@ -68,20 +71,24 @@ async function unwrapAndLogIn(
   progress: Progress,
 ): Promise<Credential | Answer> {
   const { token, ttl } = pending.push;
-  const retry = { deadlineAt: pending.deadlineAt, secrets: progress.secrets };
+  const { secrets } = progress;
   if (mode === 'wrapped-secret-id') return { kind: mode, wrappingToken: token, ttlSeconds: ttl };
   // The role_id is fetched before the unwrap, so that a mistake in Vault's setup leaves the wrapping token unused. It
   // cannot be fetched before the push, because the controller may create the role only just before it pushes.
   const roleId =
     typeof source === 'string'
       ? source
-      : await retryUntilDeadline(deps, retry, (options) => source(pending.target, options));
+      : await retryUntilDeadline(
+          deps,
+          { deadlineAt: stepDeadline(deps, pending), secrets },
+          (options) => source(pending.target, options),
+        );
   const unwrapped = await unwrap(deps, pending, progress);
   if ('result' in unwrapped) return unwrapped;
   const { secretId, accessor, uses } = unwrapped;
   if (mode === 'secret-id') return { kind: mode, secretId, accessor };
   progress.tokenUsed = true;
-  progress.secrets.push(secretId);
+  secrets.push(secretId);
 
   // A login whose response was lost may have used up the secret_id. Another login would then fail, and after five
   // failures Vault locks the role for all pods (user lockout). So `onResponseLost` allows a retry only while uses are
@@ -92,17 +99,25 @@ async function unwrapAndLogIn(
     return usesLeft > 0;
   };
   const { vault, mount } = pending.target;
-  const login = await retryUntilDeadline(deps, { ...retry, onResponseLost }, (options) =>
+  const retry = { deadlineAt: stepDeadline(deps, pending), secrets, onResponseLost };
+  const login = await retryUntilDeadline(deps, retry, (options) =>
     loginAppRole(vault, { mount, roleId, secretId }, options),
   );
   return { kind: mode, token: login };
 }
 
+/** Each step gets the time for one whole request, even if a slow Vault has used up the push's time on earlier steps. */
+function stepDeadline({ clock }: RetryDeps, { deadlineAt, extendsTo }: PendingPush): number {
+  return Math.min(extendsTo, Math.max(deadlineAt, clock.now() + DEFAULT_DEADLINE_MS));
+}
+
 async function unwrap(
   deps: RetryDeps,
-  { push, target, deadlineAt }: PendingPush,
+  pending: PendingPush,
   progress: Progress,
 ): Promise<Unwrapped | Answer> {
+  const { push, target } = pending;
+  const deadlineAt = stepDeadline(deps, pending);
   const { secrets } = progress;
   const onResponseLost = () => {
     progress.tokenUsed = true;

@@ -10,23 +10,30 @@ import { messageOf } from '../../../shared/base/errors.ts';
 import type { Logger } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
-import type { CallOptions } from '../../../shared/vault/client/vault-client.ts';
+import {
+  type CallOptions,
+  DEFAULT_DEADLINE_MS,
+} from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import type { Push } from '../../../shared/wire/push.ts';
-import { type Answer, EXCHANGE_BUDGET_MS, type Result } from '../../../shared/wire/push-answer.ts';
+import {
+  type Answer,
+  EXCHANGE_BUDGET_MS,
+  MAX_EXCHANGE_MS,
+  type Result,
+} from '../../../shared/wire/push-answer.ts';
 import type { Target } from './target.ts';
 
-const LOOKUP_TIMEOUT_MS = 3_000;
 /**
  * This is far more than the number of controllers. It must stay below the server's connection limit, so that the server
  * has idle connections to close instead of those of waiting pushes.
  */
 const MAX_CANDIDATES = 50;
-/** The number of tokens that are looked up at the same time. Each running lookup holds one slot. */
+/** A lookup needs one of these slots to start, which limits the load that forged pushes can put on Vault. */
 const LOOKUP_SLOTS = 4;
 /**
- * A lookup that has run for longer than this loses its slot to a waiting push. Otherwise, bogus pushes that name an
- * unresponsive Vault could block all slots.
+ * A lookup that has run for longer than this loses its slot to a waiting push. Otherwise, forged pushes that name an
+ * unresponsive Vault could block all slots. The lookup continues, because it may be that of the real push to a slow Vault.
  */
 const EVICT_AFTER_MS = 250;
 /** A Vault standby may not know a new token yet, so an unknown token is looked up again after each of these delays. */
@@ -64,8 +71,10 @@ export function failedRequest(error: Error, secrets: readonly Secret[] = []): Fa
 export interface PendingPush {
   readonly push: Push;
   readonly target: Target;
-  /** The push must be answered by this time on the monotonic clock. */
+  /** The push is answered by this time on the monotonic clock, unless its exchange is making progress. */
   readonly deadlineAt: number;
+  /** The exchange ends by this time in any case. */
+  readonly extendsTo: number;
 }
 
 /** The result of looking up a pushed token. */
@@ -119,7 +128,7 @@ export class PushSelector {
   readonly #deps: PushSelectorDeps;
   /** The candidates, in the order of their arrival. */
   readonly #candidates = new Set<Candidate>();
-  /** Maps each candidate with a running lookup to the lookup's start time, oldest first. */
+  /** Maps each candidate that holds a slot to its lookup's start time, oldest first. */
   readonly #slots = new Map<Candidate, number>();
   #cancelEviction: Cancel | undefined;
   /** During an exchange and after a successful one, every new push gets this answer. */
@@ -141,18 +150,20 @@ export class PushSelector {
   }
 
   /**
-   * Resolves with the answer to the push, no later than the push's deadline.
+   * Resolves with the answer to the push.
    * @throws BadPushError if the push names no usable Vault
    */
   async submit(push: Push): Promise<Answer> {
     const { clock, resolveTarget, timeoutAt } = this.#deps;
-    const deadlineAt = clock.now() + Math.min(EXCHANGE_BUDGET_MS, push.ttl * 1_000);
+    const withinTtl = (ms: number) => clock.now() + Math.min(ms, push.ttl * 1_000);
+    const deadlineAt = withinTtl(EXCHANGE_BUDGET_MS);
     const { promise, resolve: reply } = Promise.withResolvers<Answer>();
     const expire = () => this.#reject(candidate, timeoutAnswer(candidate));
     const candidate: Candidate = {
       push,
       target: resolveTarget(push),
       deadlineAt,
+      extendsTo: withinTtl(MAX_EXCHANGE_MS),
       reply,
       abortController: new AbortController(),
       cancelDeadline: clock.callAt(Math.min(deadlineAt, timeoutAt), expire),
@@ -207,7 +218,7 @@ export class PushSelector {
     }
   }
 
-  /** Adds a candidate. Above the limit, it rejects the waiting candidate that has had the most attempts. */
+  /** Adds a candidate. Above the limit, it rejects the oldest of those without a slot that have had the most attempts. */
   #add(candidate: Candidate): void {
     this.#candidates.add(candidate);
     if (this.#candidates.size <= MAX_CANDIDATES) return;
@@ -220,7 +231,7 @@ export class PushSelector {
     this.#refusal = BUSY;
     this.#remove(candidate);
     for (const other of this.#candidates) this.#reject(other, BUSY);
-    const { push, target, deadlineAt, reply } = candidate;
+    const { push, target, deadlineAt, extendsTo, reply } = candidate;
     const finish = (answer: Answer) => {
       this.#refusal = answer.result === 'exchanged' ? DONE : undefined;
       this.#standingAnswer = this.#refusal;
@@ -233,7 +244,7 @@ export class PushSelector {
       this.#standingAnswer = { ...answer, tokenUsed: false };
       reply(answer);
     };
-    this.#next.resolve({ push, target, deadlineAt, answerEarly, finish });
+    this.#next.resolve({ push, target, deadlineAt, extendsTo, answerEarly, finish });
   }
 
   #reject(candidate: Candidate, answer: Answer): void {
@@ -256,7 +267,7 @@ export class PushSelector {
 
   /**
    * Gives free slots to the waiting candidates with the fewest attempts, so that new pushes come before retries. If
-   * candidates are still waiting after that, the oldest lookup is evicted once it has run for too long.
+   * candidates are still waiting after that, the oldest lookup loses its slot once it has run for too long.
    */
   #fillSlots(): void {
     const { clock } = this.#deps;
@@ -271,7 +282,7 @@ export class PushSelector {
     const [oldest] = this.#slots;
     if (oldest === undefined || queue.length === 0) return;
     const [holder, startedAt] = oldest;
-    const evict = () => this.#reject(holder, TOO_MANY_PUSHES);
+    const evict = () => this.#freeSlot(holder);
     if (clock.now() >= startedAt + EVICT_AFTER_MS) return evict();
     this.#cancelEviction = clock.callAt(startedAt + EVICT_AFTER_MS, evict);
   }
@@ -299,7 +310,7 @@ function timeoutAnswer({ takeSlot, misses, lastFailure }: Candidate): Answer {
 async function tryLookUp(deps: PushSelectorDeps, candidate: Candidate): Promise<LookUpOutcome> {
   const { clock, log } = deps;
   const { signal } = candidate.abortController;
-  const deadlineMs = Math.max(0, Math.min(LOOKUP_TIMEOUT_MS, candidate.deadlineAt - clock.now()));
+  const deadlineMs = Math.max(0, Math.min(DEFAULT_DEADLINE_MS, candidate.deadlineAt - clock.now()));
   try {
     const outcome = await deps.lookUp(candidate, { deadlineMs, signal });
     if (outcome.kind === 'failed' && !signal.aborted) {

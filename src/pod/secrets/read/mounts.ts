@@ -1,5 +1,5 @@
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { ask, type CallOptions } from '../../../shared/vault/client/vault-client.ts';
+import { ask } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
   type VaultError,
@@ -7,9 +7,6 @@ import {
 } from '../../../shared/vault/client/vault-error.ts';
 import type { VaultAccess } from '../../context/pod-secrets.ts';
 import { type Engine, parseEngine } from './engine.ts';
-
-/** A lookup before a read has a short timeout, because the secret can be read without the lookup's result. */
-const OPTIONAL_LOOKUP_OPTIONS = { deadlineMs: 5_000 };
 
 type LookupResult = Engine | VaultError | undefined;
 
@@ -103,8 +100,7 @@ export class Mounts {
    * the root namespace, OpenBao reports a child namespace's mounts only when that child is asked directly.
    */
   async #searchNamespaces(path: string, isRequired: boolean): Promise<LookupResult> {
-    const options = isRequired ? {} : OPTIONAL_LOOKUP_OPTIONS;
-    const result = await this.#requestMount('', path, options);
+    const result = await this.#requestMount('', path);
     if (isVaultError(result) && isOutage(result)) return result;
     this.#lookedUpPaths.add(path);
     this.#isEndpointBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
@@ -116,7 +112,7 @@ export class Mounts {
     for (let depth = 1; depth < segments.length - 1; depth += 1) {
       const namespace = segments.slice(0, depth).join('');
       if (this.#nonNamespaces.has(namespace)) break;
-      const inChild = await this.#requestMount(namespace, path.slice(namespace.length), options);
+      const inChild = await this.#requestMount(namespace, path.slice(namespace.length));
       if (!isVaultError(inChild) || isOutage(inChild)) return inChild;
       if (isMountDenial(inChild)) continue;
       // Only a denial is cached. A 404 means that the policy allows the path, and the namespace may be created later.
@@ -126,15 +122,11 @@ export class Mounts {
     return result;
   }
 
-  async #requestMount(
-    namespace: string,
-    secretPath: string,
-    options: CallOptions,
-  ): Promise<LookupResult> {
+  async #requestMount(namespace: string, secretPath: string): Promise<LookupResult> {
     const { vault, login } = this.#access;
     const path = `${namespace}sys/internal/ui/mounts/${secretPath}`;
     const name = `read ${sanitize(path)}`;
-    const result = await ask(vault, { name, method: 'GET', path, token: login.token }, options)
+    const result = await ask(vault, { name, method: 'GET', path, token: login.token })
       .then((answer) => parseEngine(answer.object('data').values, namespace, secretPath))
       .catch(vaultFailure);
     if (isVaultError(result) || result?.mount === undefined) return result;

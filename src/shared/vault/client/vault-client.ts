@@ -9,7 +9,7 @@ import { type AgentOptions, type VaultAgents, vaultAgents } from './http-agents.
 import { type HttpAnswer, HttpFailure, roundTrip } from './http-round-trip.ts';
 import { checkAnswer, errorOfAnswer, FinalVaultError, RetryableVaultError } from './vault-error.ts';
 
-const DEFAULT_DEADLINE_MS = 10_000;
+export const DEFAULT_DEADLINE_MS = 10_000;
 /** Standbys lag for less. A restored Vault may start to count again, and would refuse an old index for days. */
 const INDEX_MS = 10_000;
 /** A standby redirects to the active node with these. Method and body stay the same. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileGlob } from '../../../../src/shared/base/pattern.ts';
+import { PUSH_DEADLINE_MS } from '../../../../src/shared/wire/push-answer.ts';
 import type { PodBuilder } from '../../../support/delivery/pods.ts';
 import { leading, minted, WEB } from '../../../support/delivery/rig.ts';
 
@@ -61,7 +62,7 @@ for (const [what, changed] of CHANGES) {
     assert.deepEqual(rig.open('push'), []);
     // It was sent, so the init container can be using it until it expires.
     await rig.sees(changed.ended(1));
-    await rig.advance(60_000 + 25_000 - 1);
+    await rig.advance(60_000 + PUSH_DEADLINE_MS - 1);
     assert.deepEqual(rig.destroyed(), []);
     await rig.advance(1);
     assert.deepEqual(rig.destroyed(), ['accessor-1']);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PUSH_DEADLINE_MS } from '../../../../src/shared/wire/push-answer.ts';
 import { manyPods } from '../../../support/delivery/pods.ts';
 import {
   answered,
@@ -12,7 +13,7 @@ import {
 } from '../../../support/delivery/rig.ts';
 
 /** The wrapping token's 60 s, and the longest time of an exchange. */
-const AFTER_UNKNOWN = 60_000 + 25_000;
+const AFTER_UNKNOWN = 60_000 + PUSH_DEADLINE_MS;
 
 /** Lets time pass, and also counts the secret_ids that were destroyed before. */
 async function assertDestroysOnly(rig: Rig, accessors: readonly string[]): Promise<void> {
@@ -20,7 +21,7 @@ async function assertDestroysOnly(rig: Rig, accessors: readonly string[]): Promi
   assert.deepEqual(rig.destroyed(), accessors);
 }
 
-test('S11 after a push with an unknown outcome, the secret_id is destroyed when its TTL and 25 s are over', async () => {
+test('S11 after a push with an unknown outcome, the secret_id is destroyed when its TTL and the push’s deadline are over', async () => {
   const outcomes = [
     (rig: Rig) => rig.connects(WEB),
     (rig: Rig) => rig.resets(WEB),
@@ -49,7 +50,7 @@ test('S11 a secret_id that was sent is destroyed later if the init container or 
     await rig.resets(WEB);
     await rig.advance(300_000);
     await rig.sees(end);
-    assert.equal(await rig.until('destroy'), 25_000);
+    assert.equal(await rig.until('destroy'), PUSH_DEADLINE_MS);
   }
 });
 
@@ -73,10 +74,10 @@ test('S11 a secret_id that was sent is kept while the watch shows nothing of the
 test('S11 a secret_id that was sent is destroyed if the init container still listens after the first push must have ended', async () => {
   const rig = await minted();
   await rig.resets(WEB);
-  await rig.advance(25_000);
+  await rig.advance(PUSH_DEADLINE_MS);
   await rig.mints(WEB);
   await rig.resets(WEB);
-  assert.equal(await rig.until('destroy'), AFTER_UNKNOWN - 25_000);
+  assert.equal(await rig.until('destroy'), AFTER_UNKNOWN - PUSH_DEADLINE_MS);
   assert.deepEqual(rig.destroyed(), ['accessor-1']);
 });
 
@@ -117,7 +118,7 @@ test('S11 a secret_id that was sent is kept even if the watch shows a later, suc
 test('S11 a secret_id that was sent is kept if the next push follows right after a push that timed out', async () => {
   const rig = await minted();
   await rig.connects(WEB);
-  await rig.advance(25_000);
+  await rig.advance(PUSH_DEADLINE_MS);
   await rig.resets(WEB);
   await rig.advance(1_000);
   await rig.mints(WEB);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RunningContainer } from '../../../../src/shared/kube/init-facts.ts';
+import { PUSH_DEADLINE_MS } from '../../../../src/shared/wire/push-answer.ts';
 import { answered, leading, minted, Rig, WEB } from '../../../support/delivery/rig.ts';
 
 test('S4 two pods with the same name in two namespaces are served separately', async () => {
@@ -191,7 +192,7 @@ test('S12 a start that fails is reported with its exit code, once, and its secre
     [3],
   );
   assert.deepEqual(rig.destroyed(), []);
-  await rig.advance(60_000 + 25_000);
+  await rig.advance(60_000 + PUSH_DEADLINE_MS);
   assert.deepEqual(rig.destroyed(), ['accessor-1']);
 });
 

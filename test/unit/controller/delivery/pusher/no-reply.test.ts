@@ -93,12 +93,12 @@ const SILENT: readonly [what: string, first: string][] = [
 ];
 
 for (const [what, first] of SILENT) {
-  test(`S17 a push whose peer ${what} ends after 25 s`, async () => {
+  test(`S17 a push whose peer ${what} ends after 60 s`, async () => {
     await using peer = await tlsPeer((socket) => void socket.write(first));
     const clock = virtualClock();
     const { outcome } = push(peer, { clock });
     await until('the push has arrived', () => peer.received[0]?.includes('vaultNamespace'));
-    clock.advance(24_999);
+    clock.advance(59_999);
     assert.equal(peer.open(), 1);
     clock.advance(1);
     assert.equal((await outcome).kind, 'unanswered');

@@ -104,14 +104,24 @@ test('S22 up to four tokens are looked up at once, and the fifth waits for a slo
   assert.deepEqual(await door.lookedUp(3, REFUSED), ['3: pin-mismatch', 'look-up 5']);
 });
 
-test('S22 invalid pushes with hanging lookups make room for a waiting push, the oldest first', async () => {
+test('S22 slow lookups make room for a waiting push, and continue', async () => {
   const door = anAdmission();
   for (const id of [1, 2, 3, 4]) await door.push(id);
   await door.advance(100);
   assert.deepEqual(await door.push(5), []);
-  assert.deepEqual(await door.sleep(), { at: 250, actions: ['1: busy', 'cancel 1', 'look-up 5'] });
+  assert.deepEqual(await door.sleep(), { at: 250, actions: ['look-up 5'] });
   await door.advance(1);
-  assert.deepEqual(await door.push(6), ['2: busy', 'cancel 2', 'look-up 6']);
+  assert.deepEqual(await door.push(6), ['look-up 6']);
+});
+
+test('S22 while Vault is slow, forged pushes before and after the real one do not end its lookup', async () => {
+  const door = anAdmission();
+  for (let id = 1; id <= 100; id += 1) {
+    await door.push(id);
+    await door.advance(200);
+  }
+  assert.ok(door.state.lookUps.has(60), 'the lookup that began 8 s ago has been aborted');
+  assert.ok((await door.lookedUp(60, ACCEPTED)).includes('exchange 60'));
 });
 
 test('S22 hanging lookups continue while no push waits', async () => {
@@ -225,8 +235,7 @@ const moves = fc.array(
 );
 
 /**
- * Runs the moves, and checks that every push has one answer, and that at most four are looked up and one is
- * exchanged at a time.
+ * Runs the moves, and checks that every push has one answer, and that at most one is exchanged at a time.
  */
 async function play(script: readonly Move[]): Promise<void> {
   const door = anAdmission();
@@ -243,7 +252,7 @@ async function play(script: readonly Move[]): Promise<void> {
     else if (move.kind === 'pass') await door.advance(move.ms);
     else await door.lookedUp([...lookUps.keys()][move.pick % lookUps.size] ?? 0, move.outcome);
     for (const id of lookUps.keys()) assert.ok(pending.has(id), `${id} is answered already`);
-    assert.ok(lookUps.size <= 4 && exchanges.size <= 1);
+    assert.ok(lookUps.size <= 50 && exchanges.size <= 1);
   }
   await end('login-refused');
   await door.advance(BUDGET_MS);

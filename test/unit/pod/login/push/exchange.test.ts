@@ -65,7 +65,8 @@ async function exchanged(
 ): Promise<Outcome> {
   const { vault, clock, calls } = aVault(script);
   const push = { ...aPush(), token: WRAPPING_TOKEN };
-  const job = { push, target: { ...aTarget(vault), mount: 'team/approle' }, deadlineAt: budgetMs };
+  const target = { ...aTarget(vault), mount: 'team/approle' };
+  const job = { push, target, deadlineAt: budgetMs, extendsTo: budgetMs };
   let outcome: Outcome | undefined;
   const log = createLog('error', clock, () => {});
   void exchange({ clock, random: () => 0, log }, { mode, roleId: 'role-id' }, job).then((end) => {
@@ -151,7 +152,7 @@ test('S26 an attempt without an answer leaves time for others, and none exceeds 
   const { calls } = await exchanged({ [UNWRAP]: [HANGS] });
   assert.deepEqual(
     calls.map(({ deadlineMs }) => deadlineMs),
-    [6_000, 6_000, 6_000, 1_650],
+    [10_000, 9_950],
   );
 });
 

@@ -76,16 +76,16 @@ test("the answer names the step that timed out, not that of a lookup which the p
   assert.deepEqual([lookUps > 1, (await answer).diagnosis?.cause], [true, 'tls-timeout']);
 });
 
-test('S22 a lookup can take 3 s, but no longer than its push has left', async () => {
+test('S22 a lookup can take 10 s, but no longer than its push has left', async () => {
   const deadlines: unknown[] = [];
   const lookUp: PushSelectorDeps['lookUp'] = async (_pending, { deadlineMs }) => {
     deadlines.push(deadlineMs);
     return { kind: 'gone' };
   };
   const { selector, clock } = aPushSelector({ lookUp });
-  void selector.submit(aPush(3.05));
+  void selector.submit(aPush(10.05));
   await clock.advanceAsync(5_000);
-  assert.deepEqual(deadlines, [3_000, 2_950, 2_650, 2_050]);
+  assert.deepEqual(deadlines, [10_000, 9_950, 9_650, 9_050]);
 });
 
 test('S22 the lookup of a push that has lost is aborted', async () => {
