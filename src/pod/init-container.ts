@@ -56,7 +56,11 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
   // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
   const tokens = new Tokens(pod);
-  using firstLogin = await resumeOrLogIn(pod, server, logIn, tokens);
+  using firstLogin = await resumeOrLogIn(pod, server, logIn, tokens, probes);
+  if (firstLogin === undefined) {
+    pod.log.warn({}, 'there is still no token: exiting to get one on restart');
+    return EXIT.spent;
+  }
   const stopSignal = pod.catchStopSignal();
 
   // Write the secrets, after waiting for any that are missing, and then the token.
@@ -71,7 +75,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   }
 
   // As a native sidecar, keep the token and the secrets fresh.
-  const sidecar = startSidecar(pod, tokens, login, token, secrets);
+  const sidecar = startSidecar({ ...pod, tokens, probes }, login, token, secrets);
   probes.setSidecar(sidecar);
   pod.keepMemorySmall();
   const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.waitForOldKubelet()]);

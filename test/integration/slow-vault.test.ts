@@ -8,7 +8,7 @@ import { namespaceRolesOn } from '../support/vault/service-accounts.ts';
 
 const ROLE = 'auth/pods/role/shop';
 
-const home = await sharedInstallation({ roles: [], proxied: true });
+const home = await sharedInstallation({ roles: ['web'], proxied: true });
 const { vault, vaultProxy } = home.servers;
 const inNamespace = namespacePods(home, await namespaceRolesOn(vault));
 await addToPolicy(vault, `${creationRule(ROLE)}\n${mintRules(ROLE)}`);

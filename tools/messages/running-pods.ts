@@ -37,6 +37,7 @@ const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   rejected: ['tls.crt', 'tls.key'],
   unusable: ['API_KEY'],
   'vault-unavailable': ['db.json'],
+  'token-lost': ['API_KEY'],
   'write-failed': ['db.json'],
   'engine-changed': ['api-key'],
   'renewal-denied': ['db.json'],

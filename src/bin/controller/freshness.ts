@@ -1,4 +1,5 @@
 import type { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
+import type { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
 import { askSidecar } from '../../controller/freshness/ask-sidecar.ts';
 import { registerFreshnessMetrics } from '../../controller/freshness/metrics.ts';
 import { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
@@ -15,6 +16,7 @@ import type { ControllerContext } from './context.ts';
 /** Reports stale secrets of running pods, while this controller is the leader. */
 export function monitorFreshness(
   context: ControllerContext,
+  vault: VaultContact,
   tokens: TokenKeepAlive,
   write: (notice: PodNotice) => void,
   reverse: ReverseConnections,
@@ -31,8 +33,10 @@ export function monitorFreshness(
     scope,
     tokens,
     write,
-    ask: (sidecar, signal, listsSecrets) =>
-      askSidecar(sidecar, { clock, reverse, signal, isLeader: true, listsSecrets }),
+    ask: (sidecar, signal, listsSecrets) => {
+      const leader = { canUseVault: vault.unfitness() === undefined };
+      return askSidecar(sidecar, { clock, reverse, signal, leader, listsSecrets });
+    },
     replacementOf: rollouts && ((uid) => findReplacement(uid, rollouts, healer)),
     onSecrets: rollouts?.takeChanges.bind(rollouts),
     followWarnings: (onWarning, signal) =>

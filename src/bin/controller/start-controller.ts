@@ -64,7 +64,7 @@ export async function startController(
   const reports = { report: reporting.report, policy, healingRemedy };
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const freshness = starting.use(
-    monitorFreshness(context, tokens, reporting.write, reverse, rollouts, healer),
+    monitorFreshness(context, vault.contact, tokens, reporting.write, reverse, rollouts, healer),
   );
   const oldestChecks = () => ({ ...rollouts?.oldestChecks(), sidecars: freshness.oldestCheck() });
   registerCheckMetrics(context.metrics, oldestChecks);

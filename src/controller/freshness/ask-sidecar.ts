@@ -1,5 +1,10 @@
 import { readHead } from '../../shared/base/read-head.ts';
-import { EXPIRY_PATH, FROM_LEADER_HEADER, parseExpiry } from '../../shared/wire/expiry.ts';
+import {
+  EXPIRY_PATH,
+  FROM_LEADER_HEADER,
+  LEADER_WITHOUT_VAULT,
+  parseExpiry,
+} from '../../shared/wire/expiry.ts';
 import { LIST_FAILING_HEADER, MAX_FAILING_BYTES } from '../../shared/wire/failing-secrets.ts';
 import { MAX_ANSWER_BYTES } from '../../shared/wire/push-answer.ts';
 import { LIST_SECRETS_HEADER, MAX_LIST_BYTES } from '../../shared/wire/secret-changes.ts';
@@ -9,19 +14,27 @@ import type { SidecarAnswer } from './problems.ts';
 
 const DEADLINE_MS = 5_000;
 
+interface AskOptions {
+  /** Only the leader sets this. A sidecar that needs a new token restarts once the leader can use Vault. */
+  readonly leader?: { readonly canUseVault: boolean };
+  readonly listsSecrets?: boolean;
+}
+
 /**
  * Asks a pod's sidecar for its expiry report, which includes its problems. Returns undefined if it does not answer. The
  * sidecar's self-signed certificate is not verified, which is safe because neither the request nor the answer contains a secret.
  */
 export async function askSidecar(
   sidecar: PushTarget,
-  deps: ConnectionDeps & { readonly isLeader?: boolean; readonly listsSecrets?: boolean },
+  deps: ConnectionDeps & AskOptions,
 ): Promise<SidecarAnswer | undefined> {
   using connection = connectToPod(sidecar, DEADLINE_MS, deps);
   try {
     await connection.secured;
     const headers = {
-      ...(deps.isLeader && { [FROM_LEADER_HEADER]: 'true' }),
+      ...(deps.leader && {
+        [FROM_LEADER_HEADER]: deps.leader.canUseVault ? 'true' : LEADER_WITHOUT_VAULT,
+      }),
       ...(deps.listsSecrets && { [LIST_SECRETS_HEADER]: 'true', [LIST_FAILING_HEADER]: 'true' }),
     };
     const response = await connection.request({ method: 'GET', path: EXPIRY_PATH, headers });

@@ -48,6 +48,7 @@ export const CAUSES: Readonly<Record<Reason, Cause>> = {
   rejected: { impact: 'at-risk', team: 'app', ask: 'platform' },
   unusable: { impact: 'at-risk', team: 'app', ask: 'nobody' },
   'vault-unavailable': { impact: 'at-risk', team: 'platform', ask: 'platform' },
+  'token-lost': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'write-failed': { impact: 'at-risk', team: 'app', ask: 'nobody' },
   'engine-changed': { impact: 'at-risk', team: 'platform', ask: 'nobody' },
   'renewal-denied': { impact: 'at-risk', team: 'platform', ask: 'platform' },

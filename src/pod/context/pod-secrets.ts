@@ -47,6 +47,13 @@ export interface PodSecrets {
    * @returns whether the token has leases
    */
   endLeasesOf?(token: Secret): boolean;
+  /** Lists the files and variables that the app has, unless it has none yet, or one has a lease or has expired. */
+  lastingOutputs?(): LastingOutput[] | undefined;
+  /**
+   * Lets the app run with the secrets that an earlier run has saved, although this run has no token yet.
+   * @throws InitError
+   */
+  keepSaved?(): void;
   /** Removes the secrets that another pod has left in the volumes. It throws if that fails. */
   discard?(): void;
   /**
@@ -64,6 +71,13 @@ export interface PodSecrets {
    * @param version from the controller's push, or the User-Agent of a probe
    */
   kubeletProblem?(version: string | undefined): InitError | undefined;
+}
+
+/** A file or variable that stays valid if the token that has read it is revoked. */
+export interface LastingOutput {
+  readonly name: string;
+  /** When it expires by itself, as a certificate does, on the monotonic clock. Otherwise Infinity. */
+  readonly endsAt: number;
 }
 
 /** Resolves when the secrets should be read again after this error, or rejects with an InitError to give up. */

@@ -52,6 +52,8 @@ export class Renewal {
   isSpent = false;
   readonly #deps: RenewalDeps;
   readonly #invalidated = Promise.withResolvers<void>();
+  /** Resolves when Vault has refused the token. A token that is spent may still work for half of its TTL. */
+  readonly invalidated = this.#invalidated.promise;
   #renewedAt: number;
   /** When a request other than a revocation check last showed that the token is valid. */
   #acceptedAt = -Infinity;

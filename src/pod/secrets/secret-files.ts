@@ -2,6 +2,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import { oldKubeletProblem } from '../../shared/wire/old-kubelet.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import type {
+  LastingOutput,
   PodSecrets,
   PodSecretsDeps,
   SecretsSummary,
@@ -18,6 +19,7 @@ import type { SecretAnswer } from './read/answer.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
+import { expiresAt } from './refresh/due-time.ts';
 import { extendLeases, isRevocable } from './refresh/leases.ts';
 import { RefreshRequests } from './refresh/refresh-requests.ts';
 import { reportVersions } from './refresh/report-versions.ts';
@@ -61,6 +63,8 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
   return {
     write: (...args) => writeSecrets(writeDeps, ...args),
     endLeasesOf: store.endLeasesOf,
+    lastingOutputs: () => lastingOutputs(writeDeps),
+    keepSaved: () => keepSaved(writeDeps),
     discard: () => discardFiles(writeDeps),
     answerProbe: (container, request) => restarts.answerProbe(container, request),
     recordKubelet: () => restarts.recordKubelet(),
@@ -153,6 +157,28 @@ async function writeSecrets(
         { restored: known, rendered, outputs, changed },
       ),
   };
+}
+
+function lastingOutputs({ clock, store }: WriteDeps): LastingOutput[] | undefined {
+  const outputs = store.outputs();
+  if (outputs.length === 0 || answersIn(outputs).some(isRevocable)) return undefined;
+  const lasting = outputs.map((output) => ({
+    name: output.name,
+    endsAt: Math.min(...answersIn([output]).map((answer) => expiresAt(answer))),
+  }));
+  return lasting.every(({ endsAt }) => endsAt > clock.now()) ? lasting : undefined;
+}
+
+/** From now on the app may be running, so this run's first token is treated like one that replaces another. */
+function keepSaved(deps: WriteDeps): void {
+  const { plan, restarts, store, run } = deps;
+  const outputs = store.outputs();
+  const changed = writeFiles(deps, filesOf(plan, outputs)) && !store.isInNewSandbox;
+  run.hasWritten = true;
+  restarts.resume(
+    changed,
+    outputs.map(({ name }) => name),
+  );
 }
 
 function summarize(

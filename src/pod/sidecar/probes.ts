@@ -1,6 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import { every, pause } from '../../shared/base/clock.ts';
-import { EXPIRY_PATH, type Expiry, FROM_LEADER_HEADER } from '../../shared/wire/expiry.ts';
+import {
+  EXPIRY_PATH,
+  type Expiry,
+  FROM_LEADER_HEADER,
+  LEADER_WITHOUT_VAULT,
+} from '../../shared/wire/expiry.ts';
 import {
   encodeFailing,
   LIST_FAILING_HEADER,
@@ -26,6 +31,7 @@ import {
   textReply,
 } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
+import { followPolls } from './polls.ts';
 
 /** How long an ordinary probe is held while the sidecar starts. It is less than the default probe timeout of 1 s. */
 const PROBE_WAIT_MS = 800;
@@ -54,6 +60,8 @@ export interface SidecarHealth {
 export interface Probes {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
+  /** Resolves at the next poll by a leader that can use Vault. Anyone can forge such a poll. */
+  nextPollByFitLeader(): Promise<void>;
   /** Resolves if the kubelet is too old to give the app the environment variables that hold its secrets. */
   waitForOldKubelet(): Promise<InitError>;
 }
@@ -70,7 +78,6 @@ export function serveProbes(
   const { clock, secrets, settings } = pod;
   const kubelet = watchKubelet(pod);
   let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
-  let lastPoll: Poll | undefined;
   const heldProbes = new Set<() => void>();
 
   const holdUntilStarted = async ({ headers, socket }: IncomingMessage) => {
@@ -87,10 +94,7 @@ export function serveProbes(
     const problems = currentProblems(sidecar?.health.problems() ?? [], clock);
     return { ...sidecar?.health.expiry(), ...(problems.length > 0 && { problems }) };
   };
-  const updateConnector = () =>
-    connector.stayConnectedFor(
-      awaitsPoll(currentExpiry(), lastPoll, clock.now()) ? 'report' : undefined,
-    );
+  const polls = followPolls(pod, connector, currentExpiry);
   const answerReadiness = async (request: IncomingMessage): Promise<HttpReply> => {
     const tooOld = kubelet.recordProbe(request.headers['user-agent']);
     if (tooOld !== undefined) return textReply(503, tooOld.message);
@@ -99,7 +103,7 @@ export function serveProbes(
     if (!sidecar) {
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
     }
-    updateConnector();
+    polls.updateConnector();
     const localProblems = sidecar.health.problems();
     const readiness = readinessOf(localProblems, sidecar.since, clock.now());
     if (readiness === 'ready') return textReply(200, 'ok');
@@ -107,17 +111,12 @@ export function serveProbes(
     return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
   const answerExpiry = ({ socket, headers }: IncomingMessage): HttpReply => {
-    const expiry = currentExpiry();
-    if (sidecar && FROM_LEADER_HEADER in headers) {
-      lastPoll = {
-        at: clock.now(),
-        troubles: troublesIn(expiry),
-        hadTroubles: Boolean(lastPoll?.troubles),
-        wasReverse: socket.localPort !== server.address.port,
-      };
-      updateConnector();
+    const leader = headers[FROM_LEADER_HEADER];
+    if (sidecar && leader !== undefined) {
+      const wasReverse = socket.localPort !== server.address.port;
+      polls.record({ wasReverse, isLeaderFit: leader !== LEADER_WITHOUT_VAULT });
     }
-    const body = encodeExpiry(expiry, headers, () =>
+    const body = encodeExpiry(currentExpiry(), headers, () =>
       problemsBySecret(sidecar?.health.problems() ?? [], clock),
     );
     return { status: 200, type: 'application/json', body };
@@ -136,8 +135,9 @@ export function serveProbes(
     setSidecar(health) {
       sidecar = { health, since: clock.now() };
       for (const release of heldProbes) release();
-      updateConnector();
+      polls.updateConnector();
     },
+    nextPollByFitLeader: polls.nextByFitLeader,
     waitForOldKubelet: kubelet.waitForUnsupportedVersion,
   };
 }
@@ -153,40 +153,6 @@ function encodeExpiry(
     ...(secrets && LIST_SECRETS_HEADER in headers && { secrets: encodeChanges(secrets) }),
     ...(secrets && LIST_FAILING_HEADER in headers && { failing: encodeFailing(failing()) }),
   });
-}
-
-/** After this long without a poll, a sidecar with a problem assumes that a new NetworkPolicy keeps the leader out. */
-const POLL_OVERDUE_MS = 5 * 60_000;
-
-/** What the leader's last request for `/expiry` was told, and whether it came through a reverse connection. */
-interface Poll {
-  readonly at: number;
-  readonly troubles: string;
-  /** Whether anything was wrong at the poll before. */
-  readonly hadTroubles: boolean;
-  readonly wasReverse: boolean;
-}
-
-/**
- * Whether the leader must be able to reach this sidecar. That is so until it has heard the current state. A pod that it
- * can't reach directly also stays connected while anything is wrong, because a new leader has heard nothing.
- */
-function awaitsPoll(expiry: Expiry, last: Poll | undefined, now: number): boolean {
-  const troubles = troublesIn(expiry);
-  if (troubles !== last?.troubles) return true;
-  // A recovery is told twice. If the only answer were lost, the leader would never learn that the problem is over.
-  if (troubles === '') return last.wasReverse && last.hadTroubles;
-  return last.wasReverse || now - last.at > POLL_OVERDUE_MS;
-}
-
-/** Sums up a report without its times, which change all the time. It is empty if the leader needs to hear nothing. */
-function troublesIn({ tokenMs, secretMs, problems = [], secrets }: Expiry): string {
-  const overdue = (tokenMs ?? secretMs) === undefined ? [] : ['overdue'];
-  return [
-    ...overdue,
-    ...problems.map(({ reason }) => reason),
-    ...(secrets ? ['secrets'] : []),
-  ].join();
 }
 
 function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {

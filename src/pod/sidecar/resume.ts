@@ -16,6 +16,8 @@ import type { Server } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
 import { appHasToken } from '../settings/settings.ts';
 import { keepIfBetter, type TokenUsage, takeSavedTokenUsage } from './denials.ts';
+import { logInOrKeepSecrets, NEW_TOKEN_TIMEOUT_MS } from './lost-token.ts';
+import type { Probes } from './probes.ts';
 import type { Tokens } from './tokens.ts';
 
 /**
@@ -23,9 +25,6 @@ import type { Tokens } from './tokens.ts';
  * its pod is unready during the wait.
  */
 const VERIFY_TIMEOUT_MS = 2_000;
-
-/** How long a sidecar waits for a push if its old token still works. The pod is unready during the wait. */
-const NEW_TOKEN_TIMEOUT_MS = 30_000;
 
 const CHECKING_SAVED_TOKEN = refusal('busy', 'the token of the last run is being checked');
 const PUSH_NOT_NEEDED = refusal(
@@ -36,19 +35,22 @@ const PUSH_NOT_NEEDED = refusal(
 /**
  * Resumes with the token that the sidecar's previous run or a preceding init container saved, so that the app's leases
  * stay valid. If there is no valid saved token, it calls `logIn`.
+ * @returns undefined if the sidecar should restart to get a push
  */
 export async function resumeOrLogIn(
   pod: OwnPod,
   server: Server,
   logIn: LogIn,
   tokens: Tokens,
-): Promise<Login> {
+  probes: Probes,
+): Promise<Login | undefined> {
   const decline = (answer: Answer) =>
     declinePushes(server, logsInItself(pod.settings) ? PUSH_NOT_NEEDED : answer, pod.log);
   decline(CHECKING_SAVED_TOKEN);
   const tokenUsage = takeSavedTokenUsage(pod);
   const resumed = await resume(pod, tokens);
-  if (resumed === undefined) return await logIn(pod, server);
+  if (resumed === undefined)
+    return await logInOrKeepSecrets(pod, probes, (waiting) => logIn(waiting, server));
   // `tokenUsage` exists only if the previous run exited after Vault denied a request, in order to try a new token.
   const better = tokenUsage && (await tryNewToken(pod, server, logIn, tokens, resumed, tokenUsage));
   if (better !== undefined) return better;

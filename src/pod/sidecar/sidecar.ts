@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { pause } from '../../shared/base/clock.ts';
 import type { ClientToken } from '../../shared/vault/token.ts';
+import type { LocalProblem } from '../base/problems.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { SecretRotation, WrittenSecrets } from '../context/pod-secrets.ts';
 import { rewriteOrWarn, writeCredential } from '../credential/credential-files.ts';
@@ -10,7 +11,8 @@ import { requestTokenWithRetries } from '../login/service-account.ts';
 import type { ServiceAccountLogin } from '../settings/login-settings.ts';
 import { followConnectionExpiry } from './connection-expiry.ts';
 import { DenialHandler, rateLimitedLogins, type TryNewLogin } from './denials.ts';
-import type { SidecarHealth } from './probes.ts';
+import { lostTokenProblems, outputsWithoutToken, untilPushIsExpected } from './lost-token.ts';
+import type { Probes, SidecarHealth } from './probes.ts';
 import type { Tokens } from './tokens.ts';
 
 /**
@@ -48,13 +50,12 @@ const MAX_LOGIN_DELAY_MS = 5 * 60_000;
  * VAULT_ROLE also logs in again here instead of exiting, because the kubelet's restart backoff grows with each exit.
  */
 export function startSidecar(
-  pod: OwnPod,
-  tokens: Tokens,
+  pod: OwnPod & { readonly tokens: Tokens; readonly probes: Probes },
   firstLogin: Login,
   firstToken: ClientToken,
   secrets: WrittenSecrets | undefined,
 ): Sidecar {
-  const { clock, files, settings, log, timeoutAt } = pod;
+  const { clock, files, settings, log, timeoutAt, tokens, probes } = pod;
   const { vault, role } = firstLogin;
   const controller = new AbortController();
   const { signal } = controller;
@@ -62,7 +63,6 @@ export function startSidecar(
     settings.serviceAccountLogin?.gets === 'token' ? settings.serviceAccountLogin : undefined;
   const deps = {
     ...pod,
-    tokens,
     tryNewLogin: serviceAccountLogin && rateLimitedLogins(pod, vault, serviceAccountLogin),
   };
   let login = firstLogin;
@@ -96,11 +96,14 @@ export function startSidecar(
     log.warn({}, `the sidecar will keep restarting, because ${restriction}`);
   }
   const connectionProblems = followConnectionExpiry(pod, firstLogin.ca, signal);
-  const { spent, denials } = current;
+  const untilExitIsDue = async () => {
+    const cause = await Promise.race([current.spent, current.denials.needsPush]);
+    if (cause === 'spent' && outputsWithoutToken(pod))
+      await untilPushIsExpected(pod, probes, signal);
+    return cause;
+  };
   return {
-    needsPush: serviceAccountLogin
-      ? logInForever(serviceAccountLogin)
-      : Promise.race([spent, denials.needsPush]),
+    needsPush: serviceAccountLogin ? logInForever(serviceAccountLogin) : untilExitIsDue(),
     problems: () => [...current.problems(), ...connectionProblems()],
     expiry: () => current.expiry(),
     stop(outcome) {
@@ -177,6 +180,23 @@ function keepTokenFresh(
   });
   const rotation: SecretRotation | undefined = secrets?.keepFresh(denials, signal);
   void tokens.revokeUnused(vault);
+
+  let lostToken: readonly LocalProblem[] | undefined;
+  const onInvalid = () => {
+    const outputs = !signal.aborted && outputsWithoutToken(pod);
+    if (!outputs) return;
+    lostToken = lostTokenProblems(outputs, clock.now());
+    // Every refresh would be denied from now on, with misleading advice about the role's policies.
+    controller.abort();
+  };
+  // If this rejects, so does `renewal.spent`.
+  renewal.invalidated.then(onInvalid, () => {});
+  const secretProblems = () => {
+    const problems = rotation?.problems() ?? [];
+    const isSymptom = ({ reason }: LocalProblem) =>
+      reason === 'denied' || reason === 'vault-unavailable';
+    return lostToken ? [...lostToken, ...problems.filter((one) => !isSymptom(one))] : problems;
+  };
   return {
     spent: renewal.spent.then(() => {
       // A new login can take long, and until then no app may start with a revoked token or its leases.
@@ -187,12 +207,11 @@ function keepTokenFresh(
       return 'spent' as const;
     }),
     denials,
-    problems: () => [
-      ...tokenFiles.flatMap((name) => renewal.problems(name)),
-      ...(rotation?.problems() ?? []),
-    ],
+    problems: () => [...tokenFiles.flatMap((name) => renewal.problems(name)), ...secretProblems()],
     expiry: () => ({
-      tokenMs: renewal.overdueExpiresInMs(),
+      // The leader would take the end of a token for the end of the app's secrets.
+      tokenMs:
+        renewal.isSpent && outputsWithoutToken(pod) ? undefined : renewal.overdueExpiresInMs(),
       secretMs: rotation?.overdueExpiresInMs(),
       secrets: rotation?.realSecrets?.(),
     }),

@@ -8,6 +8,8 @@ import { parseProblems, type SecretProblem } from './secret-problem.ts';
 export const EXPIRY_PATH = '/expiry';
 /** Tells the leader's request from others, such as the doctor's. It proves nothing, and doesn't change the answer. */
 export const FROM_LEADER_HEADER = 'x-from-leader';
+/** That header's value while the leader could deliver no credential. Otherwise, and before 1.0.0-rc.7, it is `true`. */
+export const LEADER_WITHOUT_VAULT = 'without-vault';
 
 /** The milliseconds that are left, negative after the end. A field is missing unless it expires soon. */
 export interface Expiry {

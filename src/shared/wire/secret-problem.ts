@@ -94,6 +94,10 @@ const MESSAGES = {
     `Vault has been unavailable since ${time}, so the secret may be out of date`,
     'keep the pod, because a new one cannot start without Vault; check Vault, and the network between it and the pod',
   ],
+  'token-lost': ({ time }) => [
+    `the sidecar has had no valid Vault token since ${time}, so the app keeps the last value`,
+    `keep the pod, because it recovers by itself, and a new one may not start; if this lasts, ${FIND_CAUSE}`,
+  ],
   'write-failed': () => [
     'the new value cannot be written, so the app keeps the last value',
     `check that the pod's volume has free space, or ${FIND_CAUSE}`,

@@ -3,6 +3,8 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { FROM_LEADER_HEADER } from '../../../src/shared/wire/expiry.ts';
+import { PROBE_WARNING_STATUS } from '../../../src/shared/wire/secret-problem.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -182,7 +184,7 @@ test('after a restart, the sidecar tells the app about files that have changed',
   await until('the app is told', () => app.requests.length === 1);
 });
 
-test('a sidecar whose token was revoked exits with 3, to get another one', async () => {
+test('a sidecar whose token was revoked stays ready until a leader polls it, and then exits with 3', async () => {
   await rig.put('shop/app', { a: 1 });
   await using container = await containerFor(ONE_SECRET, {
     KEEP_RENEWING: 'true',
@@ -191,6 +193,11 @@ test('a sidecar whose token was revoked exits with 3, to get another one', async
   await container.push(await rig.approle.push('shop'));
   const accessor = container.log.find((line) => 'tokenAccessor' in line)?.['tokenAccessor'];
   await rig.vault.request('POST', 'auth/token/revoke-accessor', { accessor });
+  const get = (path: string, headers = {}) =>
+    post({ host: container.host, port: container.port, method: 'GET', path, headers });
+  await until('it warns', async () => (await get('/readyz')).status === PROBE_WARNING_STATUS);
+  // The sidecar may exit before it has answered.
+  await get('/expiry', { [FROM_LEADER_HEADER]: 'true' }).catch(() => {});
   assert.equal(await container.ended(), 3);
   assert.equal(container.file('a'), '1');
 });

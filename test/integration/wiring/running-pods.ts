@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
-import { FROM_LEADER_HEADER } from '../../../src/shared/wire/expiry.ts';
+import { FROM_LEADER_HEADER, LEADER_WITHOUT_VAULT } from '../../../src/shared/wire/expiry.ts';
 import { encodeFailing, LIST_FAILING_HEADER } from '../../../src/shared/wire/failing-secrets.ts';
 import { LIST_SECRETS_HEADER } from '../../../src/shared/wire/secret-changes.ts';
 import { PROBE_WARNING_PREFIX } from '../../../src/shared/wire/secret-problem.ts';
@@ -309,6 +309,27 @@ test('a bare pod whose lease is about to end counts for the critical alert', asy
   await advanceSeconds(720);
   await untilEvent('web-1', 'VaultSecretStale', /expires at/);
   assert.equal(await leader.metric('pods_expiring_unreplaced'), 1);
+});
+
+// Proves: monitorFreshness
+test("the leader's polls tell a sidecar whether a restart would get it a token", async () => {
+  await using _leader = await localLeader(home);
+  let told: unknown;
+  await using sidecar = await serveHttp(
+    ({ headers }, responder) => {
+      told = headers[FROM_LEADER_HEADER];
+      sendJson(responder, 200, {});
+    },
+    { tls },
+  );
+  const pod = POD.annotated('web').nativeSidecar().withInitPort(sidecar.port).withIp('127.0.0.1');
+  await create(pod.withInitRunning().sidecarStarted().running().build());
+  await advanceUntil('the sidecar is polled', () => told === 'true');
+  using outage = new DisposableStack();
+  outage.defer(vaultProxy.faults.order({ fault: { kind: 'answer', status: 503 } }));
+  await advanceUntil('it hears of the outage', () => told === LEADER_WITHOUT_VAULT);
+  outage.dispose();
+  await advanceUntil('it hears of the recovery', () => told === 'true');
 });
 
 // Proves: monitorFreshness registerCheckMetrics

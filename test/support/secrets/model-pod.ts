@@ -2,7 +2,11 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { type Clock, every, pause, stoppable } from '../../../src/shared/base/clock.ts';
 import type { VaultClient, VaultRequest } from '../../../src/shared/vault/client/vault-client.ts';
-import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
+import {
+  FROM_LEADER_HEADER,
+  LEADER_WITHOUT_VAULT,
+  parseExpiry,
+} from '../../../src/shared/wire/expiry.ts';
 import type { SecretProblem } from '../../../src/shared/wire/secret-problem.ts';
 import { InitError } from '../../../src/shared/wire/termination.ts';
 import { virtualPod } from '../init/virtual-pod.ts';
@@ -23,6 +27,8 @@ export interface ModelPodSpec {
   readonly restarts?: boolean;
   /** Whether the pod has the annotation vault-role. Its service account token is in the file `jwt`. */
   readonly logsIn?: boolean;
+  /** Whether the pod reads its role_id with that token. */
+  readonly usesNamespaceRole?: boolean;
   /** Whether an ordinary init container runs before the sidecar. */
   readonly isJob?: boolean;
   /** Runs when the volumes exist, before our container's first run. */
@@ -48,8 +54,10 @@ export class ModelPod implements Disposable {
   address = '10.0.0.1';
   /** Whether the sidecar needs a new token, and Vault is away. */
   isWaitingForToken = false;
-  /** Whether a controller pushes a credential to a waiting sidecar. */
+  /** Whether a leader polls the sidecar, and pushes a credential to one that waits. */
   hasController = true;
+  /** Whether that leader has no valid token of its own, or has one but fails to deliver. */
+  controllerFault: 'no-token' | 'no-push' | undefined;
   /** Every run of our container. */
   readonly runs: ReturnType<typeof virtualPod>[] = [];
   readonly #folder = new ScratchFolder('model-pod');
@@ -182,7 +190,7 @@ export class ModelPod implements Disposable {
       close() {},
     };
     const newToken = async (until: number) => {
-      if (!this.hasController) {
+      if (!this.hasController || this.controllerFault) {
         await pause(clock, until - clock.now());
         throw new InitError('no-credential', 'no push');
       }
@@ -197,6 +205,12 @@ export class ModelPod implements Disposable {
       STATE_PATH: this.path('state'),
       ...(this.#spec.restarts && { RESTART_CONTAINERS: 'app 3', RESTART_PROBES: 'app 10 1 30' }),
       ...(this.#spec.logsIn && { VAULT_ROLE: 'shop', VAULT_LOGIN_TOKEN_FILE: this.path('jwt') }),
+      ...(this.#spec.usesNamespaceRole && {
+        VAULT_ROLE_ID: '',
+        VAULT_ROLE_ID_LOGIN: 'role-id',
+        VAULT_APPROLE: 'shop',
+        VAULT_LOGIN_TOKEN_FILE: this.path('jwt'),
+      }),
       ...this.#spec.environment,
     };
     this.runs.push(
@@ -227,6 +241,11 @@ export class ModelPod implements Disposable {
     const { status, body: text } = await get('/readyz');
     this.isReady = status < 400;
     if (status === 300) this.warnings.push({ at: this.#clock.now(), text });
+    if (this.hasController && this.#end) {
+      const lacksVault = this.#vault.isAway || this.controllerFault === 'no-token';
+      const value = lacksVault ? LEADER_WITHOUT_VAULT : 'true';
+      void this.sidecar.get('/expiry', { [FROM_LEADER_HEADER]: value });
+    }
     if (this.appStarts > 0) return;
     this.#isInitialized = this.isReady && this.sidecar !== this.#stopping;
     this.#startApp();

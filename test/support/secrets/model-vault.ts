@@ -20,7 +20,7 @@ interface Life {
   readonly lastAt: number;
 }
 
-/** Tokens, KV secrets below `secret/data/`, and database users below `database/creds/`, on virtual time. */
+/** Tokens, KV secrets below `secret/data/`, certificates, and database users below `database/creds/`, on virtual time. */
 export class ModelVault {
   isAway = false;
   lacksDefaultPolicy = false;
@@ -48,6 +48,7 @@ export class ModelVault {
   readonly requests: string[] = [];
   /** Gives each new user its password. */
   passwordOf = (user: string) => `password-of-${user}`;
+  #certificates = 0;
   readonly #clock: Clock;
   readonly #lifetimes: Lifetimes;
 
@@ -163,13 +164,18 @@ export class ModelVault {
     if (path.startsWith('sys/leases/')) return this.#answerForLease(name, path, body);
     if (path.startsWith('sys/internal/ui/mounts/database/'))
       return { data: { type: 'database', path: 'database/' } };
-    if (path === 'sys/internal/ui/mounts/pki/cert/ca')
+    if (path.startsWith('sys/internal/ui/mounts/pki/'))
       return { data: { type: 'pki', path: 'pki/' } };
     if (path.startsWith('sys/internal/ui/mounts/')) {
       return { data: { type: 'kv', path: 'secret/', options: { version: '2' } } };
     }
     if (this.missingRoles.has(path))
       throw new FinalVaultError('rejected', name, 'HTTP 400: unknown role');
+    if (path.startsWith('pki/issue/')) {
+      this.#certificates += 1;
+      const expiration = Math.floor(this.#clock.wallClock() / 1_000) + leaseTtl;
+      return { data: { serial_number: String(this.#certificates), expiration } };
+    }
     if (path.startsWith('database/creds/')) {
       const username = `user-${this.leases.size + 1}`;
       this.leases.set(username, { ...this.#life(leaseTtl, maxLease), token, path });

@@ -56,6 +56,8 @@ export interface SecretsStore {
    * @param token the token that will read the secrets from now on
    */
   restore(token: Secret): SecretsState;
+  /** Returns the files and variables that were saved last. */
+  outputs(): readonly Output[];
   save(state: SecretsState, token: Secret, tokenEndsAt: number): void;
   /** Records that the token ends now, if the saved state is that token's. Returns whether it has leases. */
   endLeasesOf(token: Secret): boolean;
@@ -106,6 +108,10 @@ export function secretsStore(deps: PodSecretsDeps): SecretsStore {
         pendingNotifications: [],
         inherited: new WeakSet(),
       };
+    },
+    outputs() {
+      const saved = load();
+      return saved === undefined ? [] : decode(clock, saved, false).outputs;
     },
     save,
     endLeasesOf(token) {

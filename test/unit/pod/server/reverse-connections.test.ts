@@ -33,7 +33,7 @@ function aSidecar() {
   let isConnected = false;
   const problems: LocalProblem[] = [];
   const settings = initSettings({ KEEP_RENEWING: 'true' });
-  serveProbes(
+  const probes = serveProbes(
     { clock, settings, log: createLog('error', clock, () => {}), secrets: undefined },
     { ...NO_SERVER, serve: (path, endpoint) => endpoints.set(path, endpoint) },
     {
@@ -41,7 +41,8 @@ function aSidecar() {
         isConnected = purpose !== undefined;
       },
     },
-  ).setSidecar({ problems: () => problems, expiry: () => ({}) });
+  );
+  probes.setSidecar({ problems: () => problems, expiry: () => ({}) });
   const isConnectedAfter = async (path: string, localPort = DIRECT, headers = {}) => {
     const request = { method: 'GET', headers, socket: { localPort } } as IncomingMessage;
     await endpoints.get(path)?.(request, Buffer.alloc(0));
@@ -51,8 +52,16 @@ function aSidecar() {
     await isConnectedAfter('/readyz'),
     await isConnectedAfter('/expiry', localPort, { [FROM_LEADER_HEADER]: 'true' }),
   ];
-  return { clock, problems, isConnectedAfter, aroundPoll };
+  return { clock, probes, problems, isConnectedAfter, aroundPoll };
 }
+
+test('a sidecar that needs a new token stays connected until the leader polls it, even without a problem', async () => {
+  const { probes, aroundPoll } = aSidecar();
+  await aroundPoll(REVERSE);
+  const polled = probes.nextPollByFitLeader();
+  assert.deepEqual(await aroundPoll(REVERSE), [true, false]);
+  await polled;
+});
 
 for (const [way, localPort, staysConnected] of [
   ['directly', DIRECT, false],

@@ -28,6 +28,6 @@ for (const [what, spec, needsLookups] of [
       await rig.advanceSeconds(1);
     rig.vault.revokeAll('tokens');
     await rig.advanceSeconds(60);
-    assert.equal(rig.pod.runs[0]?.end(), 3);
+    assert.match(rig.log(), /Vault no longer accepts the token/);
   });
 }
