@@ -131,3 +131,4 @@ tokens:
   keepAlive: true
 status:
   port: 0
+upgradeCheck: { enabled: true }
