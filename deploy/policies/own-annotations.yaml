@@ -2,8 +2,8 @@
 # docs/reference/admission-policy.md shows a pod before and after, and is the place to begin a review.
 #
 # The policy sees new pods in the watched namespaces, and one dry run of an Event that asks whether it is in effect,
-# which it answers in that Event's message. It calls no server, and refuses no pod: a pod with a mistake gets an
-# init container that fails with the explanation.
+# which it answers in that Event's message, with the image and Vault's address as its source. It calls no server, and
+# refuses no pod: a pod with a mistake gets an init container that fails with the explanation.
 # It grants nothing: the controllers and Vault decide whether a pod may have the role that it asks for.
 #
 # THE COMPLETE LIST OF CHANGES. A test holds the policy to this list on random pods. INIT is the init container or the
@@ -285,7 +285,8 @@ spec:
     # as they are.
     - name: patch
       expression: |-
-        request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served')}]
+        request.kind.kind == 'Event' ? [{'/message': dyn(variables.asksUs ? 'served' : 'not served'),
+          '/source': dyn({'component': string(variables.image), 'host': variables.vaultAddress})}]
         : !variables.asksUs ? []
         : size(variables.problems) > 0 ? variables.referenceVolumePatch + variables.podPatch
         : variables.referenceVolumePatch + variables.referenceMountPatch + variables.referenceEnvPatch +

@@ -85,3 +85,30 @@ tests:
               description: >-
                 The controllers are not replacing these pods. `kubernetes-vault status` and the VaultSecretStale Events of the pods show when
                 the secret expires, what blocks the replacement, and the fix.
+
+  - name: an init image that can't be pulled is named, for the platform team
+    interval: 15s
+    input_series:
+      - series: 'kubernetesvault_rollout_outages{app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="init-image",command="kubectl describe pod db-0 -n shop"}'
+        values: 1x20
+      - series: 'kubernetesvault_pods_stuck{namespace="kubernetes-vault",fixed_by="platform",reason="init-image-unusable"}'
+        values: 1x20
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: { severity: critical, app_namespace: shop, workload: statefulset/db }
+            exp_annotations:
+              summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
+              description: >-
+                The secret is not the cause: the new pod cannot run the init image of kubernetes-vault. For the image and the
+                fix, run `kubectl describe pod db-0 -n shop`.
+      - eval_time: 4m
+        alertname: KubernetesVaultPodsStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, fixed_by: platform, reason: init-image-unusable }
+            exp_annotations:
+              summary: 'Pods cannot start: 1 (init-image-unusable)'
+              description: >-
+                The image of the init container of kubernetes-vault cannot be pulled, or crashes. If it came with an upgrade,
+                roll that back. The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { noticedBy } from '../support/planted-fault/planted-fault.ts';
 
 const HEALING = '../healing/healing';
+const OBSOLETE = '../delivery/obsolete-pods';
 const CORRECTION = '../rollouts/decide/correction';
 
 const fault = (title: string, file: string, from: string, to: string) => ({
@@ -42,6 +43,15 @@ noticedBy('simulation/healing', {}, [
   fault('makes a Job fail', 'rules', 'facts?.isLastAttempt', 'false'),
   fault('interrupts a Job', 'rules', 'kindOf(owner).runsToCompletion', 'false'),
   fault('deletes a pod annotated by hand', '../pods/replica', 'creators.length > 0', 'false'),
+]);
+
+noticedBy('simulation/broken-upgrade', {}, [
+  fault('stops a pod that cannot pull', 'rules', "typeof subject === 'string' &&", 'false &&'),
+  fault('heeds an old stuck pod', 'init-images', 'pod.createdAt >= workedAt &&', ''),
+  fault('forgets a stuck pod at once', 'init-images', 'REMEMBER_MS = 600_000', 'REMEMBER_MS = 0'),
+  fault("trusts a webhook's image", 'init-images', '!image.includes(nameAndTag)', 'true'),
+  fault('replaces a replacement', OBSOLETE, 'createdAt <= answer.since + LOADING_MS', 'true'),
+  fault('replaces pods after any upgrade', OBSOLETE, 'imageFault && image', 'image'),
 ]);
 
 noticedBy('simulation/revoked-leases', {}, [

@@ -10,13 +10,15 @@ import { systemClock } from '../../src/shared/base/clock.ts';
 import type { ControllerSettings } from '../../src/shared/config/settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient } from '../../src/shared/kube/api/kube-client.ts';
+import { decodeOurContainer } from '../../src/shared/kube/our-container.ts';
+import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
 import { annotationsAskingFor } from '../../src/shared/wire/annotations.ts';
 import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { helmOn, isAllowed, prepareForChart } from '../support/chart/chart-cluster.ts';
 import { CHART } from '../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../support/chart/rendered-chart.ts';
 import { inShort } from '../support/doctor/findings.ts';
-import { agentPod, ENV, podAskingFor, withApp } from '../support/inject/pods.ts';
+import { APP, agentPod, ENV, podAskingFor, withApp } from '../support/inject/pods.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { until } from '../support/until.ts';
@@ -24,6 +26,7 @@ import { until } from '../support/until.ts';
 const ACCOUNT = 'kv-kubernetes-vault';
 const PODS = '/api/v1/namespaces/default/pods';
 const REFUSED = /the controllers of kubernetes-vault may change only/;
+const PROBING = { kubernetes: { serviceNamespace: RELEASE.namespace } };
 const { signal } = new AbortController();
 
 const kube = await shared(startControlPlane());
@@ -179,6 +182,54 @@ test("they can delete a pod with only KV secrets only if it is a StatefulSet's, 
     await assert.rejects(steal(await member({ [key]: value }, 'False')), REFUSED, key);
   for (const owner of ['apps/v1 ReplicaSet', 'apps/v1 DaemonSet', 'example.com/v1 StatefulSet'])
     await assert.rejects(steal(await member(rolledOut, 'False', owner)), REFUSED, owner);
+});
+
+test('they can delete a pod that waits for the injected container, and none whose app has run', async () => {
+  const notPulled = { name: 'kubernetes-vault', state: { waiting: { reason: 'ErrImagePull' } } };
+  const stuck = async (
+    more: object = {},
+    owner?: string,
+    pod = podAskingFor({ approle: 'web' }),
+  ) => {
+    const created = await create(pod, owner);
+    const status = { phase: 'Pending', initContainerStatuses: [notPulled], ...more };
+    const path = `${PODS}/${created.metadata.name}/status`;
+    return await kube.request<KubeObject>('PUT', path, { ...created, status });
+  };
+  const probe = new PolicyProbe({
+    client: controller,
+    clock: systemClock,
+    variables: {},
+    settings: PROBING,
+  });
+  const injection =
+    (await probe.injectionFor('default')) ?? assert.fail('the policy has not answered');
+  const declaring = podAskingFor(
+    { approle: 'web', 'init-container': 'kubernetes-vault' },
+    { initContainers: [{ name: 'kubernetes-vault', image: injection.image }] },
+  );
+  for (const owner of ['apps/v1 ReplicaSet', 'apps/v1 StatefulSet', 'batch/v1 Job']) {
+    const pod = await stuck({}, owner);
+    const expected = { ...injection, isInjected: true, blocksApp: true, imageFault: 'pull' };
+    assert.partialDeepStrictEqual(decodeOurContainer(pod), expected);
+    await steal(pod);
+  }
+
+  const app = (state: object) => ({ containerStatuses: [{ name: APP.name, ...state }] });
+  const ended = { terminated: { exitCode: 0 } };
+  const denied = {
+    running: await stuck({ phase: 'Running' }),
+    served: await stuck({ initContainerStatuses: [{ ...notPulled, ready: true, state: ended }] }),
+    'without a status': await stuck({ initContainerStatuses: [] }),
+    'whose app runs': await stuck(app({ state: { running: {} } })),
+    'whose app has ended': await stuck(app({ state: ended })),
+    'after a reboot': await stuck(app({ state: { waiting: {} }, lastState: ended })),
+    bare: await stuck({}, 'none'),
+    "an operator's": await stuck({}, 'example.com/v1 Database'),
+    declaring: await stuck({}, undefined, declaring),
+  };
+  for (const [name, pod] of Object.entries(denied)) await assert.rejects(steal(pod), REFUSED, name);
+  assert.equal(decodeOurContainer(denied.declaring)?.isInjected, false);
 });
 
 test('healing can list the quotas, even without rollouts', async () => {

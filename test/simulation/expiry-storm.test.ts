@@ -24,6 +24,7 @@ for (const length of ['long', 'short'] as const) {
 const LONE = { kind: 'StatefulSet', replicas: 1 };
 const BAD_RESTORE = 'a restore, after which Vault cannot create users';
 const OLD_RESTORE = 'a restore that takes a version back, after which Vault cannot create users';
+const MISSING_IMAGE = 'an upgrade to a missing init image';
 
 /** Histories that a few seeds are unlikely to draw. */
 const KNOWN: Record<string, readonly [History['spec'], ...Step[]]> = {
@@ -38,6 +39,25 @@ const KNOWN: Record<string, readonly [History['spec'], ...Step[]]> = {
   'recovers from a pair of values that are written minutes apart': [
     LONE,
     ['a password, and minutes later its user', 130],
+  ],
+  'keeps serving while the init image is missing': [
+    LONE,
+    [MISSING_IMAGE, 10],
+    ['a good value', 600],
+  ],
+  'outlives its lease rather than go while the init image is missing': [
+    { ...LONE, ...LEASED },
+    [MISSING_IMAGE, 4_000],
+  ],
+  'that was the first to try a missing init image recovers': [
+    LONE,
+    [MISSING_IMAGE, 10, 3],
+    ['a good value', 600],
+  ],
+  'that was given a wrong address recovers': [
+    LONE,
+    ['an upgrade to a wrong address', 10],
+    ['a good value', 600],
   ],
   'gets a good value despite its budget': [
     { ...LONE, ...LEASED },

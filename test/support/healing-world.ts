@@ -97,6 +97,8 @@ export class HealingWorld {
       logger: SILENT,
       write: (notice) => this.notices.push(notice),
       hasVault: async () => this.hasVault,
+      initImages: { findFailedPod: () => false },
+      obsoletePods: () => new Map(),
       deadlines: () => new Map(),
       corrections: () => new Map(),
       checkNamedVersions: async () => 'readable',

@@ -5,6 +5,7 @@ import { likeSetup } from '../../bench/mix/settings.ts';
 import { standIns } from '../../bench/mix/stand-ins.ts';
 import { createDelivery, keepTokensAlive } from '../../src/bin/controller/delivery.ts';
 import { startHealing } from '../../src/bin/controller/healing.ts';
+import { watchInjection } from '../../src/bin/controller/injection.ts';
 import { podReadiness, watchPods } from '../../src/bin/controller/pod-watch.ts';
 import { startRollouts } from '../../src/bin/controller/rollouts.ts';
 import type { ControllerVault } from '../../src/bin/controller/vault.ts';
@@ -15,7 +16,6 @@ import { VariablesMonitor } from '../../src/controller/freshness/variables.ts';
 import { createLog } from '../../src/shared/base/logger.ts';
 import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { kubeletVersions } from '../../src/shared/kube/kubelet-versions.ts';
-import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import type { VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import { ask } from '../embedded/in-memory.ts';
@@ -60,9 +60,10 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   };
 
   const versionOf = kubeletVersions(kube, clock);
-  const policy = new PolicyProbe({ ...context, client: kube });
+  const injection = watchInjection(context, ignore);
+  const { policy, obsoletePods, initImages } = injection;
   const tokens = keepTokensAlive(context, vault);
-  const rollouts = startRollouts(context, vault, tokens, policy, ignore);
+  const rollouts = startRollouts(context, vault, tokens, injection, ignore);
   const reverse = new ReverseConnections(clock);
   const delivery = createDelivery(context, vault, { report: ignore, policy }, versionOf, reverse);
   const freshness = new FreshnessMonitor({
@@ -74,9 +75,9 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     listWriters: never,
     scope: { includes: () => true },
   });
-  const healer = startHealing(context, vault, policy, ignore, rollouts);
+  const healer = startHealing(context, vault, injection, ignore, rollouts);
   const appVariables = new VariablesMonitor(versionOf, ignore);
-  const workers = [healer, delivery, tokens, freshness, appVariables, rollouts];
+  const workers = [obsoletePods, healer, delivery, tokens, freshness, appVariables, rollouts];
   const term = { signal: new AbortController().signal, isValid: () => true };
   for (const worker of workers) worker?.lead(term);
 
@@ -84,7 +85,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     rollouts,
     start(): void {
       watchPods(context, podReadiness(), new WatchProgress(clock), (event) => {
-        for (const worker of workers) worker?.take(event);
+        for (const worker of [initImages, ...workers]) worker?.take(event);
       });
     },
     advanceSeconds: (seconds: number) => virtual.advanceAsync(seconds * 1_000),

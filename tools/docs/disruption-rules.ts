@@ -5,6 +5,7 @@ const CASES: Readonly<Record<Case, string>> = {
   missed: 'a missed pod',
   expiry: 'an expiring secret',
   revocation: 'a revocation',
+  obsolete: 'an obsolete pod',
   change: 'a changed value',
   correction: 'a corrected value',
   rollout: 'a rollout',

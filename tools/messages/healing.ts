@@ -54,6 +54,7 @@ const EXPIRY_HOLDS: readonly Hold[] = [
   { kind: 'other-release' },
   { kind: 'bad-version' },
   { kind: 'no-policy' },
+  { kind: 'no-init-image', subject: 'report-29384750-x7k2p' },
   { kind: 'later', detail: formatTime(NOW) },
   { kind: 'same-end' },
   { kind: 'pod-refused' },
@@ -85,12 +86,12 @@ function replica(): Replica {
     owner,
     revision: '',
     resourceVersion: '',
-    missed: { owner, request, isHelped: true, started: 'app' },
+    missed: { request, isHelped: true, started: 'app' },
   };
 }
 
 function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
-  const report: DeliveryReport = {
+  return eventOf(`healing-${sample}`, {
     kind: 'ineligible',
     pod,
     reason: 'no-init-container-annotation',
@@ -101,9 +102,23 @@ function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
       hold,
       missed.owner.kind === 'Deployment' && hold?.kind !== 'recreate',
     ),
-  };
+  });
+}
+
+function obsoleteWarning(hold: Hold): Message[] {
+  const { missed: _, ...obsolete } = replica();
+  return eventOf(`obsolete, healing-${hold.kind}`, {
+    kind: 'ineligible',
+    pod,
+    reason: 'init-container-obsolete',
+    detail: 'the Vault address https://valut.example, but new pods get https://vault.example',
+    healing: remedyFor(obsolete, hold),
+  });
+}
+
+function eventOf(sample: string, report: DeliveryReport): Message[] {
   const notice = eventForReport(report);
-  return writtenBy(`healing-${sample}`, ({ write }) => notice && write(notice)).map((message) => ({
+  return writtenBy(sample, ({ write }) => notice && write(notice)).map((message) => ({
     ...message,
     report,
   }));
@@ -115,6 +130,11 @@ export const HEALING: Section = {
     ...writtenBy('replaced', (outputs) =>
       reportDeletion(outputs, { cause: 'missed', pod: replica() }, { ...owner, uid: 'uid' }),
     ),
+    ...writtenBy('obsolete', (outputs) =>
+      reportDeletion(outputs, { cause: 'obsolete', pod: replica() }, { ...owner, uid: 'uid' }),
+    ),
+    ...obsoleteWarning({ kind: 'in-progress' }),
+    ...obsoleteWarning({ kind: 'unguarded' }),
     ...writtenBy('corrected', (outputs) =>
       reportDeletion(
         outputs,

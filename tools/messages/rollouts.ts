@@ -197,6 +197,8 @@ function blocked(names: Names): Samples<BlockedReason> {
     'held-back': [{ variant: 'kept' }, { ...LOST, variant: 'lost', detail: path }],
     'over-quota': [{ detail: 'compute' }],
     'pod-refused': [{}],
+    'no-init-image': [{ detail: 'report-29384750-x7k2p' }],
+    'pods-kept': [{ detail: 'tainted-node' }],
     'no-policy': [{}],
     budget: [{ detail: 'web' }],
     'member-down': [{}],

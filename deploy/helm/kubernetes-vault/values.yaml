@@ -172,9 +172,9 @@ rollouts:
   # docs/how-to/database-roles.md.
   leaseMounts: []
 
-# Replaces three kinds of pods: those created before the admission policy took effect, those whose lease or certificate
-# would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value.
-# See docs/reference/healing.md.
+# Replaces four kinds of pods: those created before the admission policy took effect, those that are stuck with an earlier
+# init image or Vault address, those whose lease or certificate would expire before a rollout rotates it, and failed pods
+# that block their StatefulSet from rolling out a corrected value. See docs/reference/healing.md.
 healing:
   # Allow the controllers to delete these pods, and no others. Has no effect unless injection.enabled is true.
   enabled: false

@@ -1,23 +1,26 @@
-import type { PolicyStates } from '../../controller/delivery/missing-container.ts';
 import { Healer } from '../../controller/healing/healer.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { ControllerContext } from './context.ts';
+import type { InjectionWatch } from './injection.ts';
 import type { ControllerVault } from './vault.ts';
 
-/** Replaces missed, expiring and failed pods while this controller leads. Undefined without `healing.enabled`. */
+/** Replaces missed, obsolete, expiring and failed pods while this controller leads. Undefined without `healing.enabled`. */
 export function startHealing(
   context: ControllerContext,
   { contact }: ControllerVault,
-  policy: PolicyStates,
+  { policy, obsoletePods, initImages }: InjectionWatch,
   write: (notice: PodNotice) => void,
   rollouts: RolloutController | undefined,
 ): Healer | undefined {
   if (!context.settings.healing.enabled) return undefined;
-  const { replacedPods, replacedExpiringPods, replacedFailedPods } = context.metrics.delivery;
+  const { replacedPods, replacedObsoletePods, replacedExpiringPods, replacedFailedPods } =
+    context.metrics.delivery;
   return new Healer({
     ...context,
     policy,
+    initImages,
+    obsoletePods: () => obsoletePods.found(),
     write,
     hasVault: () => contact.confirmUsable(),
     deadlines: () => rollouts?.deadlines() ?? new Map(),
@@ -27,6 +30,7 @@ export function startHealing(
     onOutdated: (workload) => rollouts?.refetch(workload),
     onReplace(cause) {
       if (cause === 'missed') replacedPods.inc();
+      else if (cause === 'obsolete') replacedObsoletePods.inc();
       else if (cause === 'correction') replacedFailedPods.inc();
       else replacedExpiringPods.inc();
     },

@@ -1,9 +1,9 @@
-import type { PolicyStates } from '../../controller/delivery/missing-container.ts';
 import { registerRolloutMetrics } from '../../controller/rollouts/report/metrics.ts';
 import { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import type { KeepAlive } from '../../controller/tokens/keep-alive.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
 import type { ControllerContext } from './context.ts';
+import type { InjectionWatch } from './injection.ts';
 import type { ControllerVault } from './vault.ts';
 
 /** Rolls out workloads whose secrets have changed, while this controller leads. Undefined without `rollouts.enabled`. */
@@ -11,7 +11,7 @@ export function startRollouts(
   context: ControllerContext,
   { client: vault, throttle }: ControllerVault,
   tokens: KeepAlive | undefined,
-  policy: PolicyStates,
+  { policy, initImages }: InjectionWatch,
   write: (notice: PodNotice) => void,
 ): RolloutController | undefined {
   const { settings, metrics } = context;
@@ -25,6 +25,7 @@ export function startRollouts(
   const rollouts = new RolloutController({
     ...context,
     ...deps,
+    initImages,
     hasHealing: settings.healing.enabled,
   });
   registerRolloutMetrics(metrics, rollouts);

@@ -4,7 +4,6 @@ import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
-import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
 import { MemoryMonitor } from '../../shared/telemetry/memory-monitor.ts';
 import { registerCertificateMetrics } from '../../shared/telemetry/metrics/certificate-expiry.ts';
@@ -14,6 +13,7 @@ import { createDelivery, keepTokensAlive, startReporting } from './delivery.ts';
 import { startMonitoredElection } from './fitness.ts';
 import { monitorFreshness } from './freshness.ts';
 import { startHealing } from './healing.ts';
+import { watchInjection } from './injection.ts';
 import { serveMetrics } from './metrics.ts';
 import { podReadiness, watchPods } from './pod-watch.ts';
 import { serveReversePort } from './reverse-port.ts';
@@ -56,12 +56,13 @@ export async function startController(
 
   const kubeletVersionOf = kubeletVersions(context.kube, context.clock);
   const reverse = starting.use(new ReverseConnections(context.clock));
-  const policy = new PolicyProbe({ ...context, client: context.kube });
+  const injection = watchInjection(context, (uid, why) => delivery.noteObsolete(uid, why));
+  const obsoletePods = starting.use(injection.obsoletePods);
   const tokens = starting.use(keepTokensAlive(context, vault));
-  const rollouts = starting.use(startRollouts(context, vault, tokens, policy, reporting.write));
-  const healer = starting.use(startHealing(context, vault, policy, reporting.write, rollouts));
+  const rollouts = starting.use(startRollouts(context, vault, tokens, injection, reporting.write));
+  const healer = starting.use(startHealing(context, vault, injection, reporting.write, rollouts));
   const healingRemedy = (uid: string) => healer?.remedyFor(uid);
-  const reports = { report: reporting.report, policy, healingRemedy };
+  const reports = { report: reporting.report, policy: injection.policy, healingRemedy };
   const delivery = createDelivery(context, vault, reports, kubeletVersionOf, reverse);
   const freshness = starting.use(
     monitorFreshness(context, vault.contact, tokens, reporting.write, reverse, rollouts, healer),
@@ -69,7 +70,7 @@ export async function startController(
   const oldestChecks = () => ({ ...rollouts?.oldestChecks(), sidecars: freshness.oldestCheck() });
   registerCheckMetrics(context.metrics, oldestChecks);
   const appVariables = starting.use(new VariablesMonitor(kubeletVersionOf, reporting.write));
-  const workers = [healer, delivery, tokens, freshness, appVariables, rollouts];
+  const workers = [obsoletePods, healer, delivery, tokens, freshness, appVariables, rollouts];
   const onTerm = (term: Term) => {
     for (const worker of workers) worker?.lead(term);
   };
@@ -84,12 +85,13 @@ export async function startController(
   const healthEndpoint = { port: settings.health.port, portKey: 'health.port' };
   starting.use(await startHealthServer(healthEndpoint, checks, context.logger));
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
-  starting.use(await serveStatus({ ...context, ...parts, checks, chains, oldestChecks, history }));
+  const shown = { checks, chains, oldestChecks, history, obsoletePods };
+  starting.use(await serveStatus({ ...context, ...parts, ...shown }));
   starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    for (const worker of workers) worker?.take(event);
+    for (const worker of [injection.initImages, ...workers]) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, progress, onPodEvent));

@@ -1,4 +1,5 @@
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
+import type { ObsoletePods } from '../../controller/delivery/obsolete-pods.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import {
@@ -33,6 +34,7 @@ import { listedPeers, type Roster } from './election.ts';
 
 interface StatusDeps extends ControllerContext, OwnController {
   readonly delivery: DeliveryController;
+  readonly obsoletePods: ObsoletePods;
   readonly freshness: FreshnessMonitor;
   readonly rollouts: RolloutController | undefined;
   readonly roster: Roster;
@@ -91,7 +93,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
         rollouts: groupWorkloads(workloads, filter),
-        revisions: listRevisions(workloads, filter),
+        revisions: listRevisions(workloads, filter, deps.obsoletePods.found()),
         rotations: listRotations(workloads, filter, now),
       }),
       oldestChecks: listOldestChecks(deps.oldestChecks(), now),

@@ -82,6 +82,8 @@ const TEAM_BY_REASON: Readonly<Record<Reason, 'app' | 'platform'>> = {
   done: 'platform',
   exchanged: 'platform',
   'in-progress': 'platform',
+  'init-container-obsolete': 'platform',
+  'init-image-unusable': 'platform',
   'keeps-running': 'platform',
   'mount-missing': 'platform',
   'namespace-not-allowed': 'platform',

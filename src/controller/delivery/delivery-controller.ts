@@ -73,6 +73,12 @@ export class DeliveryController {
     }
   }
 
+  /** Takes a verdict of `ObsoletePods`. The delivery goes on, because an earlier address may still work. */
+  noteObsolete(uid: string, why: Ineligible | undefined): void {
+    const pod = this.#pods.get(uid);
+    if (pod !== undefined) this.#deps.reports.obsolete(pod, why);
+  }
+
   /** Starts, continues or ends the pod's delivery according to the pod's current state. */
   #update(observed: PodFacts): void {
     const { reports, secretIds } = this.#deps;
@@ -242,7 +248,11 @@ export class DeliveryController {
    */
   *waitingPods(): Generator<WaitingPod> {
     if (!this.#isLeading()) return;
-    for (const { facts, seenAt, ineligible, delivery, warning } of this.#pods.values()) {
+    for (const { facts, seenAt, ineligible, obsolete, delivery, warning } of this.#pods.values()) {
+      if (obsolete !== undefined) {
+        yield { ...obsolete, facts, sinceMs: seenAt };
+        continue;
+      }
       const told = warning?.report.kind === 'init-waiting' && { told: warning.report.failure };
       if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt, ...told };
       if (delivery === undefined) continue;

@@ -28,6 +28,8 @@ export interface KnownPod {
   /** A pod has either a `delivery` or the reason why it is `ineligible`, never both. */
   delivery?: Delivery | undefined;
   ineligible?: Ineligible | undefined;
+  /** While this is set, it is the only problem that is reported, because the others follow from it. */
+  obsolete?: Ineligible | undefined;
   /** The pod's logins that Vault has rejected, including those of earlier starts of the init container. */
   rejectedLogins?: RejectedLogins;
   /** The last failure of the init container that was reported, so that no failure is reported twice. */

@@ -50,6 +50,9 @@ export type IneligibleReason =
   | 'agent-not-injected'
   | 'init-container-absent'
   | 'init-container-not-running'
+  | 'init-image-unusable'
+  /** Only a label for reports. If the pod can still use a credential, it gets one. */
+  | 'init-container-obsolete'
   | 'no-ip'
   | 'unfit-ip'
   | 'bad-role-name'
@@ -75,7 +78,7 @@ export interface Ineligible {
   readonly cause?: MissingCause;
   /** A virtual Secret that the pod without our init container names. It is already sanitised. */
   readonly secret?: string;
-  /** What healing does about the pod, if that replaces the usual advice for the cause `serves`. */
+  /** What healing does about the pod, if that replaces the usual advice for an obsolete pod, or for the cause `serves`. */
   readonly healing?: Remedy | undefined;
 }
 
@@ -165,7 +168,8 @@ export function checkEligibility(facts: PodFacts, options: EligibilityOptions): 
     return ineligible('no-init-container-annotation', ANNOTATION.initContainer);
   }
   if (initState.kind === 'absent') return ineligible('init-container-absent', initContainer);
-  if (initState.kind !== 'running') return ineligible('init-container-not-running', initContainer);
+  if (initState.kind !== 'running')
+    return whyImageIsUnusable(facts) ?? ineligible('init-container-not-running', initContainer);
   if (approle === undefined) {
     if (facts.sidecarNotNative) return ineligible('sidecar-not-native', initContainer);
     return ineligible('own-login', facts.vaultRole);
@@ -206,6 +210,16 @@ export function ineligibleWithoutContainer(
   if (isAnnotatedLate) return missing('annotated-late');
   const names = annotations.map((key) => key.replace(/^.*\//, '')).join(' and ');
   return { ...missing('no-init-container-annotation', names), cause: 'unknown' };
+}
+
+/** An image that the pod's own manifest names is the app's to correct, like any other of its images. */
+export function whyImageIsUnusable({ ourContainer }: PodFacts): Ineligible | undefined {
+  if (!ourContainer?.isInjected || !ourContainer.imageFault) return undefined;
+  const fault = ourContainer.imageFault === 'pull' ? 'cannot be pulled' : 'crashes';
+  return {
+    ...ineligible('init-image-unusable'),
+    detail: `${sanitize(ourContainer.image)} ${fault}`,
+  };
 }
 
 /** Returns the address at which the init container listens, or the reason why the controller must not connect to it. */

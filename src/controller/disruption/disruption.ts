@@ -11,17 +11,18 @@ import type { Replica } from '../pods/replica.ts';
 import type { Limits } from './limits.ts';
 
 /**
+ * An `obsolete` pod has never started, because of an image or address that the admission policy no longer adds.
  * A `change` is a new value, and a `correction` is a new value for a pod that has failed with the previous one. If a pod
  * has several causes, a revocation counts, because it may mean that Vault can't serve a replacement.
  */
-export type Cause = 'missed' | 'expiry' | 'revocation' | 'change' | 'correction';
+export type Cause = 'missed' | 'obsolete' | 'expiry' | 'revocation' | 'change' | 'correction';
 
 export interface Candidate {
   readonly cause: Cause;
   readonly pod: Replica;
   /** Of the pod's lease or certificate. */
   readonly life?: Life | undefined;
-  /** Undefined for a missed pod, and for a rollout. */
+  /** Undefined for a missed or obsolete pod, and for a rollout. */
   readonly plan?: ReplacementPlan | undefined;
 }
 
@@ -63,6 +64,8 @@ export interface WorkloadState extends Omit<KindFacts, 'blockedBy'> {
   readonly minReadyMs: number;
   /** Since when the API server has been refusing some of its new pods, as Pod Security can. */
   readonly refusedAt: number | undefined;
+  /** Set if the template has our init container, so that its pods don't depend on the admission policy. */
+  readonly declaredInitImage?: string | undefined;
 }
 
 /** What this leader remembers of its deletions in the workload. */

@@ -72,6 +72,8 @@ const SIGNS_OF_FAILURE = {
     forPlatform`${ONCE} the ResourceQuota ${detail} has capacity for a new pod; raise the quota, or reduce the namespace's usage`,
   'no-vault': () =>
     forPlatform`${ONCE} they can use Vault; to see why they can't, run: ${runnable('kubernetes-vault status')}`,
+  'no-init-image': ({ detail, kubectl }) =>
+    forPlatform`${ONCE} a new pod can run the init image of kubernetes-vault, which the pod ${detail} could not; to see why, run: ${kubectl(`describe pod ${detail}`)}`,
   'no-policy': () =>
     forPlatform`${ONCE} the admission policy is in effect again (an upgrade of the chart restores it)`,
 } satisfies Remedies;

@@ -26,6 +26,8 @@ export interface Limits {
   readonly namedVersions: 'readable' | 'lost' | 'unknown';
   readonly hasVault: boolean;
   readonly lacksPolicy: boolean;
+  /** The name of a pod that can't run the init image that the replacement would get. */
+  readonly podWithBadInitImage: string | false;
   readonly isNodeTainted: boolean;
   readonly exceededQuotas: readonly string[];
   readonly budgets: readonly Budget[];
@@ -78,9 +80,9 @@ export async function exceededQuotasOf(
 export async function lacksPolicy(
   policy: PolicyStates,
   { owner, hasOnlyRealSecrets }: Replica,
-  workload: { readonly declaresInitContainer: boolean } | undefined,
+  workload: { readonly declaredInitImage?: string | undefined } | undefined,
 ): Promise<boolean> {
-  if (hasOnlyRealSecrets || workload?.declaresInitContainer) return false;
+  if (hasOnlyRealSecrets || workload?.declaredInitImage !== undefined) return false;
   const state = await policy.stateFor(owner.namespace, [ANNOTATION.approle]);
   if (isKubeError(state)) throw state;
   return state === 'not-in-effect';

@@ -35,6 +35,7 @@ const MIN_LIFETIME_MS = 50_000;
 const KUBERNETES_WAITS = 'Kubernetes itself pauses the rollout';
 const ALWAYS_CHECKED = 'every rollout makes this check separately';
 const COSTS_NOTHING = 'stopping it does not reduce availability';
+const NEVER_STARTED = 'its app has never started';
 const IS_THE_REPAIR = 'the deletion repairs the pod that is down';
 const LIKE_A_RELEASE = 'the update must also reach a workload with one replica, as a release does';
 
@@ -51,6 +52,7 @@ export const RULES: readonly Rule[] = [
     test: ({ pod: { owner, missed } }) =>
       kindOf(owner).runsToCompletion && missed?.started !== 'nothing' && { kind: 'job-started' },
     isAboutPod: true,
+    except: { obsolete: NEVER_STARTED },
   },
   {
     reasons: ['same-end', 'too-short'],
@@ -96,7 +98,7 @@ export const RULES: readonly Rule[] = [
     when: 'It is the only pod of a Deployment with `Recreate`, and its app has started, so the app would run twice',
     test: ({ pod, facts }) =>
       facts?.neverRunsTwice && (pod.missed?.started ?? 'app') === 'app' && { kind: 'recreate' },
-    except: { rollout: 'a rollout stops the old pod first' },
+    except: { rollout: 'a rollout stops the old pod first', obsolete: NEVER_STARTED },
   },
   {
     reasons: ['in-progress', 'no-replacement'],
@@ -108,7 +110,7 @@ export const RULES: readonly Rule[] = [
     reasons: ['no-secrets'],
     when: "A newer pod can't get its secrets",
     test: others.newPodLacksSecrets,
-    except: { rollout: KUBERNETES_WAITS },
+    except: { rollout: KUBERNETES_WAITS, obsolete: 'the newer pod may be obsolete too' },
   },
   {
     reasons: ['pod-refused'],
@@ -165,6 +167,14 @@ export const RULES: readonly Rule[] = [
     when: 'Its replacement requires the admission policy, which is not in effect',
     needs: 'lacksPolicy',
     test: ({ limits }) => limits.lacksPolicy && { kind: 'no-policy' },
+  },
+  {
+    reasons: ['no-init-image'],
+    when: "The namespace's newest pod [can't run the init image](#a-missing-init-image) that the replacement would get",
+    needs: 'podWithBadInitImage',
+    test: ({ limits: { podWithBadInitImage: subject } }) =>
+      typeof subject === 'string' && { kind: 'no-init-image', subject },
+    except: { obsolete: 'its replacement shows whether the corrected image works' },
   },
   {
     reasons: ['tainted-node'],

@@ -27,9 +27,9 @@ const ROUND_MS = 1_000;
 const MAX_SPENT_BUDGETS = 1_000;
 
 /**
- * Deletes the pods that the admission policy has missed, those whose lease or certificate is running out while no
- * rollout replaces them, and those that keep a corrected value from their StatefulSet. Their workloads then create new ones.
- * Every controller stores the pods, and only the leader deletes.
+ * Deletes the pods that the admission policy has missed or that are obsolete, those whose lease or certificate is running
+ * out while no rollout replaces them, and those that keep a corrected value from their StatefulSet. Their workloads then
+ * create new ones. Every controller stores the pods, and only the leader deletes.
  */
 export class Healer extends PodKeeper<Replica, Disposable> {
   readonly #deps: HealingDeps;
@@ -42,12 +42,12 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     this.#deps = { ...deps, spentBudgets: new RecentMap(MAX_SPENT_BUDGETS) };
   }
 
-  /** What the warning about a missed pod should advise, once the admission policy would serve a new one. */
+  /** What the warning about an obsolete pod should advise, or about a missed one once the admission policy would serve a new one. */
   remedyFor(uid: string): Remedy | undefined {
     const pod = this.pods.get(uid);
     if (pod === undefined) return undefined;
     const healing = this.#workloads.get(ownerKey(pod.owner))?.healing;
-    const candidate = { cause: 'missed', pod } as const;
+    const candidate = { cause: pod.missed ? 'missed' : 'obsolete', pod } as const;
     const hold = findHoldInPod(candidate) ?? healing?.holdOf(candidate);
     return remedyFor(pod, hold, healing?.facts?.canSurge);
   }
@@ -107,9 +107,9 @@ export class Healer extends PodKeeper<Replica, Disposable> {
   }
 
   async #round(term: Term, signal: AbortSignal): Promise<void> {
-    const { deadlines, corrections } = this.#deps;
-    for (const uid of [...deadlines().keys(), ...corrections().keys()])
-      this.#beginHealing(this.pods.get(uid));
+    const { deadlines, corrections, obsoletePods } = this.#deps;
+    for (const found of [deadlines(), corrections(), obsoletePods()])
+      for (const uid of found.keys()) this.#beginHealing(this.pods.get(uid));
     for (const [key, workload] of this.#active) {
       if (workload.healing?.isOver()) {
         workload.healing = undefined;

@@ -9,6 +9,7 @@ import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
 import { type Hold, isExpected } from '../disruption/holds.ts';
+import type { InitImages } from '../disruption/init-images.ts';
 import {
   budgetsOf,
   exceededQuotasOf,
@@ -18,7 +19,7 @@ import {
 } from '../disruption/limits.ts';
 import { isOverdue } from '../disruption/other-pods.ts';
 import { findHold } from '../disruption/rules.ts';
-import type { Miss, Replica } from '../pods/replica.ts';
+import type { Replica } from '../pods/replica.ts';
 import type { Deadline } from '../rollouts/decide/deadlines.ts';
 import type { Correction } from '../rollouts/decide/workload-status.ts';
 import type { WorkloadFacts } from '../rollouts/workload-facts.ts';
@@ -30,6 +31,7 @@ import { reportDeletion, reportKeptFailure, reportNoReplacement } from './report
 export interface HealingDeps extends EventReporterDeps {
   readonly kube: Kube;
   readonly policy: PolicyStates;
+  readonly initImages: Pick<InitImages, 'findFailedPod'>;
   /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
   readonly spentBudgets: RecentMap<true>;
   readonly clock: Clock;
@@ -38,6 +40,8 @@ export interface HealingDeps extends EventReporterDeps {
     uid: string,
     signal: AbortSignal,
   ) => Promise<Limits['namedVersions']>;
+  /** The pods that are stuck with an image or address that new pods no longer get, by UID. */
+  readonly obsoletePods: () => ReadonlyMap<string, unknown>;
   /** The pods whose lease or certificate is due for rotation, by UID. */
   readonly deadlines: () => ReadonlyMap<string, Deadline>;
   /** The pods that have to be deleted to get a corrected value, by UID. */
@@ -116,7 +120,8 @@ export class Healing {
   }
 
   isOver(): boolean {
-    const plans = [this.#deps.deadlines(), this.#deps.corrections()];
+    const { deadlines, corrections, obsoletePods } = this.#deps;
+    const plans = [deadlines(), corrections(), obsoletePods()];
     const hasWork = this.#all().some(
       (pod) => isReplaceable(pod) || plans.some((one) => one.has(pod.uid)),
     );
@@ -153,26 +158,27 @@ export class Healing {
   }
 
   async #candidates(signal: AbortSignal): Promise<Candidate[]> {
-    const { clock, deadlines, corrections } = this.#deps;
+    const { clock, deadlines, corrections, obsoletePods } = this.#deps;
     const pods = this.#all().filter(
       ({ uid }) => (this.#onTaintedNodes.get(uid) ?? 0) <= clock.now(),
     );
     const all = pods.flatMap((pod): Candidate | [] => {
       const [deadline, plan] = [deadlines().get(pod.uid), corrections().get(pod.uid)];
       if (isReplaceable(pod)) return { cause: 'missed', pod };
+      if (obsoletePods().has(pod.uid)) return { cause: 'obsolete', pod };
       if (plan && !pod.isReady && !deadline?.isRevoked) return { cause: 'correction', pod, plan };
       const isDue = deadline?.rollout === 'none' && isNear(deadline, clock.wallClock());
       return isDue ? expiringCandidate(pod, deadline) : [];
     });
     const next = nextInLine(all, clock.wallClock());
-    const missed = next.flatMap(({ pod }) => pod.missed ?? []);
-    return (await this.#wouldBeServed(missed, signal))
-      ? next
-      : next.filter(({ pod }) => !pod.missed);
+    return (await this.#wouldBeServed(next, signal)) ? next : next.filter(({ pod }) => !pod.missed);
   }
 
-  async #wouldBeServed(missed: readonly Miss[], signal: AbortSignal): Promise<boolean> {
+  async #wouldBeServed(next: readonly Candidate[], signal: AbortSignal): Promise<boolean> {
     const { clock, policy } = this.#deps;
+    const missed = next.flatMap(({ pod }) =>
+      pod.missed ? { owner: pod.owner, ...pod.missed } : [],
+    );
     for (const { owner, request } of missed) {
       const cause = await findCause(owner.namespace, request, policy);
       signal.throwIfAborted();
@@ -262,11 +268,12 @@ export class Healing {
 
   /** @throws KubeError; the signal's reason */
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
-    const { kube, policy, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
+    const { kube, policy, initImages, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
       hasVault,
       namedVersions: () => checkNamedVersions(pod.uid, signal),
       lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
+      podWithBadInitImage: async () => initImages.findFailedPod(pod, this.facts),
       isNodeTainted: () => isNodeTainted(kube, pod),
       exceededQuotas: () => exceededQuotasOf(kube, pod, signal),
       budgets: async () =>
@@ -311,8 +318,8 @@ export class Healing {
   }
 }
 
-function workloadOf({ pod }: Candidate): Owner {
-  return pod.missed?.owner ?? pod.owner;
+function workloadOf({ pod, plan }: Candidate): Owner {
+  return plan ? pod.owner : (pod.builtInOwner ?? pod.owner);
 }
 
 function isAboutTime({ kind }: Hold): boolean {

@@ -20,7 +20,8 @@ export function reportDeletion(
   candidate: Candidate,
   workload: PodNotice['pod'],
 ): void {
-  const { uid, name, owner } = candidate.pod;
+  const { cause, pod } = candidate;
+  const { uid, name, owner } = pod;
   const message = `deleted the pod ${name}, because ${describeCause(candidate)}`;
   logger.info({ pod: `${owner.namespace}/${name}`, uid }, message);
   // Without the urgency, this Event would wait behind the warnings of all missed pods.
@@ -28,7 +29,7 @@ export function reportDeletion(
     pod: workload,
     reason: 'VaultPodReplaced',
     // Each deletion for an expiry has its own time and pod, which one shared Event would overwrite.
-    topic: candidate.cause === 'missed' ? '' : name,
+    topic: cause === 'missed' || cause === 'obsolete' ? '' : name,
     message: asHeadline(message),
     urgency: 'urgent',
   });
@@ -37,6 +38,8 @@ export function reportDeletion(
 function describeCause({ cause, life }: Candidate): string {
   if (cause === 'missed')
     return 'it was created before the admission policy took effect, and so had no secrets';
+  if (cause === 'obsolete')
+    return 'its init container was failing with an image or Vault address that new pods no longer get';
   if (cause === 'correction')
     return "it had failed with a secret that has since changed in Vault, and a StatefulSet doesn't replace a pod that is not ready";
   const end =
@@ -69,17 +72,19 @@ export function reportNoReplacement(
 }
 
 /**
- * Completes the warning about a missed pod that the admission policy would serve now. Returns undefined if healing has
- * nothing to add to the usual advice.
+ * Completes the warning about an obsolete pod, or about a missed one that the admission policy would serve now. Returns
+ * undefined if healing has nothing to add to the usual advice.
  */
 export function remedyFor(
   pod: Replica,
   hold: Hold | undefined,
   canSurge = false,
 ): Remedy | undefined {
-  if (!pod.missed?.isHelped) return undefined;
-  const when = canSurge ? '' : 'choose a time when this replica can be down, and ';
-  const byHand = advise`${when}run: ${replaceCommand(pod, canSurge || hold?.kind === 'recreate')}`;
+  const { missed } = pod;
+  if (missed?.isHelped === false) return undefined;
+  const when = missed && !canSurge ? 'choose a time when this replica can be down, and ' : '';
+  const restarts = missed !== undefined && (canSurge || hold?.kind === 'recreate');
+  const byHand = advise`${when}run: ${replaceCommand(pod, restarts)}`;
   // The release that someone has deferred may be all that a missed pod needs.
   const accept =
     hold?.kind === 'other-release' ? advise`; to apply the other release instead, ${byHand}` : '';

@@ -1,6 +1,6 @@
 /** Decodes what rollouts and healing both need to know about a pod. */
 import { time } from '../../shared/base/json.ts';
-import { allStatuses } from '../../shared/kube/containers.ts';
+import { allStatuses, hasRun } from '../../shared/kube/containers.ts';
 import { successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasValidName, type Owner, ownerOf, revisionOf } from '../../shared/kube/owner.ts';
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
@@ -11,13 +11,7 @@ import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts
 import { DEPLOYMENT } from '../../shared/kube/workloads/deployment.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import type {
-  ContainerStatus,
-  ObjectMeta,
-  Pod,
-  PodStatus,
-  Toleration,
-} from '../../shared/wire/kubernetes.ts';
+import type { ObjectMeta, Pod, PodStatus, Toleration } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
 import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
 
@@ -41,10 +35,14 @@ export interface Replica {
   readonly hasSecrets: boolean;
   /** The pod asks for rollouts, but for no init container. It counts as one whose init container has read nothing. */
   readonly hasOnlyRealSecrets?: boolean;
+  /** The image of our init container can't be pulled, or crashes. */
+  readonly hasBadInitImage?: boolean;
   /** Velero has yet to fill its volumes. */
   readonly isBeingRestored?: boolean;
   /** This is set if the pod lacks our init container. */
   readonly missed?: Miss;
+  /** For a missed pod, or one whose app waits for our container. Healing can't read an Argo Rollout, so it reads the ReplicaSet. */
+  readonly builtInOwner?: Owner;
   /** Disruption budgets select pods by these. Like the next two fields, they are stored only for a pod that may ever be stopped. */
   readonly labels?: Labels;
   readonly quotaUse?: QuotaUse;
@@ -55,8 +53,6 @@ export interface Replica {
 type Labels = readonly (readonly [string, string])[];
 
 export interface Miss {
-  /** Healing has no right to custom resources, so for the pod of an Argo Rollout, this is the ReplicaSet. */
-  readonly owner: Owner;
   readonly request: UnservedRequest;
   /** The admission policy would not miss the pod's replacement too. */
   readonly isHelped: boolean;
@@ -72,7 +68,8 @@ export function decodeReplica(
   const owner = ownerOf(facts, metadata);
   const createdAt = time(metadata.creationTimestamp) ?? 0;
   const { nodeName: node, tolerations } = spec;
-  const forDeletion = (request || asksForRollouts(metadata)) && {
+  const mayNeedHealing = request || facts.ourContainer?.blocksApp;
+  const forDeletion = (mayNeedHealing || asksForRollouts(metadata)) && {
     labels: Object.entries(metadata.labels ?? {}),
     // The replacement of a missed pod has the requests of our init container, so its class is not BestEffort.
     quotaUse: decodeQuotaUse(spec, request ? {} : status),
@@ -87,19 +84,20 @@ export function decodeReplica(
     resourceVersion: metadata.resourceVersion ?? '',
     createdAt,
     hasNode: Boolean(node),
+    ...(mayNeedHealing && { builtInOwner: ownerOf(facts, metadata, [DEPLOYMENT]) }),
     ...forDeletion,
     ...readinessOf(status, createdAt),
     isTerminating: facts.deleting,
     gracePeriodEndsAt: time(metadata.deletionTimestamp),
     hasSecrets: successfulStart(facts) !== undefined,
+    ...(facts.ourContainer?.imageFault && { hasBadInitImage: true }),
     ...(!facts.deleting && isBeingRestored(spec, status) && { isBeingRestored: true }),
   };
   if (!request) return replica;
   const isHelped =
     ineligibleWithoutContainer(facts, request).cause !== undefined &&
     !isAnnotatedAfterCreation(request, metadata);
-  const missed = { owner: ownerOf(facts, metadata, [DEPLOYMENT]), request, isHelped };
-  return { ...replica, missed: { ...missed, started: startedIn(status) } };
+  return { ...replica, missed: { request, isHelped, started: startedIn(status) } };
 }
 
 /** Whether the pod asks for secrets, and has not ended. */
@@ -124,8 +122,6 @@ export function byName(a: Replica, b: Replica): number {
 }
 
 function startedIn({ containerStatuses, initContainerStatuses }: PodStatus): Miss['started'] {
-  const hasRun = ({ state, lastState }: ContainerStatus) =>
-    state?.running || state?.terminated || lastState?.terminated;
   if (containerStatuses?.some(hasRun)) return 'app';
   return initContainerStatuses?.some(hasRun) ? 'init' : 'nothing';
 }

@@ -3,6 +3,7 @@ import type { Term } from '../../shared/base/term.ts';
 import { MAX_IDLE_CONNECTIONS } from '../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { PolicyStates } from '../delivery/missing-container.ts';
+import type { InitImages } from '../disruption/init-images.ts';
 import { budgetsOf, exceededQuotasOf, type Limits, lacksPolicy } from '../disruption/limits.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { WorkloadFacts } from './workload-facts.ts';
@@ -10,6 +11,7 @@ import { claimAnnotations, getWorkload, isGuarded, type Kube } from './workloads
 
 export interface FetcherDeps {
   readonly policy: PolicyStates;
+  readonly initImages: Pick<InitImages, 'findFailedPod'>;
   readonly kube: Kube;
   readonly clock: Clock;
 }
@@ -65,7 +67,7 @@ export class Fetcher {
     facts: WorkloadFacts,
     signal: AbortSignal,
   ): Promise<Partial<Limits> | undefined> {
-    const { kube, policy } = this.#deps;
+    const { kube, policy, initImages } = this.#deps;
     const pod = pods.at(-1);
     const isPending = status.progress.state === 'due' || (limits && status.changes.length > 0);
     if (!pod || !isPending || facts.maxUnavailable === 0) return undefined;
@@ -74,6 +76,7 @@ export class Fetcher {
       lacksPolicy: (await lacksPolicy(policy, pod, facts).catch(asKubeError)) === true,
       exceededQuotas: (await exceededQuotasOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
       budgets: (await budgetsOf(kube, pod, signal).catch(ignoreRefusal)) ?? [],
+      podWithBadInitImage: initImages.findFailedPod(pod, facts),
     };
   }
 

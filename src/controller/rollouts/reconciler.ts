@@ -33,7 +33,7 @@ export interface ReconcilerDeps
   extends PollerDeps,
     EventReporterDeps,
     RecorderDeps,
-    Pick<FetcherDeps, 'policy'> {
+    Pick<FetcherDeps, 'policy' | 'initImages'> {
   readonly settings: GrantSettings;
   /** The setting `healing.enabled`. */
   readonly hasHealing: boolean;

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { bounded, MAX_TEXT_LENGTH } from '../../shared/base/bounded.ts';
 import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { findByName, settingIn } from '../../shared/kube/init-facts.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { findBlockingSetting } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
@@ -40,8 +41,6 @@ export interface WorkloadFacts extends WorkloadState {
   /** The tool that puts the pod template back to what Git says. */
   readonly syncedBy: 'Flux' | 'Argo CD' | undefined;
   readonly gracePeriodMs: number;
-  /** The template has our init container, so its pods don't depend on the admission policy. */
-  readonly declaresInitContainer: boolean;
 }
 
 export const FIELD_MANAGER = 'kubernetes-vault';
@@ -76,7 +75,7 @@ export function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFac
     minReadyMs: (spec.minReadySeconds ?? 0) * 1_000,
     gracePeriodMs: (spec.template?.spec?.terminationGracePeriodSeconds ?? 0) * 1_000,
     refusedAt: findRefusal(workload),
-    declaresInitContainer: ANNOTATION.initContainer in (spec.template?.metadata?.annotations ?? {}),
+    declaredInitImage: declaredInitImageOf(spec.template),
     blockedBy: findBlockingSetting(workload, own),
   });
 }
@@ -84,6 +83,11 @@ export function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFac
 /** Whether one of our controllers has started a rollout since that time. The API server rounds down to whole seconds. */
 export function isPatchedSince({ patchedAt }: WorkloadFacts, since: number): boolean {
   return patchedAt !== undefined && patchedAt + 1_000 > since;
+}
+
+function declaredInitImageOf({ metadata, spec }: PodTemplate = {}): string | undefined {
+  const name = settingIn(metadata?.annotations?.[ANNOTATION.initContainer]);
+  return name === undefined ? undefined : (findByName(name, spec?.initContainers)?.image ?? '');
 }
 
 /** Returns all of them or none, because an apply gives up the fields that it leaves out. */

@@ -168,7 +168,7 @@ function factsOf(spec: Container, status: Status, podStatus: PodStatus): InitFac
 }
 
 /** Sees only a value in the spec itself, not one from a ConfigMap. The last entry of a name counts. */
-function variable(container: Container, name: string): string {
+export function variable(container: Container, name: string): string {
   return settingIn(findByName(name, container.env?.toReversed())?.value) ?? '';
 }
 

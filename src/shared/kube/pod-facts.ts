@@ -4,6 +4,7 @@ import type { ObjectMeta, Pod, PodStatus } from '../wire/kubernetes.ts';
 import { saysSecretIsUnserved } from '../wire/released-sentences.ts';
 import { decodeInit, type InitFacts, isStartedSidecar, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
+import { decodeOurContainer, type OurContainer } from './our-container.ts';
 import { hasUnreadableVariables } from './sandbox.ts';
 import { type UnservedRequest, unservedRequest } from './unserved-request.ts';
 
@@ -27,6 +28,7 @@ export interface PodFacts extends InitFacts {
    * create one in any namespace.
    */
   readonly mirror: boolean;
+  readonly ourContainer?: OurContainer;
   /** The pod has a node, and variables from Vault. */
   readonly variables?: VariablesOnNode;
   /** Our container has written the variables, but the kubelet can't read them, so the app doesn't start. */
@@ -61,7 +63,8 @@ export function isServed({ initState }: InitFacts): boolean {
 const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /** Returns undefined without a UID, name or namespace. */
-export function decodePod({ metadata = {}, spec = {}, status = {} }: Pod): PodFacts | undefined {
+export function decodePod(json: Pod): PodFacts | undefined {
+  const { metadata = {}, spec = {}, status = {} } = json;
   const { uid, name, namespace, annotations = {} } = metadata;
   if (!uid || !name || !namespace) return undefined;
   const init = decodeInit(settingIn(annotations[ANNOTATION.initContainer]), spec, status);
@@ -70,6 +73,7 @@ export function decodePod({ metadata = {}, spec = {}, status = {} }: Pod): PodFa
   const isDefault = init.usesNamespaceRole && vaultRole === undefined;
   const unserved = init.initState.kind === 'absent' && unservedRequest(metadata, spec);
   const variables = init.initState.kind !== 'absent' && variablesOnNode(spec);
+  const ourContainer = decodeOurContainer(json);
   const isUnreadable = variables && isServed(init) && hasUnreadableVariables(spec, status);
   return {
     uid,
@@ -85,6 +89,7 @@ export function decodePod({ metadata = {}, spec = {}, status = {} }: Pod): PodFa
     hostNetwork: spec.hostNetwork === true,
     mirror: MIRROR_ANNOTATION in annotations,
     ...init,
+    ...(ourContainer && { ourContainer }),
     ...(variables && { variables }),
     ...(isUnreadable && { hasUnreadableVariables: true }),
     ...(unserved && { unserved }),

@@ -1,6 +1,6 @@
 /**
- * Finds out why the admission policy has not changed a pod. A dry run with a pod would take the right to create pods,
- * so the policy also answers a dry run with an Event of one name, in the Event's message.
+ * Finds out what the admission policy would do to a new pod. A dry run with a pod would take the right to create pods,
+ * so the policy also answers a dry run with an Event of one name, in the Event's message and source.
  */
 
 import { type Clock, pause } from '../base/clock.ts';
@@ -9,8 +9,10 @@ import { ANNOTATION } from '../wire/annotations.ts';
 import type { KubeEvent, StringMap } from '../wire/kubernetes.ts';
 import { probeAnswerIn } from '../wire/released-sentences.ts';
 import type { KubeClient } from './api/kube-client.ts';
-import { asKubeError, type KubeError } from './api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
+import { settingIn } from './init-facts.ts';
+import type { Injection } from './our-container.ts';
 import type { UnservedReference } from './unserved-reference.ts';
 import { findPolicyApi } from './versions.ts';
 
@@ -42,7 +44,7 @@ const RETRY_MS = 1_000;
 const REMEMBER_MS = 10_000;
 const MAX_REMEMBERED = 1_000;
 
-/** Sends one request at a time, however many pods there are to explain. */
+/** `stateFor` sends one request at a time, however many pods there are to explain. */
 export class PolicyProbe {
   /** The chart and the component `injection` say so. */
   readonly isInstalled: boolean;
@@ -87,13 +89,22 @@ export class PolicyProbe {
     return answer;
   }
 
+  /** Always asks anew. Returns undefined if the request fails, or the policy is missing or older than 1.0.0-rc.7. */
+  async injectionFor(namespace: string): Promise<Injection | undefined> {
+    const annotations = { [ANNOTATION.approle]: '' };
+    const event = await dryRun(this.#deps.client, namespace, annotations).catch(asKubeError);
+    if (isKubeError(event) || probeAnswerIn(event.message) === undefined) return undefined;
+    const [image, address = ''] = [event.source?.component, event.source?.host].map(settingIn);
+    return image ? { image, address } : undefined;
+  }
+
   async #find(namespace: string, annotations: StringMap): Promise<PolicyState> {
     const { client, clock, settings } = this.#deps;
     if (namespace === 'kube-system' || namespace === settings.kubernetes.serviceNamespace) {
       return 'namespace-excluded';
     }
     for (;;) {
-      const answer = probeAnswerIn(await dryRun(client, namespace, annotations));
+      const answer = probeAnswerIn((await dryRun(client, namespace, annotations)).message);
       if (answer !== undefined) return answer;
       if ((await findPolicyApi(client)) === undefined) return 'unsupported';
       if (clock.now() >= this.#loadedBy)
@@ -103,22 +114,17 @@ export class PolicyProbe {
   }
 }
 
-/** Returns the Event's message after admission. */
-async function dryRun(
-  client: KubeClient,
-  namespace: string,
-  annotations: StringMap,
-): Promise<string | undefined> {
+/** Returns the Event after admission. */
+function dryRun(client: KubeClient, namespace: string, annotations: StringMap): Promise<KubeEvent> {
   const value: KubeEvent = {
     metadata: { name: PROBE_NAME, annotations },
     involvedObject: { namespace },
   };
-  const event = await client.json<KubeEvent>({
+  return client.json<KubeEvent>({
     name: 'create an Event in a dry run',
     method: 'POST',
     path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/events`,
     query: { dryRun: 'All' },
     body: { contentType: 'application/json', value },
   });
-  return event.message;
 }

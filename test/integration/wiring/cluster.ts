@@ -51,7 +51,8 @@ await plane.request('PATCH', ROLE, { rules }, MERGE);
 /** Answers in place of the admission policies, and for the kinds that the embedded API server lacks. */
 const missingApis: Substitute = ({ url }) => {
   const answer = (body: object, status = 200) => ({ status, body: JSON.stringify(body) });
-  if (url.includes('/events?dryRun')) return answer({ message: 'served' });
+  if (url.includes('/events?dryRun'))
+    return answer({ message: 'served', source: { component: 'init:corrected' } });
   if (url.includes('dryRun')) {
     const message = 'the controllers of kubernetes-vault may change only some things';
     return answer({ kind: 'Status', code: 422, message }, 422);

@@ -15,6 +15,7 @@ import { serveHttp } from '../../embedded/http-server.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { idle } from '../../support/installation/image.ts';
 import { EXCHANGED } from '../../support/installation/receiver.ts';
+import { CANNOT_PULL, injectedPod } from '../../support/kube/injected-pod.ts';
 import { aPod, type PodBuilder } from '../../support/kube/pods.ts';
 import { aWriter, inWriter } from '../../support/kube/writers.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
@@ -38,7 +39,12 @@ const ROLLING = POD.withAnnotation(ANNOTATION.onChange, 'rollout').running();
 const MISSED = POD.withAnnotation(ANNOTATION.secrets, 'db = kv/db');
 
 /** Creates a Deployment with this one pod, whose app also uses the real Secret `db`. */
-async function deploy(builder: PodBuilder, ready = 'True', name = 'web'): Promise<void> {
+async function deploy(
+  builder: PodBuilder,
+  ready = 'True',
+  name = 'web',
+  change?: (pod: KubeObject) => void,
+): Promise<void> {
   const pod: KubeObject = builder.labelled({ 'pod-template-hash': '7d4b9c6f5' }).build();
   const apiVersion = 'apps/v1';
   pod.metadata.name = `${name}-1`;
@@ -46,6 +52,7 @@ async function deploy(builder: PodBuilder, ready = 'True', name = 'web'): Promis
     { apiVersion, kind: 'ReplicaSet', name: `${name}-7d4b9c6f5`, controller: true },
   ];
   pod.spec.containers[0].envFrom = [{ secretRef: { name: 'db' } }];
+  change?.(pod);
   const initEnd = pod.status.initContainerStatuses?.[0]?.state.terminated;
   if (initEnd) initEnd.finishedAt = new Date();
   if (pod.status.phase === 'Running') pod.status.conditions = [{ type: 'Ready', status: ready }];
@@ -76,7 +83,7 @@ function reporting(report: Partial<VersionReport>, ttlSeconds = 60): PodBuilder 
   return ROLLING.annotated('web').withInitRunning().withInitEnded(0, message);
 }
 
-// Proves: startHealing PolicyProbe healing.enabled
+// Proves: startHealing healing.enabled
 test('a missed pod is replaced, but only while Vault works', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });
   // The health check still passes, so the idle leader doesn't know of this failure.
@@ -90,6 +97,20 @@ test('a missed pod is replaced, but only while Vault works', async () => {
   await untilEvent('web', 'VaultPodReplaced');
   assert.equal(await isDeleted(), true);
   assert.equal(await leader.metric('missed_pods_replaced_total'), 1);
+});
+
+// Proves: watchInjection
+test('a pod with an image that the policy no longer adds is reported and replaced', async () => {
+  await using leader = await localLeader(home, { healing: { enabled: true } });
+  const { metadata, spec, status } = injectedPod(CANNOT_PULL);
+  await deploy(POD, 'False', 'web', (pod) => {
+    Object.assign(pod, { spec: { ...pod.spec, ...spec }, status });
+    pod.metadata.annotations = metadata?.annotations;
+  });
+  await untilEvent('web-1', 'VaultSecretFailed', /cannot be pulled/);
+  await untilEvent('web-1', 'VaultSecretFailed', /new pods get init:corrected/);
+  await untilEvent('web', 'VaultPodReplaced');
+  assert.equal(await leader.metric('obsolete_pods_replaced_total'), 1);
 });
 
 test('by default, there is no healing, no rollout and no care for tokens', async () => {

@@ -253,7 +253,9 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
   const problems = workloads.filter(({ severity }) => severity === 'problem');
   const ofApps = problems.filter(
     ({ reason }) =>
-      !/^(refused|unguarded|halted|no-policy|read-again|pod-not-running)$/.test(reason),
+      !/^(refused|unguarded|halted|no-init-image|no-policy|read-again|pod-not-running)$/.test(
+        reason,
+      ),
   );
   assert.ok(ofApps.length > 20);
   await evaluate(workloads, [

@@ -79,6 +79,9 @@ export class RecoveryWatch {
   async #checkRecovery(second: number): Promise<string | undefined> {
     const { world, web } = this.#side;
     if (second <= this.#disturbedAt + RECOVERY_SECONDS) return undefined;
+    const stuck = web.pods.find((pod) => web.hasBrokenInit(pod));
+    if (stuck)
+      return `the installation is correct, but ${stuck.name} keeps its broken init container`;
     const broken = web.pods.find((pod) => hasWrongValue(pod) && this.#rollouts.has(pod.template));
     const isDown = readyPods(this.#side).length === 0;
     if (this.#commandAt !== undefined) {
@@ -156,13 +159,14 @@ function podsToDelete(advice = ''): string[] | undefined {
 }
 
 /** Something other than a value keeps new pods from working, or the leader from seeing. */
-function isObstructed({ world: { kv, clock }, web }: Side): boolean {
+function isObstructed({ world: { kv, clock, installation }, web }: Side): boolean {
   const { spec, template, pods } = web;
   const lacksLeases = spec.leaseSeconds !== undefined && (kv.isDatabaseDown || !kv.spareLeases);
   const isPaused = spec.spec !== undefined && spec.spec !== RECREATE.spec;
   const isKeptOut =
     web.isRefused || web.isOverQuota || pods.some(({ state }) => state === 'pending');
-  const crashes = web.hasBrokenConfig || template.release.startsWith('broken');
+  const crashes =
+    web.hasBrokenConfig || template.release.startsWith('broken') || !installation.works();
   const failsProbes = pods.some((pod) => clock.wallClock() < (pod.probeFailsUntil ?? 0));
   return (
     kv.isDown || kv.isStalled || lacksLeases || isPaused || isKeptOut || crashes || failsProbes

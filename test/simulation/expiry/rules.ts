@@ -142,7 +142,7 @@ export class LeaseWatch {
 }
 
 /** Whether a pod that was deleted now would get a working replacement. */
-function wouldStart({ world: { kv }, web }: Side): boolean {
+function wouldStart({ world: { kv, installation }, web }: Side): boolean {
   const has = (state: Pod['state']) => web.pods.some((pod) => pod.state === state);
   const hasFailingPod = has('crashing') || web.pods.some(hasWrongValue);
   const lacksSecrets =
@@ -156,7 +156,8 @@ function wouldStart({ world: { kv }, web }: Side): boolean {
       ? web.hashOf(template) !== web.hashOf(web.template)
       : template.release !== web.template.release;
   const wouldDiffer = web.spec.kind !== 'Deployment' && (hasFailingPod || web.pods.some(differs));
-  const isKeptOut = web.isRefused || web.isOverQuota || web.hasBrokenConfig;
+  const isKeptOut =
+    web.isRefused || web.isOverQuota || web.hasBrokenConfig || !installation.works();
   return !(lacksSecrets || isCrowdedOut || wouldDiffer || isKeptOut);
 }
 

@@ -1,4 +1,5 @@
 /** Judges each pod that the leader deletes, or that its rollout stops, by the state of the model when it decided. */
+import { isDeepStrictEqual } from 'node:util';
 import { ON_DELETE, RECREATE } from './leased-workload.ts';
 import {
   endOf,
@@ -19,6 +20,8 @@ const UNREADY_MS = 120_000;
 const FAILED_MS = 60_000;
 /** Within this time, the leader has checked each lease. */
 const NOTICE_MS = 90_000;
+/** Within this time, the leader has seen a pod's status. */
+const WATCH_MS = 2_000;
 
 interface Objection {
   readonly text: string;
@@ -86,6 +89,8 @@ export class StopJudge {
     if (!works(side, pod)) return undefined;
     if (web.isOverQuota && (world.deleted.includes(pod) || stopsFirst(side)))
       return { text: 'the quota refuses its replacement' };
+    if (this.#isImageSeenMissing() && (world.deleted.includes(pod) || stopsFirst(side)))
+      return { text: "another pod had shown that its replacement can't pull the init image" };
 
     const ready = this.#pods.filter(({ state }) => state === 'ready');
     const isLast = ready.length <= Math.max(1, web.spec.maxUnavailable ?? 0);
@@ -102,6 +107,10 @@ export class StopJudge {
   #againstDeletion(pod: Pod): Objection | undefined {
     const side = this.#side;
     const { spec, template } = side.web;
+    const isCurrent = isDeepStrictEqual(pod.injected, side.world.installation.current);
+    if (isCurrent && side.web.hasBrokenInit(pod))
+      return { text: 'its replacement gets the same init container' };
+    const isObsolete = !isCurrent && pod.init === undefined;
     const hasStarted = pod.init !== undefined || pod.missed === 'running';
     if (spec.spec === RECREATE.spec && spec.replicas === 1 && hasStarted)
       return { text: 'its app must never run twice' };
@@ -115,10 +124,22 @@ export class StopJudge {
           isForLastPod: true,
         }
       );
-    if (pod.missed || isLeased(side, pod)) return undefined;
+    if (pod.missed || isLeased(side, pod) || isObsolete) return undefined;
     if (works(side, pod) && this.#unreadyMs(pod) < FAILED_MS) return { text: 'it had not failed' };
     if (spec.spec === ON_DELETE.spec) return { text: 'its workload has OnDelete' };
     return pod.template === template ? { text: 'no other version has been rolled out' } : undefined;
+  }
+
+  #isImageSeenMissing(): boolean {
+    const { workloads, installation, clock } = this.#side.world;
+    const showsIt = (pod: Pod) =>
+      pod.injected.image === installation.current.image &&
+      pod.startedAt + WATCH_MS < clock.wallClock();
+    return workloads.some(
+      (one) =>
+        one.spec.namespace === 'shop' &&
+        one.pods.some((pod) => one.cannotPull(pod) && showsIt(pod)),
+    );
   }
 
   #unreadyMs({ state, stateSince }: Pod): number {

@@ -63,6 +63,13 @@ export const TREACHEROUS_TROUBLES = {
     web.deploy(`broken-${id}`);
     web.hasBrokenConfig = true;
   },
+  'an upgrade to a missing init image': (_, world, id) => {
+    world.installation.upgrade({ image: `registry.test/init:missing-${id}` });
+    // Nothing replaces this pod, so it is still stuck after the rollback.
+    if (id % 4 < 3) world.add({ kind: 'Pod', name: `report-${id}`, replicas: 1 });
+  },
+  'an upgrade to a wrong address': (_, { installation }) =>
+    installation.upgrade({ address: 'https://valut.test' }),
   'the budget changes': (web, _, id) => Object.assign(web, { budget: [0, 1, undefined][id % 3] }),
   'the term lapses': (_, world) => world.newTerm(),
 } satisfies Record<string, Trouble>;
@@ -74,10 +81,13 @@ export const TROUBLES: Record<TroubleName, Trouble> = {
 };
 
 /** Ends the troubles that keep new pods from starting, or the leader from seeing. */
-export function repair(web: ModelWorkload, { kv }: RolloutWorld): void {
+export function repair(web: ModelWorkload, { kv, installation, heals }: RolloutWorld): void {
   Object.assign(kv, { isDown: false, isDatabaseDown: false, isStalled: false });
   Object.assign(web, { isRefused: false, isOverQuota: false, hasBrokenConfig: false });
   kv.spareLeases ??= new Set();
+  installation.rollBack();
+  // Without healing, the pods' Events tell their owner to do this.
+  for (const pod of web.pods) if (!heals && web.hasBrokenInit(pod)) web.delete(pod);
 }
 
 function undo(web: ModelWorkload): void {

@@ -9,6 +9,7 @@ import {
   MIN_LIFE_SECONDS,
   type VersionReport,
 } from '../../../src/shared/wire/versions.ts';
+import type { Injected, ModelInstallation } from './model-installation.ts';
 import { CREDS, type ModelKv, SPARE_CREDS } from './model-kv.ts';
 import type { ModelSecrets } from './model-secrets.ts';
 
@@ -58,6 +59,7 @@ interface ModelledPod {
   readonly name: string;
   readonly template: Template;
   readonly createdAt: number;
+  readonly injected: Injected;
   /** When its containers were started: at its creation, or after a reboot. */
   startedAt: number;
   init?: { readonly at: number; readonly message: string; readonly values: string } | undefined;
@@ -80,6 +82,7 @@ interface ModelledPod {
 export interface ModelDeps {
   readonly clock: Clock;
   readonly kv: ModelKv;
+  readonly installation: ModelInstallation;
   readonly secrets: ModelSecrets;
   /** The text of each namespace's record of revisions. */
   readonly records: ReadonlyMap<string, string>;
@@ -280,6 +283,7 @@ export class ModelWorkload {
     const pod = {
       name,
       template,
+      injected: this.#deps.installation.inject(),
       ...times,
       state: this.hasNoNode || this.room !== undefined ? 'pending' : 'starting',
       restarts: 0,
@@ -405,12 +409,15 @@ export class ModelWorkload {
     const { name, template, createdAt, init, state, stateSince } = pod;
     const { kind, namespace, name: own } = this.spec;
     const hash = this.hashOf(template);
-    const env = [{ name: 'VAULT_ADDR', value: this.spec.logsInAt }];
+    const env = [{ name: 'VAULT_ADDR', value: this.spec.logsInAt ?? pod.injected.address }];
     const owner =
       kind === 'Deployment' ? { kind: 'ReplicaSet', name: `${own}-${hash}` } : { kind, name: own };
     const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
     const ended = init && { exitCode: 0, message: init.message, finishedAt: iso(init.at) };
-    const initStatus = ended ? { ready: true, state: { terminated: ended } } : statusOf(pod);
+    const waiting = this.cannotPull(pod) && { state: { waiting: { reason: 'ImagePullBackOff' } } };
+    const initStatus = ended
+      ? { ready: true, state: { terminated: ended } }
+      : waiting || statusOf(pod);
     const { realSecret, secrets } = this.spec;
     const isOurs = realSecret === undefined || secrets.length > 0;
     const isInjected = isOurs && !pod.missed;
@@ -439,7 +446,7 @@ export class ModelWorkload {
         nodeName: state === 'pending' ? undefined : 'node',
         initContainers: [
           ...(state === 'restoring' ? [{ name: 'restore-wait' }] : []),
-          ...(isInjected ? [{ name: 'kubernetes-vault', env }] : []),
+          ...(isInjected ? [{ name: 'kubernetes-vault', image: pod.injected.image, env }] : []),
         ],
         containers: [{ name: 'app', envFrom }],
       },
@@ -456,6 +463,18 @@ export class ModelWorkload {
         containerStatuses: hasStarted ? [{ name: 'app', ...statusOf(pod) }] : [],
       },
     };
+  }
+
+  /** The pod's status shows that its node can't pull our image. */
+  cannotPull(pod: ModelledPod): boolean {
+    const isTrying = pod.state === 'starting' && this.hasBrokenInit(pod);
+    return isTrying && !this.#deps.installation.canPull(pod.injected);
+  }
+
+  /** The pod can't start with the init container that it was given. */
+  hasBrokenInit(pod: ModelledPod): boolean {
+    const isOurs = this.spec.realSecret === undefined || this.spec.secrets.length > 0;
+    return isOurs && !pod.init && !pod.missed && !this.#deps.installation.works(pod.injected);
   }
 
   #runContainers(pod: ModelledPod): void {
@@ -497,7 +516,7 @@ export class ModelWorkload {
   #read(pod: ModelledPod, state: ModelledPod['state']): void {
     const { kv, records, secrets } = this.#deps;
     const { namespace, realSecret, leaseSeconds: seconds, hasSpareLease } = this.spec;
-    if (seconds && (kv.isDown || kv.isDatabaseDown)) return;
+    if (this.hasBrokenInit(pod) || (seconds && (kv.isDown || kv.isDatabaseDown))) return;
     if (hasSpareLease && !kv.spareLeases?.add(`spare-${pod.name}`)) return;
     const real = realSecret && secrets.values.get(`${namespace}/${realSecret}`);
     // The kubelet waits for a missing Secret.

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
+import { ObsoletePods } from '../../../src/controller/delivery/obsolete-pods.ts';
+import { InitImages } from '../../../src/controller/disruption/init-images.ts';
 import {
   type PodProblem,
   problemsWithoutSidecar,
@@ -23,6 +25,7 @@ import { asPod } from '../kube/pod-json.ts';
 import { seededRandom } from '../seeded-random.ts';
 import { recordedLog } from '../telemetry/recorded-log.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
+import { ModelInstallation } from './model-installation.ts';
 import { CREDS, ModelKv, SPARE_CREDS } from './model-kv.ts';
 import { ModelRollout } from './model-rollout.ts';
 import { ModelSecrets } from './model-secrets.ts';
@@ -70,6 +73,7 @@ export class RolloutWorld {
   readonly #clock = virtualClock(0, microtasksDone);
   readonly clock = { ...this.#clock, wallClock: () => this.#clock.wallClock() + this.skippedMs };
   readonly kv = new ModelKv(this.clock);
+  readonly installation = new ModelInstallation();
   readonly log = recordedLog(this.clock);
   readonly workloads: ModelWorkload[] = [];
   /** The patches that were not dry runs, as `NAMESPACE/NAME`. */
@@ -105,14 +109,16 @@ export class RolloutWorld {
   #isTermValid = true;
   #rollouts: RolloutController | undefined;
   #healer: Healer | undefined;
+  #obsoletePods: ObsoletePods | undefined;
+  #initImages: InitImages | undefined;
   readonly #random = seededRandom(1);
-  readonly #heals: boolean;
+  readonly heals: boolean;
   readonly #settings = grants();
 
   /** Without `rotates`, no lease is long enough for rollouts. */
   constructor(intervalSeconds = 60, { heals = false, rotates = true, settings = {} } = {}) {
     Object.assign(this.#settings.rollouts, settings);
-    this.#heals = heals;
+    this.heals = heals;
     if (!rotates) Object.assign(this.#settings.rollouts, { minLifetimeMs: 1e12 });
     this.#intervalMs = intervalSeconds * 1_000;
     every(this.clock, 1_000, () => {
@@ -158,11 +164,16 @@ export class RolloutWorld {
     const write = (notice: PodNotice) => void this.notices.push(notice);
     const policy = {
       stateFor: async () => this.probeError ?? (this.hasPolicy ? 'serves' : 'not-in-effect'),
+      injectionFor: async () =>
+        this.hasPolicy && !this.probeError ? this.installation.current : undefined,
     } as const;
-    if (this.#heals) {
+    const obsoletePods = new ObsoletePods({ clock, policy, onVerdict() {} });
+    const initImages = new InitImages(clock, obsoletePods);
+    [this.#obsoletePods, this.#initImages] = [obsoletePods, initImages];
+    if (this.heals) {
       this.#healer = new Healer({
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
-        policy,
+        ...{ policy, initImages, obsoletePods: () => obsoletePods.found() },
         hasVault: async () => !kv.isDown,
         checkNamedVersions: (uid, signal) =>
           (this.#rollouts ?? assert.fail()).checkNamedVersions(uid, signal),
@@ -174,11 +185,11 @@ export class RolloutWorld {
     this.#rollouts = new RolloutController({
       ...{ clock, logger: log.logger, vault: kv.client, intervalMs: this.#intervalMs },
       settings: this.#settings,
-      hasHealing: this.#heals,
+      hasHealing: this.heals,
       random: this.#random,
       mayCheck: (path) => this.mayCheck(path),
       watch: { kind: 'matching', regex: /./ },
-      ...{ kube, policy, write },
+      ...{ kube, policy, initImages, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });
@@ -193,7 +204,7 @@ export class RolloutWorld {
     this.killLeader();
     this.#problems.clear();
     this.#term = new AbortController();
-    for (const worker of [this.#rollouts, this.#healer])
+    for (const worker of [this.#obsoletePods, this.#rollouts, this.#healer])
       worker?.lead({ signal: this.#term.signal, isValid: () => this.#isTermValid });
   }
 
@@ -258,12 +269,13 @@ export class RolloutWorld {
   #decode(workload: ModelWorkload, pod: ModelWorkload['pods'][number]) {
     const json = asPod(workload.podJson(pod));
     return (
-      decodeWatchedPod(json, ANY_POD, true, this.#heals, this.keepsTokensAlive) ?? assert.fail()
+      decodeWatchedPod(json, ANY_POD, true, this.heals, this.keepsTokensAlive) ?? assert.fail()
     );
   }
 
   #take(event: PodEvent): void {
-    for (const worker of [this.#rollouts, this.#healer]) worker?.take(event);
+    for (const worker of [this.#initImages, this.#obsoletePods, this.#rollouts, this.#healer])
+      worker?.take(event);
   }
 
   #deletePod(uid: string): object {
@@ -286,7 +298,7 @@ export class RolloutWorld {
     for (const workload of this.workloads) {
       for (const pod of workload.listedPods()) {
         const uid = `${workload.spec.namespace}/${pod.name}`;
-        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans} ${pod.refreshAt}`;
+        const state = `${pod.state} ${pod.stateSince} ${pod.init?.at} ${workload.hasOrphans} ${pod.refreshAt} ${workload.cannotPull(pod)}`;
         gone.delete(uid);
         if (this.#sentPods.get(uid) === state) continue;
         this.#sentPods.set(uid, state);
@@ -369,7 +381,12 @@ function guardAdmits({ spec }: ModelWorkload, pod: ModelWorkload['pods'][number]
     pod.init?.message ?? '',
   );
   const isRolledOut = spec.kind === 'StatefulSet' && pod.template.versionsAnnotation !== undefined;
-  return pod.missed !== undefined || hasExpiringSecret || (isRolledOut && pod.state !== 'ready');
+  return (
+    pod.missed !== undefined ||
+    pod.init === undefined ||
+    hasExpiringSecret ||
+    (isRolledOut && pod.state !== 'ready')
+  );
 }
 
 /** The quota has no room for a further pod, and with `isOverQuota` not even for a replacement. */

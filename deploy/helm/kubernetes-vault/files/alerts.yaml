@@ -103,6 +103,12 @@ groups:
         annotations:
           summary: 'Pods{{ with $labels.namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
           description: >-
+            {{ if eq $labels.reason "init-image-unusable" -}}
+            The image of the init container of kubernetes-vault cannot be pulled, or crashes. If it came with an upgrade,
+            roll that back.
+            {{ else if eq $labels.reason "init-container-obsolete" -}}
+            The init container of kubernetes-vault is failing with an image or Vault address that new pods no longer get.
+            {{ end -}}
             The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.
 
       - alert: KubernetesVaultAppSecretsStale
@@ -297,6 +303,9 @@ groups:
             {{- else if eq $labels.reason "not-ready" -}}
             Another pod doesn't become ready. Keep the old pods until it does. To see why, run
             `{{ $kubectl }} describe pod {{ $subject }}`.
+            {{- else if eq $labels.reason "no-init-image" -}}
+            New pods can't run the init image of kubernetes-vault. Keep the old pods until they can. To see why, run
+            `{{ $kubectl }} describe pod {{ $subject }}`.
             {{- else if eq $labels.reason "budget" -}}
             The PodDisruptionBudget {{ $subject }} allows no disruption. Undo a stuck release if there is one.
             Otherwise, check that Vault can issue the secret, and relax the budget with
@@ -360,6 +369,8 @@ groups:
             The new pod fails. If the new value is wrong, write a good one, or run
             {{- else if eq $latest.reason "pod-to-delete" -}}
             The StatefulSet has a new template, but keeps its failed pod. Run
+            {{- else if eq $latest.reason "init-image" -}}
+            The secret is not the cause: the new pod cannot run the init image of kubernetes-vault. For the image and the fix, run
             {{- else if eq $latest.reason "no-new-pod" -}}
             No new pod has been created. Look for a quota, an admission policy or a pod that does not terminate, starting with
             {{- else -}}

@@ -1,3 +1,5 @@
+import { explainIneligible } from '../../../controller/delivery/explain/ineligible.ts';
+import { findObsolescence } from '../../../controller/delivery/obsolete-pods.ts';
 import { decodeRolloutPod } from '../../../controller/rollouts/rollout-pod.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
@@ -66,8 +68,13 @@ async function examineSteps(
 ): Promise<Finding[]> {
   const { pod } = found;
   const scope = podScope(deps.settings.kubernetes.watch);
-  if (pod.unserved) {
-    return await examineUnserved(found, pod.unserved, scope, new PolicyProbe({ ...deps, client }));
+  const policy = new PolicyProbe({ ...deps, client });
+  if (pod.unserved) return await examineUnserved(found, pod.unserved, scope, policy);
+  // The other checks would blame the network, or Vault.
+  const obsolete = await findObsolescence(pod, policy, deps.clock.wallClock());
+  if (obsolete) {
+    const { message, remedy } = explainIneligible(obsolete);
+    return [about('pod.init-container').failed(message, remedy)];
   }
   const { hasOnlyRealSecrets, realSecrets = [] } = decodeRolloutPod(pod, found.json, false) ?? {};
   if (hasOnlyRealSecrets && realSecrets.length > 0) return checkRealSecretsUser(found, scope);

@@ -6,6 +6,7 @@ import {
   type EligibilityOptions,
   type IneligibleReason,
   ineligibleWithoutContainer,
+  whyImageIsUnusable,
 } from '../../../controller/delivery/eligibility.ts';
 import { explainIneligible } from '../../../controller/delivery/explain/ineligible.ts';
 import { type PolicyStates, withCause } from '../../../controller/delivery/missing-container.ts';
@@ -195,6 +196,11 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
   if (pod.deleting) return it.failed('the pod is being deleted', 'no action needed');
   if (pod.sidecarNotNative) return ineligibleFinding(it, 'sidecar-not-native', name);
   if (initState.kind === 'absent') return ineligibleFinding(it, 'init-container-absent', name);
+  const badImage = whyImageIsUnusable(pod);
+  if (badImage) {
+    const { message, remedy } = explainIneligible(badImage);
+    return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}`, remedy);
+  }
   const said = failure === undefined ? '' : `; it said: ${failure.message}`;
   if (initState.kind === 'running') return checkRunning(it, initState, said, now);
   if (initState.kind === 'waiting') {

@@ -1,4 +1,5 @@
 import type { PolicyStates } from '../../../controller/delivery/missing-container.ts';
+import type { Injections } from '../../../controller/delivery/obsolete-pods.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
@@ -64,7 +65,7 @@ export async function summarizePods(
 
 export async function examinePods(
   pods: PodSummary | KubeError,
-  policy: PolicyStates,
+  policy: PolicyStates & Injections,
 ): Promise<Finding[]> {
   if (!isKubeError(pods)) return await pods.waiting.findings(policy);
   const remedy = 'check the findings about the API server and permissions';

@@ -6,6 +6,7 @@ import {
 } from '../../../controller/delivery/eligibility.ts';
 import { explainIneligible } from '../../../controller/delivery/explain/ineligible.ts';
 import { type PolicyStates, withCause } from '../../../controller/delivery/missing-container.ts';
+import { findObsolescence, type Injections } from '../../../controller/delivery/obsolete-pods.ts';
 import { advise, type Remedy, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import { type PodFacts, roleOf } from '../../../shared/kube/pod-facts.ts';
@@ -23,7 +24,7 @@ const LATE_MS = 30_000;
 type PodDeps = Pick<DoctorDeps, 'eligibility' | 'clock'>;
 
 /** Completes a pod's finding. That can take a request, so it is done only for the pods in the report. */
-type Explain = (policy: PolicyStates) => Promise<Finding>;
+type Explain = (policy: PolicyStates & Injections) => Promise<Finding>;
 
 /** Finds out why pods have no credential, by the controller's own rules. It counts all pods, and keeps only those to report. */
 export class WaitingPods {
@@ -54,13 +55,14 @@ export class WaitingPods {
     const role = pod.usesNamespaceRole ? undefined : parseRoleName(pod.approle ?? '');
     if (role !== undefined) this.#roles.add(role);
 
-    if (result.kind === 'eligible') {
-      const finding = checkWait(pod, result.pod, clock.wallClock());
-      this.#keep(finding, async () => finding);
-    } else {
-      const check = (why: Ineligible) => checkIneligible(pod, why, eligibility.setup);
-      this.#keep(check(result), (policy) => withCause(result, pod, policy).then(check));
-    }
+    const check = (why: Ineligible) => checkIneligible(pod, why, eligibility.setup);
+    const finding =
+      result.kind === 'eligible' ? checkWait(pod, result.pod, clock.wallClock()) : check(result);
+    this.#keep(finding, async (policy) => {
+      const obsolete = await findObsolescence(pod, policy, clock.wallClock());
+      if (obsolete) return check(obsolete);
+      return result.kind === 'eligible' ? finding : check(await withCause(result, pod, policy));
+    });
   }
 
   /** The named AppRoles of the pods without a credential. */
@@ -69,7 +71,7 @@ export class WaitingPods {
   }
 
   /** Failures come first. */
-  async findings(policy: PolicyStates): Promise<Finding[]> {
+  async findings(policy: PolicyStates & Injections): Promise<Finding[]> {
     const it = about('pods');
     const { total, asking, withoutCredential, unserved } = this.#counts;
     const summary = [

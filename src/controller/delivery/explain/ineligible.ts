@@ -38,15 +38,15 @@ export function explainIneligible(
     };
   }
   const { message, remedy } = INELIGIBLE_EXPLANATIONS[reason];
+  const usualRemedy = typeof remedy === 'function' ? remedy(setup) : remedy;
   const consequence = secret === undefined ? '' : `, so ${named} is not served from Vault`;
   return {
     message: message.replace('%', () => detail.replaceAll('"', "'")) + consequence,
-    remedy:
-      mismatch === undefined
-        ? typeof remedy === 'function'
-          ? remedy(setup)
-          : remedy
-        : forPlatform`${suggestRuleChange(mismatch)} ${RULES_LOCATION}`,
+    remedy: mismatch
+      ? forPlatform`${suggestRuleChange(mismatch)} ${RULES_LOCATION}`
+      : healed
+        ? healed[1]
+        : usualRemedy,
   };
 }
 
@@ -102,6 +102,14 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
   'init-container-not-running': {
     message: 'the init container "%" is not running',
     remedy: forApp`check the init containers before it, its image, and its last exit`,
+  },
+  'init-image-unusable': {
+    message: 'the init container of kubernetes-vault cannot start, because its image %',
+    remedy: forPlatform`roll back the upgrade that introduced it (docs/how-to/upgrading.md#roll-back), or push the image if it is missing; if the registry requires authentication, give the namespace a pull secret (docs/how-to/private-registry.md)`,
+  },
+  'init-container-obsolete': {
+    message: 'the init container of kubernetes-vault is failing, and still has %',
+    remedy: forApp`delete the pod, whose app has never started, so that it is created again with the current settings`,
   },
   'no-ip': {
     message: 'the pod has no IP yet',

@@ -22,7 +22,7 @@ export interface ReportDeps {
   readonly report: (report: DeliveryReport) => void;
   readonly clock: Clock;
   readonly policy: PolicyStates;
-  /** If healing is on, this says what it does about a pod that the admission policy has missed. */
+  /** If healing is on, this says what it does about a missed or obsolete pod. */
   readonly healingRemedy?: (uid: string) => Remedy | undefined;
 }
 
@@ -74,7 +74,7 @@ export class PodReports {
   /** Reports what the previous leader may have missed. This is deferred, so that pending deliveries start first. */
   takeOver(pods: ReadonlyMap<string, KnownPod>): void {
     this.#leadingSince = this.#clock.now();
-    for (const pod of pods.values()) pod.warning = undefined;
+    for (const pod of pods.values()) [pod.warning, pod.obsolete] = [undefined, undefined];
     this.#clock.callAt(this.#leadingSince, () => this.#catchUp(pods));
   }
 
@@ -101,6 +101,18 @@ export class PodReports {
     if (ineligible.cause === undefined)
       return this.#warn(pod, { ...ineligible, pod: podRef(facts) });
     void this.#followCause(pod, ineligible);
+  }
+
+  obsolete(pod: KnownPod, why: Ineligible | undefined): void {
+    const earlier = pod.obsolete;
+    if (why === undefined) {
+      [pod.warning, pod.obsolete] = [undefined, undefined];
+      return this.ineligible(pod);
+    }
+    const healing = this.#deps.healingRemedy?.(pod.facts.uid);
+    if (earlier && String(healing) === String(earlier.healing)) return this.repeatIfDue(pod);
+    pod.obsolete = { ...why, healing };
+    if (this.#confirmLead()) this.#warn(pod, { ...pod.obsolete, pod: podRef(pod.facts) });
   }
 
   /** Keeps the warning about a pod without our init container true, while policies are installed and removed. */
@@ -165,6 +177,8 @@ export class PodReports {
   }
 
   #warn(pod: KnownPod, report: ProblemReport, isUpdate = false): void {
+    const isObsolescence = report.kind === 'ineligible' && report.reason === pod.obsolete?.reason;
+    if (pod.obsolete && !isObsolescence) return;
     pod.warning = { report, at: this.#clock.now() };
     this.#report(isUpdate && report.kind === 'ineligible' ? { ...report, isUpdate } : report);
   }
@@ -183,7 +197,9 @@ export class PodReports {
     pod.reportedFailure = failure;
     // A timeout is only the result of the problem that the pod was last warned of, and would hide that warning.
     const isReported =
-      hasAnswered || (failure.reason === 'no-credential' && pod.warning !== undefined);
+      hasAnswered ||
+      pod.obsolete !== undefined ||
+      (failure.reason === 'no-credential' && pod.warning !== undefined);
     if (!isReported) pod.warning = undefined;
     this.#report({ kind: 'init-failed', pod: podRef(pod.facts), failure, isReported });
   }
@@ -197,7 +213,8 @@ export class PodReports {
     if (!this.#confirmLead() && !hasPushed) return;
     const { failure } = pod.facts;
     const isExplained = failure !== undefined && failure.containerId === target.start.containerId;
-    const reported = exitCode === EXIT_BY_SIGTERM && pod.warning && { isReported: true as const };
+    const isResult = exitCode === EXIT_BY_SIGTERM || pod.obsolete;
+    const reported = isResult && pod.warning && { isReported: true as const };
     if (!isExplained) this.#report({ kind: 'not-finished', ...podAndRole, exitCode, ...reported });
     // A status that is only late is no sign of an interception, because a busy kubelet can take minutes.
     if (exitCode === undefined) return;

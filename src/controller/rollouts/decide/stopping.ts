@@ -10,6 +10,7 @@ import type { RolloutPod } from '../rollout-pod.ts';
 import { isRotation } from '../versions-annotation.ts';
 import { podsToCorrect } from './correction.ts';
 import type { Finding, Situation } from './situation.ts';
+import type { Progress } from './workload-status.ts';
 
 export function podsMustStay(situation: Situation): Finding {
   const { pods, allPods, facts, limits = {}, now } = situation;
@@ -67,7 +68,8 @@ function latestStopOf(pod: RolloutPod): number {
   return lifeOf(pod)?.latestStopAt ?? Number.MAX_SAFE_INTEGER;
 }
 
-function progressFor({ kind, subject = '', detail = '' }: Hold): Finding {
+/** There is no default, so that the compiler asks for each new kind of hold. */
+function progressFor({ kind, subject = '', detail = '' }: Hold): Progress {
   switch (kind) {
     case 'not-checked':
       // The limits are fetched when the rollout's turn has come, and then the Starter asks again.
@@ -82,12 +84,32 @@ function progressFor({ kind, subject = '', detail = '' }: Hold): Finding {
       return { state: 'outdated', reason: 'member-down' };
     case 'budget':
     case 'exempt':
+    case 'no-init-image':
     case 'no-policy':
     case 'over-quota':
     case 'pod-refused':
     case 'restoring':
       return { state: 'outdated', reason: kind, detail: subject };
-    default:
+    case 'job-started':
+    case 'last-attempt':
+    case 'not-recreated':
       return { state: 'outdated', reason: 'no-workload' };
+    // The rules give these only for a deletion.
+    case 'bad-version':
+    case 'changed':
+    case 'last-replica':
+    case 'later':
+    case 'missed-again':
+    case 'no-secrets':
+    case 'no-vault':
+    case 'other-release':
+    case 'recreate':
+    case 'refused':
+    case 'same-end':
+    case 'tainted-node':
+    case 'too-often':
+    case 'too-short':
+    case 'unguarded':
+      return { state: 'outdated', reason: 'pods-kept', detail: kind };
   }
 }

@@ -30,6 +30,7 @@ export interface Commands {
   /** Skips the remaining steps of an Argo Rollout. */
   readonly promote: Advice;
   readonly deletePod: (name: string) => Advice;
+  readonly describePod: (name: string) => Advice;
   // The others are whole clauses, because a command is not always the way.
   readonly resume: Advice;
   /** Returns to the last good revision. Undefined if there is no way back. */
@@ -54,6 +55,7 @@ export function commandsFor(workload: TrackedWorkload): Commands {
     retry: runnable(argoCommand('retry rollout', nameOf(owner), owner.namespace)),
     remedyForRefusal: (error) => remedyForRefusedPatch(error, owner),
     deletePod: (name) => runnable(`kubectl delete pod ${name} -n ${owner.namespace}`),
+    describePod: (name) => runnable(`kubectl describe pod ${name} -n ${owner.namespace}`),
     resume: advise`run ${runnable(resume)}${inGit}`,
     goBack: goBack(workload),
     fixSecret: fix,

@@ -117,6 +117,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'a rollout would stop a pod that would be recreated without its secrets, because the admission policy is not in effect',
     forPlatform`upgrade the chart to restore the policy`,
   ],
+  'no-init-image': (pod, { describePod }) => [
+    `a rollout would stop a pod whose replacement might not start, because the pod ${pod} could not run the init image of kubernetes-vault`,
+    forPlatform`to see why, run ${describePod(pod)}; the rollout starts once the installation is corrected, or a newer pod has run that image`,
+  ],
   budget: (budget) => [
     `a rollout would stop more pods than the PodDisruptionBudget ${budget} allows, and they may still work`,
     forApp`follow the advice in the pods' Events`,
@@ -124,6 +128,10 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   'member-down': () => [
     'a rollout would stop a member of the StatefulSet while another one is down',
     forApp`find out why that pod is missing or not ready`,
+  ],
+  'pods-kept': (rule) => [
+    `a rollout would stop a pod that the rule ${rule} keeps`,
+    forPlatform`look that rule up in docs/reference/healing.md#when-a-pod-is-kept`,
   ],
   restoring: (pod) => [describeRestore(pod), AWAIT_RESTORE],
   exempt: () => [

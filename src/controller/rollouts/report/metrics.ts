@@ -28,6 +28,7 @@ const STATES = [
 /** These can come from the cluster, Vault or another team's secret. A pod that waits for a secret has an alert of its own. */
 const PLATFORM_REASONS: readonly Extract<Progress, { reason: string }>['reason'][] = [
   'halted',
+  'no-init-image',
   'no-policy',
   'pod-not-running',
   'read-again',

@@ -31,7 +31,8 @@ export function outageLabels(
   const rollback = reason === 'pod-unready' ? rollbackCommand(workload, outage) : undefined;
   if (rollback) return { secret, reason: 'wrong-value', command: rollback };
   const object = pod ? `pod ${pod.name}` : workloadLabel(owner);
-  return { secret, reason, command: kubectl(`describe ${object}`) };
+  const command = kubectl(`describe ${object}`);
+  return { secret, reason: pod?.hasBadInitImage ? 'init-image' : reason, command };
 }
 
 export function workloadLabel(owner: Owner): string {

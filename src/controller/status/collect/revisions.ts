@@ -12,8 +12,15 @@ import { workloadNameOf } from './workloads.ts';
 const MAX_WORKLOADS = 10;
 const MAX_VERSIONS = 4;
 
-/** The size of the result does not depend on the number of workloads. */
-export function listRevisions(all: readonly TrackedWorkload[], filter: PodFilter): RevisionList {
+/**
+ * The size of the result does not depend on the number of workloads.
+ * @param obsoletePods by UID
+ */
+export function listRevisions(
+  all: readonly TrackedWorkload[],
+  filter: PodFilter,
+  obsoletePods: ReadonlyMap<string, unknown> = new Map(),
+): RevisionList {
   const listed = all
     // Until the workload has been fetched, its revisions come only from the record, which a tenant can edit.
     .filter(({ facts }) => facts !== undefined)
@@ -30,7 +37,7 @@ export function listRevisions(all: readonly TrackedWorkload[], filter: PodFilter
     count: listed.length,
     failing: listed.filter(isFailing).length,
     healthy: healthy.size,
-    workloads: listed.slice(0, MAX_WORKLOADS).map(revisionsOf),
+    workloads: listed.slice(0, MAX_WORKLOADS).map((one) => revisionsOf(one, obsoletePods)),
   };
 }
 
@@ -44,7 +51,10 @@ function isHealthy({ revisions, facts, pods }: TrackedWorkload): boolean {
   return pods.filter((pod) => pod.revision === current.hash && !pod.isTerminating).every(isReady);
 }
 
-function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
+function revisionsOf(
+  workload: TrackedWorkload,
+  obsoletePods: ReadonlyMap<string, unknown>,
+): WorkloadRevisions {
   const { revisions, facts } = workload;
   const current = currentRevision(revisions, facts);
   const lastGood = lastGoodRevision(revisions, current);
@@ -58,8 +68,12 @@ function revisionsOf(workload: TrackedWorkload): WorkloadRevisions {
   const byPath = Map.groupBy(allVersions, ({ path }) => path);
   const differs = (own: RecordedVersion) =>
     byPath.get(own.path)?.some((other) => !isSameVersion(own, other)) === true;
+  // An undo doesn't repair our init container, and would hold back a version that nobody has tried.
+  const isOurFailure =
+    !current?.hasFailed &&
+    workload.pods.some((pod) => pod.hasBadInitImage || obsoletePods.has(pod.uid));
   const rollbackTargetOf = (revision: Revision | undefined) => {
-    const command = revision && undoCommand(workload, revision);
+    const command = revision && !isOurFailure && undoCommand(workload, revision);
     return command ? { hash: revision.hash, command } : null;
   };
   return {

@@ -408,7 +408,7 @@ const STATUS = section('', {
 
 const HEALING = section('', {
   enabled: toggle(
-    'Replaces pods that the admission policy has missed, pods whose lease or certificate would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value. Requires the permission and the guard that the chart installs.',
+    'Replaces pods that the admission policy has missed, pods that are stuck with an earlier init image or Vault address, pods whose lease or certificate would expire before a rollout rotates it, and failed pods that block their StatefulSet from rolling out a corrected value. Requires the permission and the guard that the chart installs.',
   ),
 });
 

@@ -39,7 +39,7 @@ const TABLE = {
     type: 'Normal',
     object: 'workload',
     meaning:
-      'The leader has [deleted a pod](healing.md) for one of three reasons: the admission policy had missed the pod, its lease or certificate was about to expire, or it had failed with a secret that has since been corrected',
+      'The leader has [deleted a pod](healing.md) for one of four reasons: the admission policy had missed the pod, it was stuck with an earlier init image or Vault address, its lease or certificate was about to expire, or it had failed with a secret that has since been corrected',
   },
   VaultPodNotReplaced: {
     type: 'Warning',

@@ -90,6 +90,10 @@ function deliveryCounts() {
       'missed_pods_replaced_total',
       'Pods that this controller has deleted because the admission policy had missed them',
     ),
+    replacedObsoletePods: counter(
+      'obsolete_pods_replaced_total',
+      'Pods that this controller has deleted because their init container was failing with an image or Vault address that new pods no longer get',
+    ),
     replacedExpiringPods: counter(
       'expiring_pods_replaced_total',
       'Pods that this controller has deleted because their lease or certificate was about to expire, and no rollout replaced them',

@@ -27,7 +27,10 @@ type Row = [state: string, changes: Change[], holds: Partial<Record<Hold['kind']
 
 /** The deletions that have a `ReplacementPlan`. */
 const PLANNED: Column[] = ['expiry deletion', 'revocation deletion', 'correction deletion'];
-const DELETIONS: Column[] = ['missed deletion', ...PLANNED];
+const UNPLANNED: Column[] = ['missed deletion', 'obsolete deletion'];
+const DELETIONS = [...UNPLANNED, ...PLANNED];
+/** The deletions of a pod that is up, unless the row says otherwise. */
+const OF_SERVING: Column[] = ['missed deletion', ...PLANNED];
 const ROLLOUTS: Column[] = [
   'expiry rollout',
   'revocation rollout',
@@ -47,12 +50,16 @@ const ago = (minutes: number) => NOW - minutes * MINUTE;
 const OWNER = { namespace: 'shop', kind: 'Deployment', name: 'web' };
 const PLAN = { equalRevisions: ['a'], patienceMs: MINUTE, difference: undefined, generation: 1 };
 
-/** The first of a Deployment's three ready pods, which are two hours old. Any lease has 10 minutes left. */
+/** The first of a Deployment's three ready pods, which are two hours old. Any lease has 10 minutes left. An obsolete pod has never started. */
 function usual(column: Column): Disruption {
   const [cause, method] = column.split(' ') as [Cause, Disruption['method']];
   const request = { annotations: [], isAnnotatedLate: false };
-  const missed = { owner: OWNER, request, isHelped: true, started: 'app' } as const;
-  const pod = cause === 'missed' ? { ...replica(0), hasSecrets: false, missed } : replica(0);
+  const missed = { request, isHelped: true, started: 'app' } as const;
+  const pod = {
+    ...replica(0),
+    ...(cause === 'missed' && { hasSecrets: false, missed }),
+    ...(cause === 'obsolete' && { hasSecrets: false, ...unreadyFor(120) }),
+  };
   const hasLease = method === 'rollout' || cause === 'expiry' || cause === 'revocation';
   return {
     cause,
@@ -76,6 +83,7 @@ function usual(column: Column): Disruption {
       namedVersions: 'readable',
       hasVault: true,
       lacksPolicy: false,
+      podWithBadInitImage: false,
       isNodeTainted: false,
       exceededQuotas: [],
       budgets: [],
@@ -146,6 +154,7 @@ const budget = (disruptionsAllowed: number) =>
   limits({ budgets: [{ name: 'web', state: '', disruptionsAllowed }] });
 
 const DOWN = pod(unreadyFor(90));
+const JUST_UNREADY: Change = (old) => (old.pod.isReady ? pod(unreadyFor(1))(old) : {});
 const MEMBER_DOWN = [ownedBy('StatefulSet'), otherPod(unreadyFor(90))];
 const ALONE: Change = (old) => ({
   ...workload({ desiredPods: 1, existingPods: 1 })(old),
@@ -161,19 +170,19 @@ const TABLE: Row[] = [
 
   // The pod itself
   ['an operator owns the pod', [ownedBy('Kafka')], { 'not-recreated': ALL }],
-  ['its Job has started', [ownedBy('Job')], { 'job-started': ALL }],
-  ["a missed pod's Job has not started", [ownedBy('Job'), NOT_STARTED], { 'job-started': but(ALL, 'missed deletion') }],
+  ['its Job has started', [ownedBy('Job')], { 'job-started': but(ALL, 'obsolete deletion') }],
+  ["a missed pod's Job has not started", [ownedBy('Job'), NOT_STARTED], { 'job-started': but(ALL, ...UNPLANNED) }],
   ["a newer pod's secret ends at the same time", [plan({ hasFixedEnd: true })], { 'same-end': PLANNED }],
   ['its lease lasts 30 seconds', [lease(ago(0.25), 30_000)], { 'too-short': ['expiry deletion', 'revocation deletion'] }],
   ['the plan shows another release', [plan({ difference: 'other-release' })], { 'other-release': PLANNED }],
   ['the plan shows a bad version', [plan({ difference: 'bad-version' })], { 'bad-version': PLANNED }],
-  ['OnDelete defers a template, in which a plan sees no other release', [workload({ updatesOnDelete: true, updatedPods: 'none' })], { 'other-release': ['missed deletion'] }],
+  ['OnDelete defers a template, in which a plan sees no other release', [workload({ updatesOnDelete: true, updatedPods: 'none' })], { 'other-release': UNPLANNED }],
   ['Velero is restoring the pod', [pod({ isBeingRestored: true })], { restoring: ALL }],
-  ['Velero is restoring another pod', [otherPod({ isBeingRestored: true })], { restoring: ['missed deletion', 'correction deletion'] }],
+  ['Velero is restoring another pod', [otherPod({ isBeingRestored: true })], { restoring: [...UNPLANNED, 'correction deletion'] }],
 
   // Its workload
   ['the workload is exempt', [workload({ blockedBy: 'exempt' })], { exempt: ALL }],
-  ['the app must never run twice', [workload({ neverRunsTwice: true })], { recreate: DELETIONS }],
+  ['the app must never run twice', [workload({ neverRunsTwice: true })], { recreate: OF_SERVING }],
   ["the app must never run twice, and a missed pod's has not started", [workload({ neverRunsTwice: true }), NOT_STARTED], { recreate: PLANNED }],
   ['the API server rejects new pods', [workload({ refusedAt: ago(5) })], { 'pod-refused': ALL }],
   ['the API server has admitted a pod since it rejected one', [workload({ refusedAt: ago(5) }), otherPod({ createdAt: ago(4), since: ago(3) })], {}],
@@ -189,16 +198,16 @@ const TABLE: Row[] = [
   ['another pod is terminating', [otherPod({ isTerminating: true, gracePeriodEndsAt: NOW })], { 'in-progress': DELETIONS }],
 
   // The other pods
-  ['a new pod is starting', [newPod(0.5, { hasSecrets: false })], { 'in-progress': DELETIONS }],
-  ['a new pod gets no secrets', [newPod(10, { hasSecrets: false })], { 'no-secrets': DELETIONS }],
-  ['a new pod gets no secrets, and the pod is down', [newPod(10, { hasSecrets: false }), DOWN], { 'no-secrets': DELETIONS }],
+  ['a new pod is starting', [newPod(0.5, { hasSecrets: false })], { 'in-progress': OF_SERVING }],
+  ['a new pod gets no secrets', [newPod(10, { hasSecrets: false })], { 'no-secrets': OF_SERVING }],
+  ['a new pod gets no secrets, and the pod is down', [newPod(10, { hasSecrets: false }), DOWN], { 'no-secrets': OF_SERVING }],
   ['a new pod of another release gets no secrets', [newPod(10, { hasSecrets: false, revision: 'b' })], { 'no-secrets': ['missed deletion', 'revocation deletion'] }],
-  ['a new pod stays unready', [newPod(10)], { 'not-ready': DELETIONS }],
+  ['a new pod stays unready', [newPod(10)], { 'not-ready': OF_SERVING }],
   ['a new pod stays unready, and the pod is down', [newPod(10), DOWN], {}],
-  ['a member of a parallel StatefulSet is down', MEMBER_DOWN, { 'not-ready': but(ALL, 'correction deletion', 'correction rollout') }],
-  ['a member of an ordered StatefulSet is down', [...MEMBER_DOWN, workload({ isOrdered: true })], { 'not-ready': but(DELETIONS, 'correction deletion') }],
+  ['a member of a parallel StatefulSet is down', MEMBER_DOWN, { 'not-ready': but(ALL, 'obsolete deletion', 'correction deletion', 'correction rollout') }],
+  ['a member of an ordered StatefulSet is down', [...MEMBER_DOWN, workload({ isOrdered: true })], { 'not-ready': but(OF_SERVING, 'correction deletion') }],
   ['a member of a StatefulSet is down, and so is the pod', [...MEMBER_DOWN, DOWN], {}],
-  ['a replica is missing', [workload({ desiredPods: 4 })], { 'no-replacement': but(DELETIONS, 'correction deletion') }],
+  ['a replica is missing', [workload({ desiredPods: 4 })], { 'no-replacement': but(OF_SERVING, 'correction deletion') }],
 
   // Vault and the cluster
   ['no limit has been fetched', [() => ({ limits: {} })], { 'not-checked': ALL }],
@@ -206,6 +215,8 @@ const TABLE: Row[] = [
   ['Vault has lost a named version', [limits({ namedVersions: 'lost' })], { 'bad-version': DELETIONS }],
   ["Vault doesn't answer about a named version", [limits({ namedVersions: 'unknown' })], { 'no-vault': DELETIONS }],
   ['the admission policy is missing', [limits({ lacksPolicy: true })], { 'no-policy': ALL }],
+  ["a new pod can't pull the init image", [limits({ podWithBadInitImage: 'job' })], { 'no-init-image': but(ALL, 'obsolete deletion') }],
+  ["a new pod can't pull the init image, and the pod is down and expired", [limits({ podWithBadInitImage: 'job' }), DOWN, lease(ago(61), 60 * MINUTE)], { 'no-init-image': but(ALL, 'obsolete deletion') }],
   ['the node is tainted', [limits({ isNodeTainted: true })], { 'tainted-node': DELETIONS }],
   ['a quota would refuse the replacement', [limits({ exceededQuotas: ['compute'] })], { 'over-quota': ALL }],
   ['the guard is missing', [limits({ isGuarded: false })], { unguarded: DELETIONS }],
@@ -214,7 +225,7 @@ const TABLE: Row[] = [
   ['a budget allows one disruption', [budget(1)], {}],
   ['a budget allows one, and a rollout stops two', [budget(1), workload({ maxUnavailable: 2 })], { budget: ['revocation rollout'] }],
   ['a budget allows none', [budget(0)], { budget: ['missed deletion', 'expiry deletion', ...REVOCATION] }],
-  ['a budget allows none, and the pod has just turned unready', [budget(0), pod(unreadyFor(1))], { budget: ['missed deletion', 'expiry deletion'] }],
+  ['a budget allows none, and the pod has just turned unready', [budget(0), JUST_UNREADY], { budget: ['missed deletion', 'expiry deletion'] }],
   ['a budget allows none, and the pod is down', [budget(0), DOWN], {}],
   ['a budget allows none, and the lease has expired', [budget(0), lease(ago(61), 60 * MINUTE)], { budget: ['missed deletion'] }],
 

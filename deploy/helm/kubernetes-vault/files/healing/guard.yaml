@@ -1,5 +1,6 @@
-# Limits the controllers' right to delete pods to those that the admission policy has missed, those that ask to be
-# replaced before a secret expires, and a StatefulSet's pods that are not ready after a rollout: docs/reference/healing.md.
+# Limits the controllers' right to delete pods to those that the admission policy has missed, those that still wait for
+# the container that it has added, those that ask to be replaced before a secret expires, and a StatefulSet's pods that are
+# not ready after a rollout: docs/reference/healing.md.
 # The sync wave lets Argo CD apply it before the right.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -48,6 +49,19 @@ spec:
         variables.secrets.exists(name, name.startsWith('from-vault.') || name in variables.definedSecrets)
     - name: isMissed
       expression: variables.asksForSecrets && !('pod.boostport.com/vault-init-container' in variables.annotations)
+    # The API server records a pod's managers before admission, so only the policy's annotation has none.
+    - name: isInjected
+      expression: |-
+        variables.annotations[?'pod.boostport.com/vault-init-container'].orValue('') == 'kubernetes-vault' &&
+        !oldObject.metadata.?managedFields.orValue([]).exists(manager,
+          dyn(manager).?fieldsV1[?'f:metadata'][?'f:annotations'][?'f:pod.boostport.com/vault-init-container'].hasValue())
+    # After a reboot, a pod whose app has run can be Pending again.
+    - name: waitsForInjected
+      expression: |-
+        variables.isInjected && oldObject.status.phase == 'Pending' &&
+        oldObject.status.?initContainerStatuses.orValue([]).exists(c, c.name == 'kubernetes-vault' && !c.?ready.orValue(false)) &&
+        !oldObject.status.?containerStatuses.orValue([]).exists(c,
+          c.?state.?running.hasValue() || c.?state.?terminated.hasValue() || c.?lastState.?terminated.hasValue())
     - name: asksForRollouts
       expression: variables.annotations[?'pod.boostport.com/vault-on-change'].orValue('') == 'rollout'
     # A policy has no clock, so it can't tell how much of the secret's life is left.
@@ -76,8 +90,8 @@ spec:
   validations:
     - expression: request.options.?preconditions.?uid.hasValue() && variables.isGraceful
       message: the controllers of kubernetes-vault may change only a pod whose UID they name, and may not shorten its grace period
-    - expression: (variables.isMissed || variables.hasExpiringSecret || variables.isFailedMember) && variables.isRecreated && request.namespace != 'kube-system'
-      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container, or that asks for rollouts and either has a secret that expires or is a StatefulSet's unready pod from a rollout
+    - expression: (variables.isMissed || variables.waitsForInjected || variables.hasExpiringSecret || variables.isFailedMember) && variables.isRecreated && request.namespace != 'kube-system'
+      message: the controllers of kubernetes-vault may change only a workload's pod that asks for secrets and lacks their init container or still waits for it, or that asks for rollouts and either has a secret that expires or is a StatefulSet's unready pod from a rollout
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -65,7 +65,7 @@ for (const [managedBy, remedy] of [
       0,
     );
     assert.match(steps.map(inShort).join('\n'), remedy);
-    const policy = { stateFor: async () => 'serves' as const };
+    const policy = { stateFor: async () => 'serves' as const, injectionFor: async () => undefined };
     const waiting = new WaitingPods({ eligibility, clock });
     waiting.add(pod);
     const all = await waiting.findings(policy);

@@ -23,7 +23,7 @@ const RULES = [
   { approles: [compileGlob('web')], namespaces: [compileGlob('shop')], hostNetwork: false },
 ];
 const OPTIONS = { authorization: RULES, allowLoopback: false };
-const POLICY = { stateFor: async () => 'serves' as const };
+const POLICY = { stateFor: async () => 'serves' as const, injectionFor: async () => undefined };
 const POD = aPod();
 const STARTED = Date.parse('2026-01-01T00:01:00Z');
 const SCOPE = podScope({ kind: 'one', name: 'shop' });

@@ -1,0 +1,88 @@
+/** The image and the Vault address of a pod's init container. A pod keeps both, even if the installation changes. */
+
+import { time } from '../base/json.ts';
+import { ANNOTATION } from '../wire/annotations.ts';
+import type { ContainerStatus, ObjectMeta, Pod, PodSpec, PodStatus } from '../wire/kubernetes.ts';
+import { ownsField } from '../wire/managed-fields.ts';
+import { parseFailure } from '../wire/termination.ts';
+import { hasRun } from './containers.ts';
+import { findByName, settingIn, variable } from './init-facts.ts';
+
+/** What the admission policy writes into the init container. Neither is sanitised. */
+export interface Injection {
+  readonly image: string;
+  /** VAULT_ADDR, or ''. */
+  readonly address: string;
+}
+
+export interface OurContainer {
+  readonly image: string;
+  /** Undefined if the pod has chosen its own Vault. */
+  readonly address: string | undefined;
+  /** When the pod was created, in milliseconds since the Unix epoch. */
+  readonly createdAt: number;
+  /** The admission policy has added the container. Otherwise, the pod's manifest declares it. */
+  readonly isInjected: boolean;
+  /** Nothing that comes after the container has ever run. */
+  readonly blocksApp: boolean;
+  /** The image can't be pulled, or its program exits without a report, as it does on another CPU architecture. */
+  readonly imageFault: 'pull' | 'crash' | undefined;
+}
+
+const INJECTED_NAME = 'kubernetes-vault';
+const AGENT_ADDRESS = 'vault.hashicorp.com/service';
+
+/** From `pkg/kubelet/images/types.go` of Kubernetes, and the errors of the CRI that the kubelet passes on. */
+const PULL_ERRORS: readonly unknown[] = [
+  'ErrImageNeverPull',
+  'ErrImagePull',
+  'ImageInspectError',
+  'ImagePullBackOff',
+  'InvalidImageName',
+  'RegistryUnavailable',
+  'SignatureValidationFailed',
+];
+
+export function decodeOurContainer({
+  metadata = {},
+  spec = {},
+  status = {},
+}: Pod): OurContainer | undefined {
+  const { annotations = {} } = metadata;
+  const name = settingIn(annotations[ANNOTATION.initContainer]);
+  const container = findByName(name, spec.initContainers);
+  if (!container?.image) return undefined;
+  return {
+    image: settingIn(container.image) ?? '',
+    address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
+    createdAt: time(metadata.creationTimestamp) ?? 0,
+    isInjected: name === INJECTED_NAME && !isDeclared(metadata),
+    blocksApp:
+      status.phase === 'Pending' && !statusesAfter(container.name, spec, status).some(hasRun),
+    imageFault: imageFaultOf(findByName(name, status.initContainerStatuses)),
+  };
+}
+
+/** The API server records who has written a pod's fields before admission, so what a policy adds has no manager. */
+function isDeclared({ managedFields = [] }: ObjectMeta): boolean {
+  return managedFields.some((one) =>
+    ownsField(one, 'metadata', 'annotations', ANNOTATION.initContainer),
+  );
+}
+
+/** A mesh's containers may come before ours. */
+function statusesAfter(name: string, spec: PodSpec, status: PodStatus): ContainerStatus[] {
+  const names = (spec.initContainers ?? []).map((one) => one.name);
+  const later = new Set(names.slice(names.indexOf(name) + 1));
+  const ofInit = (status.initContainerStatuses ?? []).filter((one) => later.has(one.name));
+  return [...ofInit, ...(status.containerStatuses ?? [])];
+}
+
+function imageFaultOf(status: ContainerStatus | undefined): OurContainer['imageFault'] {
+  const { state, lastState } = status ?? {};
+  if (PULL_ERRORS.includes(state?.waiting?.reason)) return 'pull';
+  const end = state?.waiting ? lastState?.terminated : state?.terminated;
+  if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return undefined;
+  // A signal comes from outside, and runc exits with 255 if it can't execute the program.
+  return end.exitCode < 128 || end.exitCode === 255 ? 'crash' : undefined;
+}
