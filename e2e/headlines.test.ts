@@ -1,6 +1,7 @@
 /** Proves every headline on one installation. Each scenario has a namespace, and so a folder in Vault, of its own. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe } from 'node:test';
+import { brokenUpgrade } from './headlines/broken-upgrade.ts';
 import { firstApp } from './headlines/first-app.ts';
 import { fromVault } from './headlines/from-vault.ts';
 import { healing, missPods } from './headlines/healing.ts';
@@ -78,5 +79,6 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
 
   // These disturb every namespace.
   scenario('the loss of the leader', 'leader', leaderLoss);
+  scenario('an upgrade to a missing init image', 'broken', brokenUpgrade);
   scenario('a sealed Vault', 'sealed', (team) => sealedVault(team, early));
 });
