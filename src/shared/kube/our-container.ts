@@ -52,14 +52,22 @@ export function decodeOurContainer({
   const name = settingIn(annotations[ANNOTATION.initContainer]);
   const container = findByName(name, spec.initContainers);
   if (!container?.image) return undefined;
+  const own = findByName(name, status.initContainerStatuses);
+  const blocksApp =
+    status.phase === 'Pending' && !statusesAfter(container.name, spec, status).some(hasRun);
+  // A sidecar that has started its app exits without a report when it needs a new token.
+  const crashes = blocksApp && hasCrashed(own);
   return {
     image: settingIn(container.image) ?? '',
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
     createdAt: time(metadata.creationTimestamp) ?? 0,
     isInjected: name === INJECTED_NAME && !isDeclared(metadata),
-    blocksApp:
-      status.phase === 'Pending' && !statusesAfter(container.name, spec, status).some(hasRun),
-    imageFault: imageFaultOf(findByName(name, status.initContainerStatuses)),
+    blocksApp,
+    imageFault: PULL_ERRORS.includes(own?.state?.waiting?.reason)
+      ? 'pull'
+      : crashes
+        ? 'crash'
+        : undefined,
   };
 }
 
@@ -78,11 +86,10 @@ function statusesAfter(name: string, spec: PodSpec, status: PodStatus): Containe
   return [...ofInit, ...(status.containerStatuses ?? [])];
 }
 
-function imageFaultOf(status: ContainerStatus | undefined): OurContainer['imageFault'] {
+function hasCrashed(status: ContainerStatus | undefined): boolean {
   const { state, lastState } = status ?? {};
-  if (PULL_ERRORS.includes(state?.waiting?.reason)) return 'pull';
   const end = state?.waiting ? lastState?.terminated : state?.terminated;
-  if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return undefined;
+  if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return false;
   // A signal comes from outside, and runc exits with 255 if it can't execute the program.
-  return end.exitCode < 128 || end.exitCode === 255 ? 'crash' : undefined;
+  return end.exitCode < 128 || end.exitCode === 255;
 }

@@ -79,6 +79,11 @@ test('which pods are obsolete after a change of the image, and of the address', 
   assert.equal(await obsolescence(injectedFacts(RUNS), NEW_ADDRESS, CREATED_AT + 5_000), undefined);
 });
 
+test('a sidecar that exits for a new token has no faulty image', () => {
+  const status = { phase: 'Running', containerStatuses: [{ name: 'app', ...RUNS }] };
+  assert.equal(injectedFacts(exited(3), { status }).ourContainer?.imageFault, undefined);
+});
+
 test('a password in an address is not repeated', async () => {
   const address = 'https://admin:hunter2@bao.test';
   const why = await obsolescence(injectedFacts(NO_VAULT), { ...INJECTED, address });
