@@ -5,6 +5,7 @@
  * that push. So the sidecar exits only when a push can be expected. If none arrives, it continues with its saved secrets.
  */
 import { pause } from '../../shared/base/clock.ts';
+import { formatDuration } from '../../shared/base/duration.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { InitError } from '../../shared/wire/termination.ts';
@@ -133,7 +134,12 @@ async function keepSecretsUntilRestart(
   if (logsInItself(settings)) await pause(clock, Infinity, signal);
 
   const leftMs = Math.min(...outputs.map(({ endsAt }) => endsAt)) - clock.now();
-  await pause(clock, Math.min((1 + random()) * RETRY_AFTER_MS, leftMs / 2), signal);
+  const delayMs = Math.min((1 + random()) * RETRY_AFTER_MS, leftMs / 2);
+  log.warn(
+    { nextAttemptIn: formatDuration(Math.ceil(delayMs / 1_000) * 1_000) },
+    "no controller has delivered a credential: look for the cause in the pod's VaultSecretFailed Events, and if there are none, check that the controllers are running and ready",
+  );
+  await pause(clock, delayMs, signal);
   await untilPushIsExpected(pod, probes, signal);
   return undefined;
 }

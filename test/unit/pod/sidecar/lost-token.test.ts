@@ -104,6 +104,7 @@ test('if restarts bring no push, they are rare, and the app is not restarted', a
   const restarts = rig.pod.runs.length - 1;
   assert.ok(restarts >= 3 && restarts <= 6 && unready <= restarts * 50, `${restarts}, ${unready}`);
   assert.equal(rig.pod.appStarts, 1);
+  assert.match(rig.log(), /"nextAttemptIn":"1\dm[^}]*VaultSecretFailed/);
   rig.pod.controllerFault = undefined;
   await assertRecovers(rig, 22 * 60);
 });
