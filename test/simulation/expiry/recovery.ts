@@ -36,6 +36,7 @@ export class RecoveryWatch {
   #isTakenBack = false;
   /** The pods in the last Event that advised `kubectl delete pod`. */
   #advised: readonly string[] = [];
+  #isRestartAdvised = false;
   #lastServedRelease = '';
   /** The leader keeps no record under OnDelete, so nothing shows afterwards that its rollout created an earlier pod. */
   #pausedAt = 0;
@@ -65,6 +66,9 @@ export class RecoveryWatch {
       this.#rollouts.set(web.template, world.clock.wallClock());
     this.#patches = world.patches.length;
     for (const event of events) this.#advised = podsToDelete(event) ?? this.#advised;
+    this.#isRestartAdvised ||= events.some((event) =>
+      /Blocked .*kubectl rollout restart/.test(event),
+    );
     this.#lastServedRelease =
       readyPods(this.#side).at(-1)?.template.release ?? this.#lastServedRelease;
 
@@ -97,6 +101,13 @@ export class RecoveryWatch {
       return undefined;
 
     const problem = `Vault is correct, but ${broken.name} still fails with the value that our rollout gave it`;
+    // Under Recreate, only a lease starts a rollout. That reads the latest values, and their correction needs a person.
+    if (web.spec.spec === RECREATE.spec && this.#isRestartAdvised) {
+      this.#story.push(`${second}: kubectl rollout restart`);
+      web.restart();
+      [this.#commandAt, this.#isRestartAdvised] = [second, false];
+      return undefined;
+    }
     if (!this.#mayNeedPerson(broken)) return problem;
     // The Event is enough while other pods serve, or if a release has taken the workload down.
     const needsAlert = isDown && broken.template.release === this.#lastServedRelease;
