@@ -3,7 +3,7 @@
 import type { Clock } from '../../shared/base/clock.ts';
 import { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { OurContainer } from '../../shared/kube/our-container.ts';
-import { isServed, type PodEvent, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import { hasEnded, isServed, type PodEvent, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { Relist } from '../../shared/kube/relist.ts';
 import type { ObsoletePods } from '../delivery/obsolete-pods.ts';
 import type { Replica } from '../pods/replica.ts';
@@ -68,13 +68,14 @@ export class InitImages {
     const { uid, namespace, name, ourContainer } = facts;
     this.#forget(uid);
     if (ourContainer?.imageFault) {
-      if (facts.deleting) return;
       const pod = { ...ourContainer, uid, namespace, name };
       this.#failed.set(uid, pod);
       this.#failedByNamespace.set(
         namespace,
         (this.#failedByNamespace.get(namespace) ?? new Set()).add(pod),
       );
+      // Such a pod will never show that the image works again.
+      if (facts.deleting || hasEnded(facts)) this.#forget(uid);
     } else if (ourContainer && (isServed(facts) || facts.failure)) {
       if (this.#lastFailed.get(namespace)?.pod.uid === uid) this.#lastFailed.delete(namespace);
       for (const key of keysOf(namespace, ourContainer))

@@ -53,16 +53,15 @@ export function decodeOurContainer({
   const container = findByName(name, spec.initContainers);
   if (!container?.image) return undefined;
   const own = findByName(name, status.initContainerStatuses);
-  const blocksApp =
-    status.phase === 'Pending' && !statusesAfter(container.name, spec, status).some(hasRun);
+  const hasAppRun = statusesAfter(container.name, spec, status).some(hasRun);
   // A sidecar that has started its app exits without a report when it needs a new token.
-  const crashes = blocksApp && hasCrashed(own);
+  const crashes = !hasAppRun && hasCrashed(own);
   return {
     image: settingIn(container.image) ?? '',
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
     createdAt: time(metadata.creationTimestamp) ?? 0,
     isInjected: name === INJECTED_NAME && !isDeclared(metadata),
-    blocksApp,
+    blocksApp: status.phase === 'Pending' && !hasAppRun,
     imageFault: PULL_ERRORS.includes(own?.state?.waiting?.reason)
       ? 'pull'
       : crashes
