@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { MISSING_IMAGE, ThreeApps, WITHOUT_CHECK } from '../../support/broken-upgrade.ts';
-import { scrapeControllers } from '../../support/controllers.ts';
+import { CONTROLLERS, scrapeControllers } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { kubectl } from '../../support/kubectl.ts';
@@ -14,13 +14,19 @@ import { podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import { existingVault, guide, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
 
-const TEST = 'helm test kubernetes-vault -n kubernetes-vault --logs 2>&1';
 const UNUSABLE = messageFor('VaultSecretFailed', 'init-image-unusable', '9.9.9');
 
 const reader = new Reader();
 const apps = new ThreeApps(reader, 'shop');
 afterEach(reportIfFailed);
 let vault: OpenBao;
+
+/** Returns the report as one line. Helm keeps the failed pod, which `scrapeControllers` would take for a controller. */
+async function failedHelmTest(): Promise<string> {
+  const report = await reader.typed(`! helm test kubernetes-vault -n ${CONTROLLERS} --logs 2>&1`);
+  await kubectl('delete', '-n', CONTROLLERS, 'pod/kubernetes-vault-doctor');
+  return report.replace(/\s+/g, ' ');
+}
 
 async function stuckPodsAreCounted(reason: string): Promise<void> {
   const series = new RegExp(
@@ -60,7 +66,7 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
     const status = await reader.typed('kubernetes-vault status');
     assert.match(status.replace(/\s+/g, ' '), UNUSABLE);
     assert.doesNotMatch(status, /rollout undo/);
-    assert.match((await reader.typed(`! ${TEST}`)).replace(/\s+/g, ' '), UNUSABLE);
+    assert.match(await failedHelmTest(), UNUSABLE);
     await stuckPodsAreCounted('init-image-unusable');
   });
 
@@ -90,7 +96,7 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
     await reader.types(guide('how-to/upgrading', 'Roll back'));
     await apps.event(adviceFor('VaultSecretFailed', 'init-container-obsolete'));
     await stuckPodsAreCounted('init-container-obsolete');
-    const report = (await reader.typed(`! ${TEST}`)).replace(/\s+/g, ' ');
+    const report = await failedHelmTest();
     assert.match(report, messageFor('VaultSecretFailed', 'init-container-obsolete', 'shop/db-0'));
     assert.match(
       await reader.types(guide('how-to/upgrading', 'Replace the pods that are stuck')),
