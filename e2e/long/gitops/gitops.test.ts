@@ -38,14 +38,14 @@ import { deleteNamespaces, rolledOut } from '../../support/users.ts';
 const OWN_VALUES = 'kubernetes-vault/values.own.yaml';
 const QUICK = { replicas: 1, rollouts: { interval: '5s' } };
 const BINDING = 'mutatingadmissionpolicybinding/kubernetes-vault';
-/** A version that the registry gets only during a test. */
-const NEXT = '99.0.0';
+/** A version that the registry and the node get only during a test. */
+const NEXT = `99.0.${Date.now()}`;
 
 afterEach(reportIfFailed);
 
 /** Runs `setup` as install.md does, and stores the page's secrets. */
 async function prepare(reader: Reader): Promise<void> {
-  for (const tag of [undefined, NEXT]) await pushImages(reader, tag);
+  await pushImages(reader);
   const commands = installCommands();
   const [setup] = /^kubernetes-vault setup .*/m.exec(commands) ?? assert.fail(commands);
   await reader.typed(setup.replace(' && ', '\n'));
@@ -264,7 +264,19 @@ for (const tool of [FLUX, ARGO_CD]) {
       };
       await cluster().registry.push('kubernetes-vault', NEXT);
       await cluster().registry.push('vault-secrets', NEXT);
+      if (tool === ARGO_CD) await pushImages(reader, NEXT);
       await upgrade(NEXT);
+      if (tool === FLUX) {
+        // Flux runs the upgrade check, and tries again until the images are there.
+        await cluster().complains(/-pull-controller-image-99-0-/);
+        const installed = [
+          'deployment,mutatingadmissionpolicy',
+          'kubernetes-vault',
+          '--output=json',
+        ];
+        assert.ok(!(await kubectl('get', '-n', CONTROLLERS, ...installed)).includes(NEXT));
+        await pushImages(reader, NEXT);
+      }
       await runs(
         CONTROLLERS,
         'app.kubernetes.io/name=kubernetes-vault',
