@@ -49,8 +49,12 @@ export function upgrade(team: Team): void {
       assert.ok(printed.includes(command), command);
     }
     assert.equal(await runningVersion(), version());
-    assert.match(await kubectl('events', '-n', CONTROLLERS), /Successfully pulled image/);
-    assert.match(await team.kubectl('events'), /Successfully pulled image \S+-init:/);
+    const pulls = await kubectl('events', '-n', CONTROLLERS);
+    for (const image of ['controller', 'init'])
+      assert.match(pulls, new RegExp(`-pull-${image}-image-.*Successfully pulled image`));
+    // The upgrade check has left the image on the node, and the kubelet has verified the pod's own pull secret.
+    const usable = `-init:${version()}" already present on machine and can be accessed by the pod`;
+    assert.ok((await team.kubectl('events')).includes(usable));
     assert.deepEqual(await pods(), running);
   });
 
