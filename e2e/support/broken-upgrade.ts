@@ -19,15 +19,17 @@ const RECOVERY_MS = 180_000;
 export class ThreeApps {
   readonly namespace: string;
   readonly #admin: Reader;
+  readonly #secret: string;
 
   constructor(admin: Reader, namespace: string) {
     [this.#admin, this.namespace] = [admin, namespace];
+    this.#secret = `secret/apps/${namespace}/api`;
   }
 
   /** @param schedule that of the CronJob. With `Forbid`, one stuck Job would block all later ones. */
   async deploy(schedule: string): Promise<void> {
     const { namespace } = this;
-    const env = `KEY = secret/apps/${namespace}/api#key`;
+    const env = `KEY = ${this.#secret}#key`;
     const rolling = podAskingFor({ env, 'on-change': 'rollout' }, { containers: [IDLE_APP] });
     const command = ['/usr/bin/node', '--eval', 'process.exit(process.env.KEY ? 0 : 1)'];
     const brief = podAskingFor({ env }, { containers: [{ ...IDLE_APP, command }] });
@@ -43,8 +45,11 @@ export class ThreeApps {
     await this.allServe('first');
   }
 
-  async put(value: string): Promise<void> {
-    await this.#admin.typed(`vault kv put secret/apps/${this.namespace}/api key=${value}`);
+  /** Returns the new version. */
+  async put(value: string): Promise<number> {
+    return Number(
+      await this.#admin.typed(`vault kv put -field=version ${this.#secret} key=${value}`),
+    );
   }
 
   kubectl(...args: readonly string[]): Promise<string> {
@@ -88,15 +93,15 @@ export class ThreeApps {
   }
 
   /** The CronJob's pod has shown the problem, so a new value replaces no running pod. */
-  async keepServingWith(value: string): Promise<void> {
+  async keepServingWith(value: string, cause = 'init-image-unavailable'): Promise<void> {
     const running = async () =>
       (await podsOf(this.namespace, 'app in (front, db)'))
         .filter(isReady)
         .map(({ metadata }) => metadata.uid);
     const before = await running();
-    await this.event(messageFor('VaultSecretFailed', 'init-image-unusable', '9.9.9'));
-    await this.put(value);
-    await this.event(messageFor('VaultRolloutBlocked', 'no-init-image'));
+    await this.event(messageFor('VaultSecretFailed', cause, '9.9.9'));
+    const latest = `has version ${await this.put(value)},`;
+    await this.event(messageFor('VaultRolloutBlocked', 'no-init-image', latest));
     await eventually(
       "the Deployment's new pod is stuck",
       async () => (await podsOf(this.namespace, 'app=front')).length === 2,

@@ -91,7 +91,7 @@ tests:
     input_series:
       - series: 'kubernetesvault_rollout_outages{app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="init-image",command="kubectl describe pod db-0 -n shop"}'
         values: 1x20
-      - series: 'kubernetesvault_pods_stuck{namespace="kubernetes-vault",fixed_by="platform",reason="init-image-unusable"}'
+      - series: 'kubernetesvault_pods_stuck{namespace="kubernetes-vault",fixed_by="platform",reason="init-image-unavailable"}'
         values: 1x20
     alert_rule_test:
       - eval_time: 4m
@@ -106,9 +106,9 @@ tests:
       - eval_time: 4m
         alertname: KubernetesVaultPodsStuck
         exp_alerts:
-          - exp_labels: { severity: warning, fixed_by: platform, reason: init-image-unusable }
+          - exp_labels: { severity: warning, fixed_by: platform, reason: init-image-unavailable }
             exp_annotations:
-              summary: 'Pods cannot start: 1 (init-image-unusable)'
+              summary: 'Pods cannot start: 1 (init-image-unavailable)'
               description: >-
-                The image of the init container of kubernetes-vault cannot be pulled, or crashes. If it came with an upgrade,
-                roll that back. The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.
+                The image of the init container of kubernetes-vault cannot be pulled, or does not run. If it came with an
+                upgrade, roll that back. The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.

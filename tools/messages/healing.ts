@@ -111,7 +111,8 @@ function obsoleteWarning(hold: Hold): Message[] {
     kind: 'ineligible',
     pod,
     reason: 'init-container-obsolete',
-    detail: 'the Vault address https://valut.example, but new pods get https://vault.example',
+    detail:
+      'the Vault address https://valut.example, but the admission policy now sets https://vault.example',
     healing: remedyFor(obsolete, hold),
   });
 }

@@ -53,9 +53,10 @@ const DETAILS: Readonly<Record<IneligibleReason, string>> = {
   'agent-not-injected': '',
   'init-container-absent': 'install',
   'init-container-not-running': 'install',
-  'init-image-unusable': 'registry.example/team/kubernetes-vault-init:1.1.0 cannot be pulled',
+  'init-image-unavailable': 'registry.example/team/kubernetes-vault-init:1.1.0',
+  'init-image-broken': 'registry.example/team/kubernetes-vault-init:1.1.0',
   'init-container-obsolete':
-    'the image registry.example/team/kubernetes-vault-init:1.1.0, but new pods get registry.example/team/kubernetes-vault-init:1.0.0',
+    'the image registry.example/team/kubernetes-vault-init:1.1.0, but the admission policy now sets registry.example/team/kubernetes-vault-init:1.0.0',
   'no-ip': '',
   'unfit-ip': '127.0.0.1 is a loopback address',
   'bad-role-name': 'no role',

@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { PAUSE } from '../../cluster/node-images.ts';
+import { onEachNode } from '../../cluster/workers.ts';
 import { MISSING_IMAGE, ThreeApps, WITHOUT_CHECK } from '../../support/broken-upgrade.ts';
 import { CONTROLLERS, scrapeControllers } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -14,7 +16,7 @@ import { podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import { existingVault, guide, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
 
-const UNUSABLE = messageFor('VaultSecretFailed', 'init-image-unusable', '9.9.9');
+const UNUSABLE = messageFor('VaultSecretFailed', 'init-image-unavailable', '9.9.9');
 
 const reader = new Reader();
 const apps = new ThreeApps(reader, 'shop');
@@ -67,7 +69,7 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
     assert.match(status.replace(/\s+/g, ' '), UNUSABLE);
     assert.doesNotMatch(status, /rollout undo/);
     assert.match(await failedHelmTest(), UNUSABLE);
-    await stuckPodsAreCounted('init-image-unusable');
+    await stuckPodsAreCounted('init-image-unavailable');
   });
 
   test('after helm rollback, every pod is ready or has completed', async (t) => {
@@ -87,6 +89,14 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
     await apps.event(messageFor('VaultPodReplaced', 'obsolete', 'db-0'));
   });
 
+  test('an image that would run as root is treated like a missing one', async (t) => {
+    const image = 'registry.example/team/kubernetes-vault-init:9.9.9-root';
+    await onEachNode(['ctr', '--namespace=k8s.io', 'images', 'tag', '--force', PAUSE, image]);
+    await apps.upgrade(`${MISSING_IMAGE}-root ${WITHOUT_CHECK}`);
+    await apps.keepServingWith('fourth', 'init-image-broken');
+    t.diagnostic(`all pods were ready after ${await apps.recoversAfterRollback('fourth')} s`);
+  });
+
   test('without healing, the Event says to delete the pod, and that repairs it', async () => {
     await reader.typed(`echo 'healing: { enabled: false }' >> values.own.yaml && ${UPGRADE}`);
     await apps.kubectl('delete', 'cronjob/report', '--cascade=foreground');
@@ -103,6 +113,6 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
       /shop +db-0/,
     );
     await apps.kubectl('delete', 'pod/db-0');
-    await apps.allServe('third');
+    await apps.allServe('fourth');
   });
 });

@@ -50,7 +50,8 @@ export type IneligibleReason =
   | 'agent-not-injected'
   | 'init-container-absent'
   | 'init-container-not-running'
-  | 'init-image-unusable'
+  | 'init-image-unavailable'
+  | 'init-image-broken'
   /** Only a label for reports. If the pod can still use a credential, it gets one. */
   | 'init-container-obsolete'
   | 'no-ip'
@@ -215,11 +216,8 @@ export function ineligibleWithoutContainer(
 /** An image that the pod's own manifest names is the app's to correct, like any other of its images. */
 export function whyImageIsUnusable({ ourContainer }: PodFacts): Ineligible | undefined {
   if (!ourContainer?.isInjected || !ourContainer.imageFault) return undefined;
-  const fault = ourContainer.imageFault === 'pull' ? 'cannot be pulled' : 'crashes';
-  return {
-    ...ineligible('init-image-unusable'),
-    detail: `${sanitize(ourContainer.image)} ${fault}`,
-  };
+  const isMissing = ourContainer.imageFault === 'pull';
+  return ineligible(isMissing ? 'init-image-unavailable' : 'init-image-broken', ourContainer.image);
 }
 
 /** Returns the address at which the init container listens, or the reason why the controller must not connect to it. */

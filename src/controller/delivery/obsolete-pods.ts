@@ -160,7 +160,7 @@ function whyObsolete({ ourContainer }: PodFacts, current: Injection): Ineligible
   const obsolete = (setting: string, had: string, has: string): Ineligible => ({
     kind: 'ineligible',
     reason: 'init-container-obsolete',
-    detail: `the ${setting} ${sanitize(had)}, but new pods get ${sanitize(has)}`,
+    detail: `the ${setting} ${sanitize(had)}, but the admission policy now sets ${sanitize(has)}`,
   });
   if (imageFault && image !== current.image) return obsolete('image', image, current.image);
   if (address === current.address) return undefined;

@@ -9,7 +9,7 @@ import type { ObsoletePods } from '../delivery/obsolete-pods.ts';
 import type { Replica } from '../pods/replica.ts';
 import type { WorkloadState } from './disruption.ts';
 
-/** A pod whose init image can't be pulled, or crashes. */
+/** A pod whose init image can't be pulled, or doesn't run. */
 interface FailedPod extends OurContainer, Pick<PodFacts, 'uid' | 'namespace' | 'name'> {}
 
 /** A CronJob may remove its stuck pod before it creates the next, and that repairs nothing. */

@@ -35,7 +35,7 @@ export interface Replica {
   readonly hasSecrets: boolean;
   /** The pod asks for rollouts, but for no init container. It counts as one whose init container has read nothing. */
   readonly hasOnlyRealSecrets?: boolean;
-  /** The image of our init container can't be pulled, or crashes. */
+  /** The image of our init container can't be pulled, or doesn't run. */
   readonly hasBadInitImage?: boolean;
   /** Velero has yet to fill its volumes. */
   readonly isBeingRestored?: boolean;

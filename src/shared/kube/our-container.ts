@@ -25,8 +25,8 @@ export interface OurContainer {
   readonly isInjected: boolean;
   /** Nothing that comes after the container has ever run. */
   readonly blocksApp: boolean;
-  /** The image can't be pulled, or its program exits without a report, as it does on another CPU architecture. */
-  readonly imageFault: 'pull' | 'crash' | undefined;
+  /** The image can't be pulled, or it doesn't run: the kubelet can't start it, or it exits without a report. */
+  readonly imageFault: 'pull' | 'run' | undefined;
 }
 
 const INJECTED_NAME = 'kubernetes-vault';
@@ -42,6 +42,12 @@ const PULL_ERRORS: readonly unknown[] = [
   'RegistryUnavailable',
   'SignatureValidationFailed',
 ];
+/** From `pkg/kubelet/kuberuntime`. The first is also for an image that would run as root. */
+const START_ERRORS: readonly unknown[] = [
+  'CreateContainerConfigError',
+  'CreateContainerError',
+  'RunContainerError',
+];
 
 export function decodeOurContainer({
   metadata = {},
@@ -55,7 +61,7 @@ export function decodeOurContainer({
   const own = findByName(name, status.initContainerStatuses);
   const hasAppRun = statusesAfter(container.name, spec, status).some(hasRun);
   // A sidecar that has started its app exits without a report when it needs a new token.
-  const crashes = !hasAppRun && hasCrashed(own);
+  const doesNotRun = !hasAppRun && failsToRun(own);
   return {
     image: settingIn(container.image) ?? '',
     address: AGENT_ADDRESS in annotations ? undefined : variable(container, 'VAULT_ADDR'),
@@ -64,8 +70,8 @@ export function decodeOurContainer({
     blocksApp: status.phase === 'Pending' && !hasAppRun,
     imageFault: PULL_ERRORS.includes(own?.state?.waiting?.reason)
       ? 'pull'
-      : crashes
-        ? 'crash'
+      : doesNotRun
+        ? 'run'
         : undefined,
   };
 }
@@ -85,9 +91,10 @@ function statusesAfter(name: string, spec: PodSpec, status: PodStatus): Containe
   return [...ofInit, ...(status.containerStatuses ?? [])];
 }
 
-function hasCrashed(status: ContainerStatus | undefined): boolean {
+function failsToRun(status: ContainerStatus | undefined): boolean {
   const { state, lastState } = status ?? {};
   const end = state?.waiting ? lastState?.terminated : state?.terminated;
+  if (START_ERRORS.includes(state?.waiting?.reason) || end?.reason === 'StartError') return true;
   if (end?.reason !== 'Error' || parseFailure(end.message ?? '')) return false;
   // A signal comes from outside, and runc exits with 255 if it can't execute the program.
   return end.exitCode < 128 || end.exitCode === 255;

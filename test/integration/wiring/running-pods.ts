@@ -108,7 +108,7 @@ test('a pod with an image that the policy no longer adds is reported and replace
     pod.metadata.annotations = metadata?.annotations;
   });
   await untilEvent('web-1', 'VaultSecretFailed', /cannot be pulled/);
-  await untilEvent('web-1', 'VaultSecretFailed', /new pods get init:corrected/);
+  await untilEvent('web-1', 'VaultSecretFailed', /now sets init:corrected/);
   await untilEvent('web', 'VaultPodReplaced');
   assert.equal(await leader.metric('obsolete_pods_replaced_total'), 1);
 });

@@ -103,9 +103,9 @@ groups:
         annotations:
           summary: 'Pods{{ with $labels.namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
           description: >-
-            {{ if eq $labels.reason "init-image-unusable" -}}
-            The image of the init container of kubernetes-vault cannot be pulled, or crashes. If it came with an upgrade,
-            roll that back.
+            {{ if eq $labels.reason "init-image-unavailable" "init-image-broken" -}}
+            The image of the init container of kubernetes-vault cannot be pulled, or does not run. If it came with an
+            upgrade, roll that back.
             {{ else if eq $labels.reason "init-container-obsolete" -}}
             The init container of kubernetes-vault is failing with an image or Vault address that new pods no longer get.
             {{ end -}}

@@ -103,13 +103,18 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
     message: 'the init container "%" is not running',
     remedy: forApp`check the init containers before it, its image, and its last exit`,
   },
-  'init-image-unusable': {
-    message: 'the init container of kubernetes-vault cannot start, because its image %',
-    remedy: forPlatform`roll back the upgrade that introduced it (docs/how-to/upgrading.md#roll-back), or push the image if it is missing; if the registry requires authentication, give the namespace a pull secret (docs/how-to/private-registry.md)`,
+  'init-image-unavailable': {
+    message:
+      'the init container of kubernetes-vault cannot start, because its image % cannot be pulled',
+    remedy: forPlatform`if the registry requires authentication, give the namespace a pull secret (docs/how-to/private-registry.md); otherwise push the image, or roll back the upgrade that introduced it (docs/how-to/upgrading.md#roll-back)`,
+  },
+  'init-image-broken': {
+    message: 'the init container of kubernetes-vault fails, because its image % does not run',
+    remedy: forPlatform`look for the cause, such as an image for another CPU architecture, in the pod's other Events and in the log of its container kubernetes-vault; if the image came with an upgrade, roll that back (docs/how-to/upgrading.md#roll-back)`,
   },
   'init-container-obsolete': {
     message: 'the init container of kubernetes-vault is failing, and still has %',
-    remedy: forApp`delete the pod, whose app has never started, so that it is created again with the current settings`,
+    remedy: forApp`delete the pod, whose app has never started, so that its workload replaces it; if it has no workload, or its Job has no retries left, create the pod or the Job again`,
   },
   'no-ip': {
     message: 'the pod has no IP yet',

@@ -24,6 +24,7 @@ import { adviceFor, messageFor } from '../../../support/messages.ts';
 const NEW_IMAGE = { ...INJECTED, image: 'registry.test/init:2' };
 const NEW_ADDRESS = { ...INJECTED, address: 'https://bao.test' };
 const LATER = CREATED_AT + 90_000;
+const RUNS_AS_ROOT = { state: { waiting: { reason: 'CreateContainerConfigError' } } };
 const NO_VAULT = exited(1, 'vault-unavailable: no answer');
 
 const policyWith = (injection: Injection | undefined) => ({
@@ -51,6 +52,8 @@ test('which pods are obsolete after a change of the image, and of the address', 
   const cases: Record<string, readonly [PodFacts, ...expected: boolean[]]> = {
     "can't pull": [injectedFacts(CANNOT_PULL), true, true],
     'has the wrong architecture': [injectedFacts(crashLoop), true, true],
+    'would run as root': [injectedFacts(RUNS_AS_ROOT), true, true],
+    'has no such program': [injectedFacts(exited(128, '', 'StartError')), true, true],
     'exits without a report': [injectedFacts(exited(1)), true, true],
     'was killed': [injectedFacts(exited(137, '', 'OOMKilled')), false, true],
     'has reported a failure': [injectedFacts(NO_VAULT), false, true],
@@ -87,7 +90,7 @@ test('a sidecar that exits for a new token has no faulty image', () => {
 test('a password in an address is not repeated', async () => {
   const address = 'https://admin:hunter2@bao.test';
   const why = await obsolescence(injectedFacts(NO_VAULT), { ...INJECTED, address });
-  assert.match(String(why?.detail), /new pods get https:\/\/bao\.test$/);
+  assert.match(String(why?.detail), /now sets https:\/\/bao\.test$/);
 });
 
 async function aLeaderWith(facts: PodFacts, healingRemedy = (): string | undefined => undefined) {
@@ -107,9 +110,12 @@ test("an image that the policy has added is the platform team's problem, and the
   const ours = await aLeaderWith(injectedFacts(CANNOT_PULL));
   assert.match(
     ours.events().join(),
-    messageFor('VaultSecretFailed', 'init-image-unusable', INJECTED.image),
+    messageFor('VaultSecretFailed', 'init-image-unavailable', INJECTED.image),
   );
-  assert.equal(ours.blame(), 'init-image-unusable platform');
+  assert.equal(ours.blame(), 'init-image-unavailable platform');
+  const broken = await aLeaderWith(injectedFacts(RUNS_AS_ROOT));
+  assert.match(broken.events().join(), messageFor('VaultSecretFailed', 'init-image-broken'));
+  assert.equal(broken.blame(), 'init-image-broken platform');
   const own = await aLeaderWith(injectedFacts(CANNOT_PULL, { metadata: DECLARED }));
   assert.deepEqual([own.events(), own.blame()], [[], 'init-container-not-running app']);
 });
@@ -138,7 +144,7 @@ test('an obsolete pod is still served, and its warning follows healing, is repea
   assert.deepEqual([events(), afterVerdict().length], [[], 1]);
 
   rig.controller.noteObsolete('uid', undefined);
-  assert.match(events().join(), messageFor('VaultSecretFailed', 'init-image-unusable'));
+  assert.match(events().join(), messageFor('VaultSecretFailed', 'init-image-unavailable'));
 });
 
 test('the doctor fails for a pod that cannot pull, and says when it is obsolete', async () => {
@@ -149,7 +155,7 @@ test('the doctor fails for a pod that cannot pull, and says when it is obsolete'
   });
   pods.add(injectedFacts(CANNOT_PULL));
   const causes = [
-    [INJECTED, 'init-image-unusable'],
+    [INJECTED, 'init-image-unavailable'],
     [NEW_IMAGE, 'init-container-obsolete'],
   ] as const;
   for (const [injection, cause] of causes) {
