@@ -27,7 +27,7 @@ after(() => server.close());
 const HOST = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 const REMOTE = `http://${HOST}/a`;
 
-/** Returns the objects' names and the notes. */
+/** Returns the objects' names, Helm's errors and the notes. */
 async function read(
   path: string,
   recursive: boolean,
@@ -42,15 +42,19 @@ async function read(
     { clock: systemClock, ...supervision },
   );
   const names = renderings.flatMap(({ objects }) => objects.map(({ metadata }) => metadata?.name));
-  return [...new Set(names), ...skipped.map(({ reason }) => reason)].join('\n');
+  const failures = renderings.flatMap(({ failure }) => failure ?? []);
+  return [...new Set(names), ...failures, ...skipped.map(({ reason }) => reason)].join('\n');
 }
 
-/** The same input does reach the server when the user names it. */
+/** The same input does reach the server when the user names it, unless Helm is new enough to reject a schema's references. */
 async function assertOnlyNamedDownloads(path: string, expected: RegExp): Promise<void> {
   assert.match(await read(path, true), expected);
   assert.equal(requests, 0);
-  await read(path, false).catch(String);
-  assert.notEqual(requests, 0);
+  const named = await read(path, false).catch(String);
+  assert.ok(
+    requests > 0 || named.includes('external schema $ref resolution is not supported'),
+    named,
+  );
 }
 
 const builtIn = (kind: string, rest: string) =>
