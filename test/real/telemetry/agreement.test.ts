@@ -39,7 +39,10 @@ const EXCUSED: readonly (readonly [RegExp, string])[] = [
   [/^A rollout takes its course:/, 'nothing is wrong'],
   [/^A pod starts: (manifest-warning|old-kubelet)$/, 'it is advice, and no state of the pod'],
   [/^A pod starts: unreadable-variables$/, 'the delivery is over, and the kubelet reports the pod'],
-  [/^A pod heals: (replaced|corrected|expiring|revoked|no-replacement)$/, 'the pod is gone'],
+  [
+    /^A pod heals: (replaced|obsolete|corrected|expiring|revoked|no-replacement)$/,
+    'the pod is gone',
+  ],
   [/^The kubelet repeats/, 'the causes are those of the section before it'],
   [/^A leader steps down:/, 'another controller takes over, so only repeated changes alert'],
 ];
