@@ -92,7 +92,9 @@ test('a stuck pod that is removed still counts for ten minutes', async () => {
 });
 
 test("neither another namespace's pod nor one from before a working pod holds a rollout up", async () => {
-  const { installation, web, runPod, write } = await anApp({}, false);
+  const { world, installation, web, runPod, write } = await anApp({}, false);
+  // With an answer, the leader would also see that new pods get another image.
+  world.probeError = new RetryableKubeError('unreachable', '', 'timed out');
   installation.rewrite = () => 'private.test/init:1';
   await runPod();
   installation.rewrite = (image) => image;
@@ -207,7 +209,8 @@ test('a webhook that changes every image causes no loop, and hides no stuck pod'
   const { world, installation, web, runPod, write } = await anApp({}, true, () => 'mirror.test');
   installation.upgrade(MISSING);
   await runPod();
-  const other = world.add({ name: 'other', replicas: 1 });
+  const other = world.add({ namespace: 'other', replicas: 1 });
+  await world.advanceSeconds(60);
   await write('good', 900);
   assert.deepEqual([web.serving(), world.deleted.length], [['first'], 1]);
   installation.rollBack();
