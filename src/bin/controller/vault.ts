@@ -119,8 +119,8 @@ export function openVault(context: ControllerContext): ControllerVault {
   open.use(every(clock, KEEP_CONNECTED_MS, () => void keepConnected(forWork.healthClient, keeper)));
   const sendOrExplain: VaultClient['send'] = async (request, options) => {
     if (keeper.token() !== undefined) return await paced.send(request, options);
-    const isOutage = lastError instanceof RetryableVaultError;
-    const error = isOutage ? lastError : whyNoToken(request, trust, keeper);
+    const error =
+      lastError instanceof RetryableVaultError ? lastError : whyNoToken(request, trust, keeper);
     measureVaultUp(metrics, error);
     throw error;
   };

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
+import { isTemporary } from '../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -226,7 +227,7 @@ export class VersionPoller {
     // The paths come from the pods, so a tenant can name one that returns something other than KV metadata. That must
     // not look like an outage, and neither must a list of leases that has grown too long.
     const hasWorked = secret.result?.kind === 'read';
-    if (!error.retryable || (error.kind === 'malformed' && !hasWorked)) {
+    if (!isTemporary(error) && !(error.kind === 'malformed' && hasWorked)) {
       secret.result = { kind: 'unreadable', detail: error.detail };
       return;
     }

@@ -2,11 +2,11 @@ import { backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import type { Secret } from '../../shared/base/secret.ts';
+import { isOutage } from '../../shared/vault/client/outage.ts';
 import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
   RetryableVaultError,
-  type VaultError,
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
 import { type ClientToken, lookupSelf, renewSelf } from '../../shared/vault/token.ts';
@@ -33,14 +33,6 @@ export const FULL_TTL_RATIO = 0.9;
 
 /** If Vault does not answer a revocation check, the check is repeated after this long. */
 export const RECHECK_MS = 10_000;
-
-/**
- * Returns whether Vault itself is down or unreachable. An error from a proxy that blocks only some paths is not an
- * outage.
- */
-export function isOutage({ kind }: VaultError): boolean {
-  return kind === 'unreachable' || kind === 'unavailable';
-}
 
 /** Keeps an app's token valid for as long as Vault allows. */
 export class Renewal {

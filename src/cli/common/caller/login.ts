@@ -6,6 +6,7 @@ import { fields } from '../../../shared/base/json.ts';
 import { Secret } from '../../../shared/base/secret.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
 import { routesOf } from '../../../shared/vault/client/http-agents.ts';
+import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import { ask, createVaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -159,10 +160,12 @@ async function listVisibleMounts(
   }
 }
 
-function remedyFor({ kind, detail }: VaultError, prefix: Prefix): string {
+function remedyFor(error: VaultError, prefix: Prefix): string {
+  const { kind, detail } = error;
   if (saysSealed(detail)) return 'have a Vault administrator unseal it';
   if (detail.includes('namespace not found')) return `correct ${prefix}_NAMESPACE`;
-  return kind === 'unavailable' || kind === 'throttled'
+  // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.
+  return isTemporary(error) && kind !== 'unreachable'
     ? 'try again later'
     : `check ${prefix}_ADDR, ${prefix}_CACERT and the other variables in docs/reference/check.md`;
 }

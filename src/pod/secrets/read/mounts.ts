@@ -1,4 +1,5 @@
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import { ask } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -58,7 +59,7 @@ export class Mounts {
   async lookUp(path: string): Promise<Engine | undefined> {
     const result = await this.#lookUpShared(path, false);
     if (!isVaultError(result)) return result;
-    if (isOutage(result)) throw result;
+    if (isTemporary(result)) throw result;
     return undefined;
   }
 
@@ -101,7 +102,7 @@ export class Mounts {
    */
   async #searchNamespaces(path: string, isRequired: boolean): Promise<LookupResult> {
     const result = await this.#requestMount('', path);
-    if (isVaultError(result) && isOutage(result)) return result;
+    if (isVaultError(result) && isTemporary(result)) return result;
     this.#lookedUpPaths.add(path);
     this.#isEndpointBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
     if (!isVaultError(result) || !isMountDenial(result)) return result;
@@ -113,7 +114,7 @@ export class Mounts {
       const namespace = segments.slice(0, depth).join('');
       if (this.#nonNamespaces.has(namespace)) break;
       const inChild = await this.#requestMount(namespace, path.slice(namespace.length));
-      if (!isVaultError(inChild) || isOutage(inChild)) return inChild;
+      if (!isVaultError(inChild) || isTemporary(inChild)) return inChild;
       if (isMountDenial(inChild)) continue;
       // Only a denial is cached. A 404 means that the policy allows the path, and the namespace may be created later.
       if (inChild.kind === 'denied') this.#nonNamespaces.add(namespace);
@@ -145,11 +146,4 @@ function serves({ mount }: Engine, path: string): boolean {
 /** Whether Vault denied access to the whole mount. Vault gives the same answer for a mount that does not exist. */
 function isMountDenial({ kind, detail }: VaultError): boolean {
   return kind === 'denied' && detail.includes('preflight capability check');
-}
-
-/**
- * Whether Vault is unavailable. A `malformed` answer does not count: it comes from a proxy that blocks the endpoint.
- */
-function isOutage({ retryable, kind }: VaultError): boolean {
-  return retryable && kind !== 'malformed';
 }

@@ -43,10 +43,11 @@ export function recordFailedRead(answer: SecretAnswer, error: unknown, now: numb
     delete answer.isRotationSuspended;
     return;
   }
-  // A Service refuses connections while all its pods are unready, as those of a sealed Vault are.
-  const isDown =
+  // Not every outage proves that Vault has stopped. A Service refuses connections while all its pods are unready, as
+  // those of a sealed Vault are.
+  const hasStopped =
     error.kind === 'unavailable' || failedConnection(error.cause).problem === 'refused';
-  if (isDown && expiresAt(answer) > now) answer.isRotationSuspended = true;
+  if (hasStopped && expiresAt(answer) > now) answer.isRotationSuspended = true;
 }
 
 /** Whether each request creates a new secret. Such a request is repeated only when its secret is about to expire. */

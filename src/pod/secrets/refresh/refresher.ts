@@ -2,6 +2,7 @@ import { backoffDelay } from '../../../shared/base/backoff.ts';
 import { pause } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { isOutage } from '../../../shared/vault/client/outage.ts';
 import {
   isEngineError,
   isVaultError,
@@ -12,7 +13,7 @@ import type { ProblemReason } from '../../../shared/wire/secret-problem.ts';
 import { type FailureReason, InitError } from '../../../shared/wire/termination.ts';
 import { type LocalProblem, OUTAGE_GRACE_MS } from '../../base/problems.ts';
 import type { PodSecretsDeps, TokenState } from '../../context/pod-secrets.ts';
-import { FULL_TTL_RATIO, isOutage, RECHECK_MS, refreshDelayMs } from '../../credential/renewal.ts';
+import { FULL_TTL_RATIO, RECHECK_MS, refreshDelayMs } from '../../credential/renewal.ts';
 import type { SecretPlan } from '../plan/plan.ts';
 import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.ts';
 import { EngineChangedError } from '../read/read-errors.ts';

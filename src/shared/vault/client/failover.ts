@@ -1,6 +1,7 @@
 /** What a client does when one node of Vault says "not here, not now", and others may share its address. */
 import type { Clock } from '../../base/clock.ts';
 import { type Attempt, onAnyNode } from '../../base/other-node.ts';
+import { isOutage } from './outage.ts';
 import { FinalVaultError, RetryableVaultError, type VaultError } from './vault-error.ts';
 
 /** If one of three nodes is bad and a load balancer chooses at random, all attempts fail once in 81 times. */
@@ -60,8 +61,8 @@ export function failover(
 }
 
 function isSafeToRepeat(error: RetryableVaultError, path: string, knownRefusal?: string): boolean {
-  const { kind, maybeDone, status, detail } = error;
-  if (kind !== 'unavailable' && kind !== 'unreachable') return false;
+  const { maybeDone, status, detail } = error;
+  if (!isOutage(error)) return false;
   if (!maybeDone) return true;
   // A node that is sealed amid a request gives the same answer as one that was sealed before. The caller of an unwrap
   // must hear of that, or it would take a token that is gone for a stolen one.

@@ -95,7 +95,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
       const sendTo = (url: URL) =>
         roundTrip(clock, agents, { ...call, url, deadlineAt, connectMs });
-      const answer = await exchange(name, secrets, urlOf(address, request), sendTo);
+      const answer = await exchange(request, secrets, urlOf(address, request), sendTo);
       const { index, date } = answer;
       if (date !== undefined) onDate?.(date);
       if (index !== undefined) {
@@ -191,7 +191,7 @@ function secretsOf(request: VaultRequest, token: Secret | undefined): Secret[] {
 
 /** Sends the call, and once more where a redirect points; never from https to http. */
 async function exchange(
-  name: string,
+  { name, path }: VaultRequest,
   secrets: readonly Secret[],
   from: URL,
   sendTo: (url: URL) => Promise<HttpAnswer>,
@@ -205,9 +205,9 @@ async function exchange(
     });
   const answer = await attempt(from);
   if (!REDIRECTS.includes(answer.status)) return answer;
-  const refuse = (problem: string) => {
+  const refuse = (problem: string, kind: 'malformed' | 'unavailable' = 'malformed') => {
     const detail = `${from.origin} redirects ${problem}; ${CHECK_REDIRECTS}`;
-    return new RetryableVaultError('malformed', name, detail);
+    return new RetryableVaultError(kind, name, detail);
   };
   const { location = '' } = answer;
   const url = location === '' ? null : URL.parse(location, from.href);
@@ -220,7 +220,22 @@ async function exchange(
   const note = `; ${from.origin} redirects there: ${CHECK_REDIRECTS}`;
   const redirected = await attempt(url, note);
   if (!REDIRECTS.includes(redirected.status)) return redirected;
-  throw refuse(`to ${url.origin}, which redirects again`);
+  // During an election, the node that a standby takes for the active one can be a standby too.
+  const kind = isStandbyRedirect(redirected, path) ? 'unavailable' : 'malformed';
+  throw refuse(`to ${url.origin}, which redirects again`, kind);
+}
+
+/**
+ * A standby answers 307 with the same path, though it may escape other characters. The redirect for a path such as
+ * `a//b`, which a tenant can choose, may be a 307 too, but leads to another path.
+ */
+function isStandbyRedirect({ status, location = '' }: HttpAnswer, path: string): boolean {
+  const [target = ''] = location.split('?');
+  try {
+    return status === 307 && decodeURIComponent(target).endsWith(`/${path}`);
+  } catch {
+    return false;
+  }
 }
 
 /** A standby redirects to the `api_addr` that the active node announces. */

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
 import { Secret } from '../../../../src/shared/base/secret.ts';
+import { isOutage } from '../../../../src/shared/vault/client/outage.ts';
 import {
   createVaultClient,
   type VaultClientOptions,
@@ -270,11 +271,23 @@ for (const status of [301, 302, 307, 308]) {
   });
 }
 
-test('S32 a second redirect is not followed', async () => {
-  await using server = await answeringServer(({ path }) => redirectTo(path));
-  const error = await errorOf(client(server.origin).send(REQUEST));
-  assert.deepEqual([error.kind, server.requests.length], ['malformed', 2]);
-});
+for (const [what, path, location, status, expected] of [
+  ['of a standby', 'kv/a', 'http://HOST/v1/kv/a?list=true', 307, true],
+  ['of a standby that escapes less', 'kv/a@b c', 'http://HOST/v1/kv/a@b%20c', 307, true],
+  ['to a cleaned path', 'kv/a//b', 'http://HOST/v1/kv/a/b', 307, false],
+  ['to a login page', 'kv/a', '/login?next=/v1/kv/a', 307, false],
+  ['with a broken escape', 'kv/a', '/%ff/kv/a', 307, false],
+  ['of a proxy', 'kv/a', '/v1/kv/a', 301, false],
+] as const) {
+  test(`S32 a second redirect ${what} is not followed, and is ${expected ? 'an' : 'no'} outage`, async () => {
+    await using server = await answeringServer(({ headers }) =>
+      redirectTo(location.replace('HOST', String(headers.host)), status),
+    );
+    const error = await errorOf(client(server.origin).send({ ...REQUEST, path }));
+    // In an outage, the client makes four attempts, in the hope of another node.
+    assert.deepEqual([isOutage(error), server.requests.length], [expected, expected ? 8 : 2]);
+  });
+}
 
 test('S32 a redirect from https to http is not followed', async () => {
   await using plain = await answeringServer(() => json({}));

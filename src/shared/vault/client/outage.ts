@@ -1,0 +1,18 @@
+/**
+ * Decides whether an error is about Vault's state, or about the request. Events, metrics and `status` all follow this.
+ * `retryable` is wider: it only says that another attempt makes sense.
+ */
+import type { VaultError } from './vault-error.ts';
+
+/**
+ * Whether Vault is sealed, unreachable, failing, or without an active node. A `malformed` answer is never an outage,
+ * because a tenant's path can cause one, and so can a proxy that blocks a single endpoint.
+ */
+export function isOutage({ kind }: Pick<VaultError, 'kind'>): boolean {
+  return kind === 'unreachable' || kind === 'unavailable';
+}
+
+/** Whether the error says nothing about the request, and so must not be reported as a rejection: an outage, or a rate limit. */
+export function isTemporary(error: Pick<VaultError, 'kind'>): boolean {
+  return isOutage(error) || error.kind === 'throttled';
+}
