@@ -10,7 +10,6 @@ import { serviceAccountDir } from '../../shared/kube/api/credentials.ts';
 import { keepIdentityOfFiles } from '../../shared/telemetry/certificates.ts';
 import type { CheckState, ReadinessCheck } from '../../shared/telemetry/health.ts';
 import type { OwnChains } from '../../shared/telemetry/metrics/certificate-expiry.ts';
-import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import {
   type CaMounts,
   fetchCaBundle,
@@ -33,7 +32,6 @@ import {
 } from '../../shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
-  isVaultError,
   RetryableVaultError,
   type VaultError,
 } from '../../shared/vault/client/vault-error.ts';
@@ -80,7 +78,6 @@ export function openVault(context: ControllerContext): ControllerVault {
   const onEnd = (error: unknown, request: VaultRequest) => {
     lastError = error;
     reportIfUntrusted(error);
-    measureVaultUp(metrics, error);
     if (error === undefined && request.token === undefined) keeper.accepted();
     if (isDenied(error, request)) keeper.denied();
   };
@@ -88,11 +85,13 @@ export function openVault(context: ControllerContext): ControllerVault {
   const throttle = new Throttle(context);
   metrics.onScrape(() => metrics.credentials.vaultRateLimited.set(Number(throttle.isLimiting)));
   const [forWork, forContact] = [connect({ token, onEnd }), connect({ token, onEnd })];
+  const measureUp = (isUp: boolean) => metrics.credentials.vaultUp.set(Number(isUp));
   const contact = new VaultContact({
     clock,
     client: throttle.observed(forContact.client),
     healthClient: forContact.healthClient,
     token: () => keeper.status(),
+    onResult: measureUp,
   });
   const direct = contact.observed(forWork.client);
   // Everything else depends on the controller's own credentials, so their requests never wait.
@@ -121,7 +120,7 @@ export function openVault(context: ControllerContext): ControllerVault {
     if (keeper.token() !== undefined) return await paced.send(request, options);
     const error =
       lastError instanceof RetryableVaultError ? lastError : whyNoToken(request, trust, keeper);
-    measureVaultUp(metrics, error);
+    measureUp(!error.retryable);
     throw error;
   };
   return {
@@ -196,15 +195,6 @@ function badNodeWarning({ clock, logger }: ControllerContext): (error: VaultErro
       `a node of Vault failed a request, and a new connection worked: ${detail}`,
     );
   };
-}
-
-/** Measures how a request has ended. A refusal counts as up. */
-export function measureVaultUp(
-  { credentials }: Pick<Metrics, 'credentials'>,
-  error: unknown,
-): void {
-  if (error === undefined) credentials.vaultUp.set(1);
-  else if (isVaultError(error)) credentials.vaultUp.set(error.retryable ? 0 : 1);
 }
 
 /** Whether Vault denied the controller a request that it needs. Destroying secret_ids is optional. */

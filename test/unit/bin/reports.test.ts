@@ -1,16 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
-import { measureVaultUp } from '../../../src/bin/controller/vault.ts';
 import type { LeaseReport } from '../../../src/controller/election/lease/messages.ts';
 import { reportLease } from '../../../src/controller/election/lease/reporter.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { PodWatchReport } from '../../../src/shared/kube/follow-pods.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
-import {
-  FinalVaultError,
-  RetryableVaultError,
-} from '../../../src/shared/vault/client/vault-error.ts';
 import { sampleOf } from '../../support/telemetry/read-metrics.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { answering, ownTokenRig, tokenOf } from '../../support/vault/own-token-rig.ts';
@@ -124,22 +119,6 @@ test('S30 each rule that a token breaks has its line, with the remedy', async ()
     assert.match(first, /^vault write .*, then vault token create -role=kubernetes-vault$/);
     assert.match(second, /^vault write .*; or set vault\.skipTokenRoleNameValidation/);
   }
-});
-
-const denied = new FinalVaultError('denied', 'look', 'permission denied');
-const unreachable = new RetryableVaultError('unreachable', 'look', 'no route');
-
-test('S15 Vault is up while it answers, even with a refusal, and down while it does not', async () => {
-  const metrics = newMetrics();
-  const upAfter = async (...errors: unknown[]) => {
-    for (const error of errors) measureVaultUp(metrics, error);
-    return sampleOf(await metrics.expose(), 'vault_up');
-  };
-  assert.equal(await upAfter(), undefined);
-  assert.equal(await upAfter(undefined), 1);
-  assert.equal(await upAfter(unreachable), 0);
-  assert.equal(await upAfter(denied), 1);
-  assert.equal(await upAfter(unreachable, new Error('broken off')), 0, 'others change nothing');
 });
 
 test('S30 the metrics count renewals, and show the granted and the remaining TTL', async () => {

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../shared/base/clock.ts';
-import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
+import { isOutage } from '../../../shared/vault/client/outage.ts';
+import type { VaultClient, VaultRequest } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
   type VaultError,
@@ -17,6 +18,8 @@ interface VaultContactDeps {
   /** Shares the connections of `client`, but has no Vault namespace. */
   readonly healthClient: VaultClient;
   readonly token: () => Pick<TokenStatus, 'kind' | 'reason'>;
+  /** Hears after a request whether Vault has responded to it in time, even by rejecting it. */
+  readonly onResult?: (isUp: boolean) => void;
 }
 
 /** Together, these are the time that a controller takes to notice that Vault is unreachable. */
@@ -33,7 +36,7 @@ export class VaultContact {
   #answeredAt: number;
   /** The last answer to an observed request, not counting denials. */
   #servedAt = -Infinity;
-  /** Whether the last observed request is still open, or has to be repeated. No health check changes this. */
+  /** Whether the last observed request is still open, was slow, or has to be repeated. No health check changes this. */
   #isInDoubt = false;
   /** The start of the first health check or lookup since the last answer. */
   #askedAt: number | undefined;
@@ -46,12 +49,13 @@ export class VaultContact {
 
   /** Returns a client whose requests show whether Vault works. */
   observed(client: VaultClient): VaultClient {
-    const send: VaultClient['send'] = (...call) => {
+    const send: VaultClient['send'] = (request, options) => {
       this.#isInDoubt = true;
-      const sent = client.send(...call);
+      const sentAt = this.#deps.clock.now();
+      const sent = client.send(request, options);
       sent.then(
-        () => this.#requestEnded(undefined),
-        (error: unknown) => isVaultError(error) && this.#requestEnded(error),
+        () => this.#requestEnded(request, sentAt, undefined),
+        (error: unknown) => isVaultError(error) && this.#requestEnded(request, sentAt, error),
       );
       return sent;
     };
@@ -107,8 +111,14 @@ export class VaultContact {
     if (error && !isAnswer(error)) this.#failure = { at: clock.now(), detail: error.detail };
   }
 
-  #requestEnded(error: VaultError | undefined): void {
-    this.#isInDoubt = error?.retryable ?? false;
+  #requestEnded({ path }: VaultRequest, sentAt: number, error: VaultError | undefined): void {
+    const { clock, onResult } = this.#deps;
+    // Other requests may take longer than a lookup. If they counted as up, a slow Vault would be up and down in turns.
+    const isUp = !error?.retryable && clock.now() - sentAt <= DEADLINE_MS;
+    this.#isInDoubt = !isUp;
+    // A tenant's path can cause a malformed answer. At an auth method, such an answer means that this isn't Vault.
+    const mayBeTenants = error?.kind === 'malformed' && !path.startsWith('auth/');
+    if (!mayBeTenants) onResult?.(isUp);
     if (error && !isAnswer(error)) return;
     this.#answered();
     if (error?.kind !== 'denied') this.#servedAt = this.#answeredAt;
@@ -120,7 +130,10 @@ export class VaultContact {
   }
 }
 
-/** A refusal is an answer too, and so is a rate limit, which a tenant's pods can make the leader hit. */
-function isAnswer({ retryable, kind }: VaultError): boolean {
-  return !retryable || kind === 'throttled';
+/**
+ * A refusal is an answer too, and so is a rate limit, which a tenant's pods can make the leader hit. A malformed answer
+ * may come from a proxy, so it proves nothing.
+ */
+function isAnswer(error: VaultError): boolean {
+  return !isOutage(error) && error.kind !== 'malformed';
 }

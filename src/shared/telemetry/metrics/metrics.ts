@@ -156,7 +156,7 @@ function credentialMetrics() {
     ),
     vaultUp: unknownGauge(
       'vault_up',
-      '1 if Vault responded to the last request, even by rejecting it, otherwise 0',
+      '1 if Vault responded to the last request within 3 seconds, even by rejecting it, otherwise 0',
     ),
     vaultRateLimited: unknownGauge(
       'vault_rate_limited',

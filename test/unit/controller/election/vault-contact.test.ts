@@ -27,9 +27,16 @@ function idleController() {
     close() {},
   };
   const status = () => ({ kind: 'valid', reason: '' }) as const;
-  const contact = new VaultContact({ clock, client, healthClient: vault.client, token: status });
+  /** The values of the metric `vault_up`, in order. */
+  const results: boolean[] = [];
+  const onResult = (isUp: boolean) => void results.push(isUp);
+  const healthClient = vault.client;
+  const contact = new VaultContact({ clock, client, healthClient, token: status, onResult });
   return {
     contact,
+    results,
+    read: (path: string) =>
+      void contact.observed(client).send({ name: 'read', method: 'GET', path }).catch(vaultFailure),
     faults: vault.faults,
     revoke: () => vault.revoke(token),
     lookups: () => vault.askedAt('auth/token/lookup-self').length,
@@ -117,4 +124,54 @@ test('a deletion requires a recent authenticated request, which later deletions 
   revoke();
   await unfitSecondsIn(12);
   assert.equal(await contact.confirmUsable(), false);
+});
+
+test('S15 Vault is up while it answers, even with a refusal, and down while it does not', async () => {
+  for (const [fault, isUp] of [
+    [answer(200), true],
+    [answer(403), true],
+    [answer(503), false],
+    [answer(404, 'a proxy'), false],
+    [{ kind: 'drop' }, false],
+  ] as const) {
+    const rig = idleController();
+    rig.faults.order({ fault });
+    rig.sendRequest();
+    await rig.unfitSecondsIn(1);
+    assert.deepEqual(rig.results, [isUp], JSON.stringify(fault));
+  }
+});
+
+test("a malformed answer for a tenant's path makes Vault neither down nor the controller unfit", async () => {
+  const rig = idleController();
+  rig.faults.order({ url: /metadata/, fault: answer(400, '') });
+  for (let second = 0; second < 30; second += 1) {
+    rig.read('secret/metadata/apps/shop/a');
+    assert.equal(await rig.unfitSecondsIn(1), 0);
+  }
+  assert.deepEqual(new Set(rig.results), new Set([true]));
+});
+
+for (const everySeconds of [1, 20, 60]) {
+  test(`a slow Vault is down until it recovers, with a request every ${everySeconds} s`, async () => {
+    const rig = idleController();
+    const repair = rig.faults.order({ fault: { kind: 'delay', ms: 8_000 } });
+    for (let seconds = 0; seconds < 120; seconds += everySeconds) {
+      rig.sendRequest();
+      await rig.unfitSecondsIn(everySeconds);
+    }
+    assert.deepEqual(new Set(rig.results), new Set([false]));
+    repair();
+    await rig.unfitSecondsIn(15);
+    assert.equal(rig.results.at(-1), true);
+  });
+}
+
+test('a slow response is an answer, so a leader that serves pods stays fit', async () => {
+  const rig = idleController();
+  rig.faults.order({ fault: { kind: 'delay', ms: 4_000 } });
+  for (let second = 0; second < 30; second += 1) {
+    rig.sendRequest();
+    assert.equal(await rig.unfitSecondsIn(1), 0);
+  }
 });
