@@ -94,9 +94,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: 'The leader of kubernetes-vault changed 7 times in 15 minutes'
+              summary: 'The leader of kubernetes-vault has changed 7 times in the last 15 minutes'
               description: >-
-                Controllers are crashing, short of CPU, or unable to renew their Lease in time. The
+                Controllers have crashed, run short of CPU, or failed to renew their Lease in time. The
                 `cause` label of kubernetesvault_election_terms_total shows why each became the leader,
                 and the `end` label of kubernetesvault_election_terms_ended_total shows why it stopped
                 leading.
@@ -132,9 +132,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, protocol: gossip, reason: unreadable }
             exp_annotations:
-              summary: The controllers are receiving gossip messages without a valid key (unreadable)
+              summary: The controllers have received gossip messages without a valid key in the last 15 minutes (unreadable)
               description: >-
-                The messages are dropped. Either the controllers have different keys
+                The messages were dropped. Either the controllers have different keys
                 (cluster.keyFile), or something else can connect to their ports, which a network
                 policy should prevent. The controllers' logs identify the sender.
       - { eval_time: 20m, alertname: KubernetesVaultClusterStrangers }
@@ -186,10 +186,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Pods request secrets, but have no init container to fetch them
+              summary: In the last 10 minutes, pods have requested secrets without an init container to fetch them
               description: >-
-                These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
-                and the VaultSecretFailed Events show the affected pods, the cause and the fix.
+                Such a pod runs without its secret files and environment variables, or waits for a Secret. `kubernetes-vault status`
+                lists those that still exist, and the VaultSecretFailed Events show the cause and the fix.
 
   - name: a Job ran without its secrets between two scrapes
     interval: 15s
@@ -202,10 +202,10 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Pods request secrets, but have no init container to fetch them
+              summary: In the last 10 minutes, pods have requested secrets without an init container to fetch them
               description: >-
-                These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
-                and the VaultSecretFailed Events show the affected pods, the cause and the fix.
+                Such a pod runs without its secret files and environment variables, or waits for a Secret. `kubernetes-vault status`
+                lists those that still exist, and the VaultSecretFailed Events show the cause and the fix.
       - { eval_time: 12m, alertname: KubernetesVaultPodsWithoutSecrets }
 
   - name: one suspected interception is enough
@@ -219,11 +219,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: A wrapping token was used by someone other than its init container
+              summary: In the last 15 minutes, a wrapping token was used by someone other than its init container
               description: >-
                 The controller's log shows the pod, the role and the accessor of the secret_id.
                 Search for the accessor in Vault's audit log, and revoke the tokens that were
-                created with it.
+                created with it. They remain valid after this alert resolves.
       - { eval_time: 20m, alertname: KubernetesVaultInterceptionSuspected }
 
   - name: Vault refuses one role, roles that it never accepted, and not the others
@@ -237,24 +237,23 @@ tests:
       - { series: 'kubernetesvault_vault_secret_id_requests_failures_total{instance="a",approle=""}', values: 0+2x60 }
       - { series: 'kubernetesvault_vault_secret_id_requests_total{instance="a",approle="once"}', values: '0 1x59' }
       - { series: 'kubernetesvault_vault_secret_id_requests_failures_total{instance="a",approle="once"}', values: '0 1x59' }
+      - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="role-denied"}', values: 1x60 }
     alert_rule_test:
       - eval_time: 5m
         alertname: KubernetesVaultMintsFailing
         exp_alerts: &refused
           - exp_labels: { severity: warning, approle: office }
             exp_annotations:
-              summary: Vault is rejecting most secret_id requests for role office
+              summary: In the last 10 minutes, Vault has rejected most secret_id requests for role office
               description: >-
-                75% of the requests in the last 10 minutes failed. The
-                controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
-
+                75% of the requests failed. The controller's log shows Vault's error, such as a missing role or a policy
+                that denies the request.
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: Vault is rejecting most secret_id requests for roles that it has never accepted
+              summary: In the last 10 minutes, Vault has rejected most secret_id requests for roles that it has never accepted
               description: >-
-                100% of the requests in the last 10 minutes failed. The
-                controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
-
+                100% of the requests failed. The controller's log shows Vault's error, such as a missing role or a policy
+                that denies the request.
       - { eval_time: 14m, alertname: KubernetesVaultMintsFailing, exp_alerts: *refused }
 
   - name: the init containers of one role do not take what they are pushed
@@ -264,17 +263,32 @@ tests:
       - { series: 'kubernetesvault_server_secret_push_failures_total{instance="a",approle="web"}', values: 0+1x60 }
       - { series: 'kubernetesvault_server_secret_pushes_total{instance="a",approle="office"}', values: 0+2x60 }
       - { series: 'kubernetesvault_server_secret_push_failures_total{instance="a",approle="office"}', values: 0+2x60 }
+      - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="vault-unreachable"}', values: 1x60 }
     alert_rule_test:
       - eval_time: 14m
         alertname: KubernetesVaultPushesFailing
         exp_alerts:
           - exp_labels: { severity: warning, approle: office }
             exp_annotations:
-              summary: Most init containers of role office are failing to get their credential
+              summary: In the last 10 minutes, most init containers of role office have failed to get their credential
               description: >-
-                100% of the pushes in the last 10 minutes failed. The
-                controller's log shows the responses of the init containers. Often
+                100% of the pushes failed. The controller's log shows the responses of the init containers. Often
                 the pods cannot connect to Vault.
+
+  - name: the failures during an outage are no rejection, even while Vault rejects another role
+    interval: 30s
+    input_series:
+      - { series: 'kubernetesvault_vault_up{instance="a"}', values: '1x5 0x8 1x30' }
+      - { series: 'kubernetesvault_vault_secret_id_requests_total{instance="a",approle="web"}', values: '0x5 3+3x8 28x30' }
+      - { series: 'kubernetesvault_vault_secret_id_requests_failures_total{instance="a",approle="web"}', values: '0x5 3+3x8 27x30' }
+      - { series: 'kubernetesvault_server_secret_pushes_total{instance="a",approle="web"}', values: '0x5 3+3x8 28x30' }
+      - { series: 'kubernetesvault_server_secret_push_failures_total{instance="a",approle="web"}', values: '0x5 3+3x8 27x30' }
+      - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="role-denied"}', values: 1x45 }
+      - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="vault-unreachable"}', values: 1x45 }
+    promql_expr_test:
+      - expr: count by (alertname) (last_over_time(ALERTS{alertname!~".*(PodsStuck|Absent)"}[22m]))
+        eval_time: 22m
+        exp_samples: [{ labels: '{alertname="KubernetesVaultVaultUnavailable"}', value: 1 }]
 
   - name: Vault serves nobody for a minute
     interval: 15s
@@ -289,8 +303,8 @@ tests:
             exp_annotations:
               summary: kubernetes-vault cannot use Vault
               description: >-
-                Vault is unreachable, sealed or overloaded, or its audit disk is full. New pods get no
-                credential until it works again, so don't delete running pods. See
+                Vault is unreachable, sealed, overloaded or slow, or its audit disk is full. New pods get their
+                credentials late or not at all, so don't delete running pods. See
                 docs/how-to/vault-outage.md.
 
   - name: a rate limit lasts for a quarter of an hour
@@ -478,6 +492,33 @@ tests:
                 The controllers are not replacing these pods.
                 `kubernetes-vault status` and the VaultSecretStale Events of the pods show when the secret expires, what blocks
                 the replacement, and the fix.
+
+  - name: the alert about pods that are not replaced stays the same when its subject changes
+    interval: 30s
+    input_series:
+      - { series: 'kubernetesvault_pods_not_replaced{workload="deployment/web",reason="not-ready",subject="web-1"}', values: '1x9 stale' }
+      - { series: 'kubernetesvault_pods_not_replaced{workload="deployment/web",reason="not-ready",subject="web-2"}', values: '_x10 1x10' }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="KubernetesVaultSecretsExpiring"}[7m1s])
+        eval_time: 9m
+        exp_samples:
+          - labels: '{alertname="KubernetesVaultSecretsExpiring",alertstate="firing",severity="critical",workload="deployment/web",reason="not-ready"}'
+            value: 29
+
+  - name: it also fires with controllers of 1.0.0-rc.4, through their upgrade, and then only once
+    interval: 30s
+    input_series:
+      - { series: 'kubernetesvault_pods_expiring_unreplaced{cluster="old",instance="a"}', values: 1x20 }
+      - { series: 'kubernetesvault_pods_expiring_unreplaced{cluster="upgraded",instance="a"}', values: '1x9 stale' }
+      - { series: 'kubernetesvault_pods_expiring_unreplaced{cluster="upgraded",instance="b"}', values: '_x10 1x10' }
+      - { series: 'kubernetesvault_pods_not_replaced{cluster="upgraded",instance="b",workload="deployment/web",reason="budget"}', values: '_x10 1x10' }
+    promql_expr_test:
+      - expr: count_over_time(max by (cluster) (ALERTS{cluster!=""})[7m1s:15s])
+        eval_time: 9m
+        exp_samples: [{ labels: '{cluster="old"}', value: 29 }, { labels: '{cluster="upgraded"}', value: 29 }]
+      - expr: count by (workload) (ALERTS{cluster="upgraded"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{workload="deployment/web"}', value: 1 }]
 
   - name: two writers are missing, and the leader changes while the alert is pending
     interval: 15s

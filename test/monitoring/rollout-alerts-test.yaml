@@ -8,7 +8,7 @@ tests:
   - name: an outage is one alert through a new leader and a correction, with the latest command of its own cluster
     interval: 15s
     input_series:
-      - series: 'kubernetesvault_rollout_outages{cluster="eu",instance="a",app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="wrong-value",command="vault kv rollback -version=1 secret/shop/db"}'
+      - series: 'kubernetesvault_rollout_outages{cluster="eu",instance="a",app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="wrong-value",command="vault kv rollback -version=1 secret/shop/db",check="vault kv metadata get secret/shop/db still shows current_version 2"}'
         values: 1x15 stale
       - series: 'kubernetesvault_rollout_outages{cluster="eu",instance="b",app_namespace="shop",workload="statefulset/db",secret="secret/shop/db",reason="pod-to-delete",command="kubectl delete pod db-0 -n shop"}'
         values: _x18 1x10 stale
@@ -16,21 +16,30 @@ tests:
         values: _x16 1x40
     alert_rule_test:
       - { eval_time: 1m, alertname: KubernetesVaultRolloutOutage }
-      - eval_time: 4m15s
+      - eval_time: 3m45s
         alertname: KubernetesVaultRolloutOutage
         exp_alerts:
           - exp_labels: &eu { severity: critical, cluster: eu, app_namespace: shop, workload: statefulset/db }
             exp_annotations:
               summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
               description: >-
-                The new pod fails. If the new value is wrong, write a good one, or run `vault kv rollback -version=1 secret/shop/db`.
+                The new pod fails. If the new value is wrong, write a correct one. To restore the previous value instead, first check that
+                `vault kv metadata get secret/shop/db` still shows current_version 2, and then run `vault kv rollback -version=1 secret/shop/db`.
+      - eval_time: 4m15s
+        alertname: KubernetesVaultRolloutOutage
+        exp_alerts:
+          - exp_labels: *eu
+            exp_annotations:
+              summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
+              description: The outage is over, or the leader is changing. To list the rollouts that are stuck, run `kubernetes-vault status`.
       - eval_time: 4m45s
         alertname: KubernetesVaultRolloutOutage
         exp_alerts:
           - exp_labels: *eu
             exp_annotations:
               summary: A rollout for secret/shop/db has left statefulset/db in shop without a ready pod
-              description: The StatefulSet has a new template, but keeps its failed pod. Run `kubectl delete pod db-0 -n shop`.
+              description: >-
+                The StatefulSet has a new template, but keeps its failed pod. If that pod is still not ready, run `kubectl delete pod db-0 -n shop`.
       - eval_time: 9m
         alertname: KubernetesVaultRolloutOutage
         exp_alerts:

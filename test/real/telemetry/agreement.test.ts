@@ -94,7 +94,7 @@ async function scraped(register: (metrics: Metrics) => void): Promise<Samples> {
   register(metrics);
   return readSamples(await metrics.expose()).filter(
     ({ name, value }) =>
-      value > 0 && /_(pods|oldest|app|rollout|writers|interceptions)_/.test(name),
+      value > 0 && /_(pods|oldest|app|rollout|writers|interceptions|secret)_/.test(name),
   );
 }
 
@@ -142,7 +142,7 @@ async function evaluate(
   const series = clusters.flatMap(({ cluster, samples }) =>
     samples.map(({ name, labels, value }) => ({
       series: name + braces({ ...labels, cluster, namespace: 'kubernetes-vault' }),
-      values: name.endsWith('_total') ? `0 ${value}x31` : `${value}x32`,
+      values: name.endsWith('_total') ? `0+${value}x32` : `${value}x32`,
     })),
   );
   const tests = [{ interval: '30s', input_series: series, promql_expr_test: queries }];
@@ -177,6 +177,45 @@ test('the dashboard counts every pod that status lists as a problem, and an aler
     ),
   ];
   await evaluate(cases, queries);
+});
+
+/** The failed request that has led to this delay, if there was one. */
+function failureBefore(report: DeliveryReport | undefined): DeliveryReport[] {
+  if (report?.kind !== 'waiting') return [];
+  const { pod, role, reason } = report;
+  const mint = { kind: 'mint-failed', pod, role, detail: '' } as const;
+  if (reason.kind === 'vault-unavailable') return [mint];
+  if ('role' in reason) return [{ ...mint, problem: reason }];
+  const wasPushed = reason.kind === 'answered' || reason.kind === 'no-answer';
+  return wasPushed ? [{ kind: 'push-failed', pod, role, reason }] : [];
+}
+
+test('whatever counts as a failed mint or push raises that alert, except for an outage', async () => {
+  const failing = await Promise.all(
+    MESSAGES.flatMap(({ sample, report }, at) =>
+      failureBefore(report).map(async (failure) => {
+        const waitingPods = () => podsAfter(report ?? assert.fail());
+        const samples = await scraped((metrics) => {
+          metricsReporter(metrics.delivery, clock)(failure);
+          measureWaiting(metrics, { waitingPods, confirmLead: () => true }, clock);
+        });
+        return { cluster: `${at} ${sample}`, samples };
+      }),
+    ),
+  );
+  const counted = (end: string) =>
+    failing
+      .filter(({ samples }) => samples.some(({ name }) => name.endsWith(end)))
+      .filter(({ samples }) =>
+        samples.every(({ labels }) => labels['reason'] !== 'vault-unavailable'),
+      )
+      .map(({ cluster }) => ({ cluster }));
+  const [mints, pushes] = [counted('requests_failures_total'), counted('push_failures_total')];
+  assert.ok(mints.length > 3 && pushes.length > 3);
+  await evaluate(failing, [
+    firing('MintsFailing', 'cluster', mints),
+    firing('PushesFailing', 'cluster', pushes),
+  ]);
 });
 
 test("an app's mistake goes to its team, and an outage does not", () => {

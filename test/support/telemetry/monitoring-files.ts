@@ -18,13 +18,20 @@ export interface Expression {
   readonly expr: string;
 }
 
-interface Rules {
-  readonly groups: readonly { readonly rules: readonly { alert: string; expr: string }[] }[];
+export interface AlertRule {
+  readonly alert: string;
+  readonly expr: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<'summary' | 'description', string>>;
+}
+
+export function alertRules(): AlertRule[] {
+  const text = readFileSync(monitoringFile('alerts.yaml'), 'utf8');
+  return (parse(text) as { groups: { rules: AlertRule[] }[] }).groups.flatMap(({ rules }) => rules);
 }
 
 export function alertExpressions(): Expression[] {
-  const { groups } = parse(readFileSync(monitoringFile('alerts.yaml'), 'utf8')) as Rules;
-  return groups.flatMap(({ rules }) => rules.map(({ alert: name, expr }) => ({ name, expr })));
+  return alertRules().map(({ alert: name, expr }) => ({ name, expr }));
 }
 
 interface Dashboard {

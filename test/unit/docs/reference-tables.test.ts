@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import { CAUSES } from '../../../src/controller/freshness/causes.ts';
 import { WRITER_MISSING } from '../../../src/controller/freshness/writers/report.ts';
 import { USAGE } from '../../../src/pod/settings/usage.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
-import { monitoringFile } from '../../support/telemetry/monitoring-files.ts';
+import { alertRules } from '../../support/telemetry/monitoring-files.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const events = read('docs/reference/events.md');
@@ -29,15 +28,8 @@ test('the reference lists every reason for a stale secret, and no others', () =>
   assert.deepEqual(firstColumn(tables.join('\n')), staleReasons);
 });
 
-interface AlertRules {
-  readonly groups: readonly { rules: readonly { alert: string; labels: { severity: string } }[] }[];
-}
-
 test('the reference lists every alert with its severity, and no others', () => {
-  const { groups }: AlertRules = parse(readFileSync(monitoringFile('alerts.yaml'), 'utf8'));
-  const alerts = groups.flatMap(({ rules }) =>
-    rules.map(({ alert, labels }) => `\`${alert}\` | ${labels.severity}`),
-  );
+  const alerts = alertRules().map(({ alert, labels }) => `\`${alert}\` | ${labels['severity']}`);
   const section = sectionOf(read('docs/reference/metrics.md'), 'Alerts');
   assert.deepEqual(found(section, /^\| (`\w+` \| \w+) \|/gm), alerts.toSorted());
 });

@@ -1,8 +1,11 @@
 # Prometheus rules with the alerts about kubernetes-vault. docs/reference/metrics.md explains the metrics.
 # Each rule keeps apart the clusters that share a store. That page also says what to do if your label for them has another name.
 #
-# When the cause of a problem changes, so does a label, and Prometheus begins a new alert, which waits for its `for` again.
-# The clauses with ALERTS close that gap: an alert that is firing goes on while one with another cause is pending.
+# Most series come from the leader, so they have a gap when the leader changes. With `for`, such a gap would restart the wait,
+# and a window that bridges it would let the alert start after the problem has ended. So those rules have these clauses instead:
+#   1. Start: the problem exists now, and has lasted long enough, apart from gaps. count_over_time counts 4 points a minute.
+#   2. Continue: the alert is firing, and the problem existed within the window.
+#   3. Take over, if the cause is a label: the problem has lasted long enough with any cause, and no firing alert has a present one.
 groups:
   - name: kubernetes-vault
     rules:
@@ -44,9 +47,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The leader of kubernetes-vault changed {{ $value | humanize }} times in 15 minutes'
+          summary: 'The leader of kubernetes-vault has changed {{ $value | humanize }} times in the last 15 minutes'
           description: >-
-            Controllers are crashing, short of CPU, or unable to renew their Lease in time. The `cause`
+            Controllers have crashed, run short of CPU, or failed to renew their Lease in time. The `cause`
             label of kubernetesvault_election_terms_total shows why each became the leader, and the
             `end` label of kubernetesvault_election_terms_ended_total shows why it stopped leading.
 
@@ -70,14 +73,19 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The controllers are receiving {{ $labels.protocol }} messages without a valid key ({{ $labels.reason }})'
+          summary: 'The controllers have received {{ $labels.protocol }} messages without a valid key in the last 15 minutes ({{ $labels.reason }})'
           description: >-
-            The messages are dropped. Either the controllers have different keys (cluster.keyFile),
+            The messages were dropped. Either the controllers have different keys (cluster.keyFile),
             or something else can connect to their ports, which a network policy should prevent. The
             controllers' logs identify the sender.
 
+      # A new leader may count the wait from 0 again.
       - alert: KubernetesVaultPodsWaiting
-        expr: max by (cluster, reason) (kubernetesvault_oldest_wait_seconds) > 60
+        expr: |
+          max by (cluster, reason) (kubernetesvault_oldest_wait_seconds) > 60
+          or max by (cluster, reason) (max_over_time(kubernetesvault_oldest_wait_seconds[3m])) > 60
+            and max by (cluster, reason) (max_over_time(kubernetesvault_oldest_wait_seconds[90s])) > 0
+            and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultPodsWaiting",alertstate="firing"})
         labels:
           severity: warning
         annotations:
@@ -86,22 +94,27 @@ groups:
             Pods have waited for their credential or a secret for more than a minute: {{ $labels.reason }}. The
             controller's log and the Events of the pods show the affected pods, the cause and the fix.
 
-      # Alerts are routed by the label namespace, which in the series is that of the controllers.
+      # Alerts are routed by the label namespace, which in the series is that of the controllers. Some installations of Prometheus
+      # overwrite it, so app_namespace stays, and keeps the teams apart.
       - alert: KubernetesVaultPodsStuck
         expr: |
-          max by (cluster, namespace, fixed_by, reason) (
-            label_replace(max_over_time(kubernetesvault_pods_stuck[1m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-          or max by (cluster, namespace, fixed_by, reason) (
-            label_replace(max_over_time(kubernetesvault_pods_stuck[5m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-            and max by (cluster, namespace, fixed_by, reason) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="firing"})
-            and ignoring (reason) max by (cluster, namespace, fixed_by) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="pending"})
-        for: 3m
+          label_replace(
+            max by (cluster, app_namespace, fixed_by, reason) (kubernetesvault_pods_stuck > 0)
+              and count_over_time(max by (cluster, app_namespace, fixed_by, reason) (max_over_time(kubernetesvault_pods_stuck[90s]) > 0)[3m15s:15s]) > 12
+            or max by (cluster, app_namespace, fixed_by, reason) (max_over_time(kubernetesvault_pods_stuck[90s]) > 0)
+              and max by (cluster, app_namespace, fixed_by, reason) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="firing"})
+            or max by (cluster, app_namespace, fixed_by, reason) (kubernetesvault_pods_stuck > 0)
+              and ignoring (reason) count_over_time(max by (cluster, app_namespace, fixed_by) (max_over_time(kubernetesvault_pods_stuck[90s]) > 0)[3m15s:15s]) > 12
+              unless ignoring (reason) (
+                max by (cluster, app_namespace, fixed_by, reason) (kubernetesvault_pods_stuck > 0)
+                  and max by (cluster, app_namespace, fixed_by, reason) (ALERTS{alertname="KubernetesVaultPodsStuck",alertstate="firing"})
+              ),
+            "namespace", "$1", "app_namespace", "(.*)"
+          )
         labels:
           severity: warning
         annotations:
-          summary: 'Pods{{ with $labels.namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
+          summary: 'Pods{{ with $labels.app_namespace }} in {{ . }}{{ end }} cannot start: {{ $value }} ({{ $labels.reason }})'
           description: >-
             {{ if eq $labels.reason "init-image-unavailable" "init-image-broken" -}}
             The image of the init container of kubernetes-vault cannot be pulled, or does not run. If it came with an
@@ -113,26 +126,33 @@ groups:
 
       - alert: KubernetesVaultAppSecretsStale
         expr: |
-          max by (cluster, namespace, reason) (
-            label_replace(max_over_time(kubernetesvault_app_stale_secrets[1m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-          or max by (cluster, namespace, reason) (
-            label_replace(max_over_time(kubernetesvault_app_stale_secrets[5m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-            and max by (cluster, namespace, reason) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="firing"})
-            and ignoring (reason) max by (cluster, namespace) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="pending"})
-        for: 3m
+          label_replace(
+            max by (cluster, app_namespace, reason) (kubernetesvault_app_stale_secrets > 0)
+              and count_over_time(max by (cluster, app_namespace, reason) (max_over_time(kubernetesvault_app_stale_secrets[90s]) > 0)[3m15s:15s]) > 12
+            or max by (cluster, app_namespace, reason) (max_over_time(kubernetesvault_app_stale_secrets[90s]) > 0)
+              and max by (cluster, app_namespace, reason) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="firing"})
+            or max by (cluster, app_namespace, reason) (kubernetesvault_app_stale_secrets > 0)
+              and ignoring (reason) count_over_time(max by (cluster, app_namespace) (max_over_time(kubernetesvault_app_stale_secrets[90s]) > 0)[3m15s:15s]) > 12
+              unless ignoring (reason) (
+                max by (cluster, app_namespace, reason) (kubernetesvault_app_stale_secrets > 0)
+                  and max by (cluster, app_namespace, reason) (ALERTS{alertname="KubernetesVaultAppSecretsStale",alertstate="firing"})
+              ),
+            "namespace", "$1", "app_namespace", "(.*)"
+          )
         labels:
           severity: warning
           fixed_by: app
         annotations:
-          summary: 'Running pods{{ with $labels.namespace }} in {{ . }}{{ end }} have a secret that is not being kept up to date ({{ $labels.reason }})'
+          summary: 'Running pods{{ with $labels.app_namespace }} in {{ . }}{{ end }} have a secret that is not being kept up to date ({{ $labels.reason }})'
           description: >-
             The VaultSecretStale Events of the pods or Secrets show the affected secrets and the fix.
 
       - alert: KubernetesVaultPodsRefused
-        expr: max by (cluster) (kubernetesvault_pods_hindered{reason="not-authorized"}) > 0
-        for: 1m
+        expr: |
+          max by (cluster) (kubernetesvault_pods_hindered{reason="not-authorized"} > 0)
+            and count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_hindered{reason="not-authorized"}[90s]) > 0)[1m15s:15s]) > 4
+          or max by (cluster) (max_over_time(kubernetesvault_pods_hindered{reason="not-authorized"}[90s]) > 0)
+            and max by (cluster) (ALERTS{alertname="KubernetesVaultPodsRefused",alertstate="firing"})
         labels:
           severity: info
         annotations:
@@ -150,50 +170,63 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Pods request secrets, but have no init container to fetch them
+          summary: In the last 10 minutes, pods have requested secrets without an init container to fetch them
           description: >-
-            These pods run without their secret files and environment variables, or wait for a Secret. `kubernetes-vault status`
-            and the VaultSecretFailed Events show the affected pods, the cause and the fix.
+            Such a pod runs without its secret files and environment variables, or waits for a Secret. `kubernetes-vault status`
+            lists those that still exist, and the VaultSecretFailed Events show the cause and the fix.
 
       - alert: KubernetesVaultInterceptionSuspected
         expr: sum by (cluster) (increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
         labels:
           severity: critical
         annotations:
-          summary: A wrapping token was used by someone other than its init container
+          summary: In the last 15 minutes, a wrapping token was used by someone other than its init container
           description: >-
             The controller's log shows the pod, the role and the accessor of the secret_id. Search
             for the accessor in Vault's audit log, and revoke the tokens that were created with it.
+            They remain valid after this alert resolves.
 
+      # The counters of this rule and the next also count the failures during an outage. So the alert starts only while pods are
+      # stuck for such a reason, and if the 10 minutes contain no outage. KubernetesVaultPodsStuck doesn't wait for that.
       - alert: KubernetesVaultMintsFailing
         expr: |
           sum by (cluster, approle) (rate(kubernetesvault_vault_secret_id_requests_failures_total[10m]))
             / sum by (cluster, approle) (rate(kubernetesvault_vault_secret_id_requests_total[10m])) > 0.5
           and sum by (cluster, approle) (increase(kubernetesvault_vault_secret_id_requests_failures_total[10m])) >= 3
-        for: 2m
+          and (
+            sum by (cluster, approle) (increase(kubernetesvault_vault_secret_id_requests_failures_total[2m])) > 0
+              and ignoring (approle) max by (cluster) (kubernetesvault_pods_stuck{fixed_by="platform",reason=~"role-.*|mount-missing"})
+              and ignoring (approle) count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_stuck{fixed_by="platform",reason=~"role-.*|mount-missing"}[90s]))[2m15s:15s]) > 8
+              unless ignoring (approle) min_over_time(max by (cluster) (kubernetesvault_vault_up)[10m:15s]) == 0
+            or max by (cluster, approle) (ALERTS{alertname="KubernetesVaultMintsFailing",alertstate="firing"})
+          )
         labels:
           severity: warning
         annotations:
-          summary: 'Vault is rejecting most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
+          summary: 'In the last 10 minutes, Vault has rejected most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
           description: >-
-            {{ $value | humanizePercentage }} of the requests in the last 10 minutes failed. The
-            controller's log shows Vault's error: the role is missing, or the controller's policy denies it.
-
+            {{ $value | humanizePercentage }} of the requests failed. The controller's log shows Vault's error, such as a missing
+            role or a policy that denies the request.
 
       - alert: KubernetesVaultPushesFailing
         expr: |
           sum by (cluster, approle) (rate(kubernetesvault_server_secret_push_failures_total[10m]))
             / sum by (cluster, approle) (rate(kubernetesvault_server_secret_pushes_total[10m])) > 0.5
           and sum by (cluster, approle) (increase(kubernetesvault_server_secret_push_failures_total[10m])) >= 3
-        for: 2m
+          and (
+            sum by (cluster, approle) (increase(kubernetesvault_server_secret_push_failures_total[2m])) > 0
+              and ignoring (approle) max by (cluster) (kubernetesvault_pods_stuck{fixed_by="platform",reason=~"vault-unreachable|login-refused|token-gone|bad-push|no-answer|not-listening|mint-limit"})
+              and ignoring (approle) count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_stuck{fixed_by="platform",reason=~"vault-unreachable|login-refused|token-gone|bad-push|no-answer|not-listening|mint-limit"}[90s]))[2m15s:15s]) > 8
+              unless ignoring (approle) min_over_time(max by (cluster) (kubernetesvault_vault_up)[10m:15s]) == 0
+            or max by (cluster, approle) (ALERTS{alertname="KubernetesVaultPushesFailing",alertstate="firing"})
+          )
         labels:
           severity: warning
         annotations:
-          summary: 'Most init containers of role {{ $labels.approle }} are failing to get their credential'
+          summary: 'In the last 10 minutes, most init containers of role {{ $labels.approle }} have failed to get their credential'
           description: >-
-            {{ $value | humanizePercentage }} of the pushes in the last 10 minutes failed. The
-            controller's log shows the responses of the init containers. Often the pods cannot
-            connect to Vault.
+            {{ $value | humanizePercentage }} of the pushes failed. The controller's log shows the responses of the init
+            containers. Often the pods cannot connect to Vault.
 
       - alert: KubernetesVaultVaultUnavailable
         expr: max by (cluster) (max_over_time(kubernetesvault_vault_up[1m])) == 0
@@ -202,13 +235,15 @@ groups:
         annotations:
           summary: kubernetes-vault cannot use Vault
           description: >-
-            Vault is unreachable, sealed or overloaded, or its audit disk is full. New pods get no
-            credential until it works again, so don't delete running pods. See
-            docs/how-to/vault-outage.md.
+            Vault is unreachable, sealed, overloaded or slow, or its audit disk is full. New pods get their
+            credentials late or not at all, so don't delete running pods. See docs/how-to/vault-outage.md.
 
       - alert: KubernetesVaultRateLimited
-        expr: max by (cluster) (kubernetesvault_vault_rate_limited) == 1
-        for: 15m
+        expr: |
+          max by (cluster) (kubernetesvault_vault_rate_limited > 0)
+            and count_over_time(max by (cluster) (max_over_time(kubernetesvault_vault_rate_limited[90s]) > 0)[15m15s:15s]) > 60
+          or max by (cluster) (max_over_time(kubernetesvault_vault_rate_limited[90s]) > 0)
+            and max by (cluster) (ALERTS{alertname="KubernetesVaultRateLimited",alertstate="firing"})
         labels:
           severity: info
         annotations:
@@ -229,11 +264,16 @@ groups:
 
       - alert: KubernetesVaultPodTokensAtRisk
         expr: |
-          max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[1m])) > 0
-          or max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[4m])) > 0
+          max by (cluster, reason) (kubernetesvault_pod_tokens_at_risk > 0)
+            and count_over_time(max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[90s]) > 0)[2m15s:15s]) > 8
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pod_tokens_at_risk[90s]) > 0)
             and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultPodTokensAtRisk",alertstate="firing"})
-            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultPodTokensAtRisk",alertstate="pending"})
-        for: 2m
+          or max by (cluster, reason) (kubernetesvault_pod_tokens_at_risk > 0)
+            and ignoring (reason) count_over_time(max by (cluster) (max_over_time(kubernetesvault_pod_tokens_at_risk[90s]) > 0)[2m15s:15s]) > 8
+            unless ignoring (reason) (
+              max by (cluster, reason) (kubernetesvault_pod_tokens_at_risk > 0)
+                and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultPodTokensAtRisk",alertstate="firing"})
+            )
         labels:
           severity: warning
         annotations:
@@ -241,14 +281,18 @@ groups:
           description: >-
             The leader's log shows the affected pods and the fix.
 
-      # A new leader needs a moment to find the pods again, and max_over_time bridges that.
       - alert: KubernetesVaultSecretsBroken
         expr: |
-          max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[1m])) > 0
-          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[4m])) > 0
+          max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="broken"} > 0)
+            and count_over_time(max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[90s]) > 0)[2m15s:15s]) > 8
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[90s]) > 0)
             and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsBroken",alertstate="firing"})
-            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsBroken",alertstate="pending"})
-        for: 2m
+          or max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="broken"} > 0)
+            and ignoring (reason) count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="broken"}[90s]) > 0)[2m15s:15s]) > 8
+            unless ignoring (reason) (
+              max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="broken"} > 0)
+                and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsBroken",alertstate="firing"})
+            )
         labels:
           severity: critical
         annotations:
@@ -257,39 +301,39 @@ groups:
             `kubernetes-vault status` and the VaultSecretStale Events of the pods show the affected pods
             and secrets, and the fix.
 
-      # The subject is often a pod, which comes and goes, so the annotations look up the latest one.
+      # The subject is often a pod, which comes and goes, so the annotations look it up. Without a present one, they give no command.
       # The last two clauses are for controllers before 1.0.0-rc.5, which only count these pods.
       - alert: KubernetesVaultSecretsExpiring
         expr: |
-          max by (cluster, app_namespace, workload, secret, reason) (
-            max_over_time(kubernetesvault_pods_not_replaced[1m])
-          ) > 0
-          or max by (cluster, app_namespace, workload, secret, reason) (
-            max_over_time(kubernetesvault_pods_not_replaced[4m])
-          ) > 0
+          max by (cluster, app_namespace, workload, secret, reason) (kubernetesvault_pods_not_replaced > 0)
+            and count_over_time(max by (cluster, app_namespace, workload, secret, reason) (max_over_time(kubernetesvault_pods_not_replaced[90s]) > 0)[2m15s:15s]) > 8
+          or max by (cluster, app_namespace, workload, secret, reason) (max_over_time(kubernetesvault_pods_not_replaced[90s]) > 0)
             and max by (cluster, app_namespace, workload, secret, reason) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing"})
-            and ignoring (secret, reason) max by (cluster, app_namespace, workload) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="pending"})
-          or max by (cluster) (
-            max by (cluster, instance) (max_over_time(kubernetesvault_pods_expiring_unreplaced[1m]))
-              unless max by (cluster, instance) (max_over_time(kubernetesvault_pods_not_replaced[1m]))
-          ) > 0
-          or max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[4m])) > 0
+          or max by (cluster, app_namespace, workload, secret, reason) (kubernetesvault_pods_not_replaced > 0)
+            and ignoring (secret, reason) count_over_time(max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_pods_not_replaced[90s]) > 0)[2m15s:15s]) > 8
+            unless ignoring (secret, reason) (
+              max by (cluster, app_namespace, workload, secret, reason) (kubernetesvault_pods_not_replaced > 0)
+                and max by (cluster, app_namespace, workload, secret, reason) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing"})
+            )
+          or max by (cluster) (kubernetesvault_pods_expiring_unreplaced > 0)
+            and count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[90s]) > 0)[2m15s:15s]) > 8
+            unless max by (cluster) (max_over_time(kubernetesvault_pods_not_replaced[90s]))
+          or max by (cluster) (max_over_time(kubernetesvault_pods_expiring_unreplaced[90s]) > 0)
             and max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing",reason=""})
-            and max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="pending"})
-        for: 2m
+            unless max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsExpiring",alertstate="firing",reason!=""})
         labels:
           severity: critical
         annotations:
           summary: >-
             {{ $subject := "" -}}
-            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q})[2m:5s]))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
+            {{ range printf "sort(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q}))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
             {{ if eq .Labels.cluster $labels.cluster }}{{ $subject = .Labels.subject }}{{ end }}{{ end -}}
             Running pods{{ with $labels.workload }} of {{ . }}{{ end }}{{ with $labels.app_namespace }} in {{ . }}{{ end }}
             have a secret that is {{ or $labels.secret "expiring" }}, and are not replaced: {{ $value }}
             {{- with $labels.reason }} ({{ . }}{{ with $subject }} {{ . }}{{ end }}){{ end }}
           description: >-
             {{ $subject := "" -}}
-            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q})[2m:5s]))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
+            {{ range printf "sort(timestamp(kubernetesvault_pods_not_replaced{app_namespace=%q,workload=%q,secret=%q,reason=%q}))" $labels.app_namespace $labels.workload $labels.secret $labels.reason | query -}}
             {{ if eq .Labels.cluster $labels.cluster }}{{ $subject = .Labels.subject }}{{ end }}{{ end -}}
             {{ $kubectl := print "kubectl -n " $labels.app_namespace -}}
             {{ if not $subject -}}
@@ -321,11 +365,16 @@ groups:
 
       - alert: KubernetesVaultSecretsAtRisk
         expr: |
-          max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[1m])) > 0
-          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[7m])) > 0
+          max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="at-risk"} > 0)
+            and count_over_time(max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[90s]) > 0)[5m15s:15s]) > 20
+          or max by (cluster, reason) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[90s]) > 0)
             and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsAtRisk",alertstate="firing"})
-            and ignoring (reason) max by (cluster) (ALERTS{alertname="KubernetesVaultSecretsAtRisk",alertstate="pending"})
-        for: 5m
+          or max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="at-risk"} > 0)
+            and ignoring (reason) count_over_time(max by (cluster) (max_over_time(kubernetesvault_pods_with_stale_secrets{impact="at-risk"}[90s]) > 0)[5m15s:15s]) > 20
+            unless ignoring (reason) (
+              max by (cluster, reason) (kubernetesvault_pods_with_stale_secrets{impact="at-risk"} > 0)
+                and max by (cluster, reason) (ALERTS{alertname="KubernetesVaultSecretsAtRisk",alertstate="firing"})
+            )
         labels:
           severity: warning
         annotations:
@@ -335,7 +384,7 @@ groups:
           description: >-
             {{ if eq $labels.reason "writer-missing" -}}
             Nothing keeps the Secrets of these releases up to date:
-            {{- range query "max by (cluster, writer_release) (max_over_time(kubernetesvault_writers_missing[1m]))" | sortByLabel "writer_release" }}
+            {{- range query "max by (cluster, writer_release) (max_over_time(kubernetesvault_writers_missing[90s]))" | sortByLabel "writer_release" }}
             {{- if eq .Labels.cluster $labels.cluster }} {{ .Labels.writer_release }}{{ end }}{{ end }}.
             `kubernetes-vault status` lists all of them, and shows the fix.
             {{- else -}}
@@ -345,10 +394,13 @@ groups:
             {{- end }}
 
       # The secret and the command change during an outage, and a change of its labels would resolve the alert. So the
-      # annotations look them up in the workload's latest series.
+      # annotations look them up. A command comes only from a present series.
       - alert: KubernetesVaultRolloutOutage
-        expr: max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_outages[1m])) > 0
-        for: 2m
+        expr: |
+          max by (cluster, app_namespace, workload) (kubernetesvault_rollout_outages > 0)
+            and count_over_time(max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_outages[90s]) > 0)[2m15s:15s]) > 8
+          or max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_outages[90s]) > 0)
+            and max by (cluster, app_namespace, workload) (ALERTS{alertname="KubernetesVaultRolloutOutage",alertstate="firing"})
         labels:
           severity: critical
         annotations:
@@ -360,26 +412,31 @@ groups:
             A rollout for {{ or $latest.secret "a secret" }} has left {{ $labels.workload }} in {{ $labels.app_namespace }}
             {{- else }}Rollouts have left {{ $value }} more workloads{{ end }} without a ready pod
           description: >-
-            {{ $latest := $labels -}}
-            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_outages{app_namespace=%q,workload=%q})[2m:5s]))" $labels.app_namespace $labels.workload | query -}}
-            {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
-            {{ if not $latest.command -}}
-            To list the rollouts that are stuck, run
-            {{- else if eq $latest.reason "wrong-value" -}}
-            The new pod fails. If the new value is wrong, write a good one, or run
-            {{- else if eq $latest.reason "pod-to-delete" -}}
-            The StatefulSet has a new template, but keeps its failed pod. Run
-            {{- else if eq $latest.reason "init-image" -}}
+            {{ $present := $labels -}}
+            {{ range printf "sort(timestamp(kubernetesvault_rollout_outages{app_namespace=%q,workload=%q}))" $labels.app_namespace $labels.workload | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $present = .Labels }}{{ end }}{{ end -}}
+            {{ if not $present.command -}}
+            {{ if $labels.workload }}The outage is over, or the leader is changing. {{ end }}To list the rollouts that are stuck, run
+            {{- else if eq $present.reason "wrong-value" -}}
+            The new pod fails. If the new value is wrong, write a correct one. To restore the previous value instead, first check that
+            {{ with $present.check }}{{ reReplaceAll "(vault .+?) still" "`$1` still" . }}
+            {{- else }}nobody has corrected the secret, with `vault kv metadata get`{{ end }}, and then run
+            {{- else if eq $present.reason "pod-to-delete" -}}
+            The StatefulSet has a new template, but keeps its failed pod. If that pod is still not ready, run
+            {{- else if eq $present.reason "init-image" -}}
             The secret is not the cause: the new pod cannot run the init image of kubernetes-vault. For the image and the fix, run
-            {{- else if eq $latest.reason "no-new-pod" -}}
+            {{- else if eq $present.reason "no-new-pod" -}}
             No new pod has been created. Look for a quota, an admission policy or a pod that does not terminate, starting with
             {{- else -}}
             The new pod does not become ready. If a value is wrong, correct it in Vault. To see the pod's state, run
-            {{- end }} `{{ or $latest.command "kubernetes-vault status" }}`.
+            {{- end }} `{{ or $present.command "kubernetes-vault status" }}`.
 
       - alert: KubernetesVaultRolloutHeld
-        expr: max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_held_workloads[3m])) > 0
-        for: 5m
+        expr: |
+          max by (cluster, app_namespace, workload) (kubernetesvault_rollout_held_workloads > 0)
+            and count_over_time(max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_held_workloads[3m]) > 0)[5m15s:15s]) > 20
+          or max by (cluster, app_namespace, workload) (max_over_time(kubernetesvault_rollout_held_workloads[3m]) > 0)
+            and max by (cluster, app_namespace, workload) (ALERTS{alertname="KubernetesVaultRolloutHeld",alertstate="firing"})
         labels:
           severity: warning
         annotations:
@@ -387,21 +444,30 @@ groups:
             A halted secret version is blocking the rollouts of
             {{ with $labels.workload }}{{ . }} in {{ $labels.app_namespace }}{{ else }}{{ $value }} more workloads{{ end }}
           description: >-
-            {{ $latest := $labels -}}
-            {{ range printf "sort(max_over_time(timestamp(kubernetesvault_rollout_held_workloads{app_namespace=%q,workload=%q})[4m:5s]))" $labels.app_namespace $labels.workload | query -}}
-            {{ if eq .Labels.cluster $labels.cluster }}{{ $latest = .Labels }}{{ end }}{{ end -}}
-            Any rollout would deploy the latest version of {{ or $latest.secret "a shared secret" }}, which has failed in several
+            {{ $present := $labels -}}
+            {{ range printf "sort(timestamp(kubernetesvault_rollout_held_workloads{app_namespace=%q,workload=%q}))" $labels.app_namespace $labels.workload | query -}}
+            {{ if eq .Labels.cluster $labels.cluster }}{{ $present = .Labels }}{{ end }}{{ end -}}
+            {{ if and $labels.workload (not $present.command) -}}
+            The rollouts are no longer blocked, or the leader is changing. To list those that are, run `kubernetes-vault status`.
+            {{- else -}}
+            Any rollout would deploy the latest version of {{ or $present.secret "a shared secret" }}, which has failed in several
             namespaces. If that value is wrong, correct it in Vault. To deploy it anyway, run
-            {{ with $latest.command }}`{{ . }}`{{ else }}the command in the workload's Event{{ end }}.
+            {{ with $present.command }}`{{ . }}`{{ else }}the command in the workload's Event{{ end }}.
+            {{- end }}
 
       # A new leader needs up to an interval to read all versions again.
       - alert: KubernetesVaultWorkloadsOutdated
         expr: |
-          max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m])) > 0
-          or max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[19m])) > 0
+          max by (cluster, state) (kubernetesvault_rollout_workloads{state=~"stuck|outdated"} > 0)
+            and count_over_time(max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m]) > 0)[15m15s:15s]) > 60
+          or max by (cluster, state) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m]) > 0)
             and max by (cluster, state) (ALERTS{alertname="KubernetesVaultWorkloadsOutdated",alertstate="firing"})
-            and ignoring (state) max by (cluster) (ALERTS{alertname="KubernetesVaultWorkloadsOutdated",alertstate="pending"})
-        for: 15m
+          or max by (cluster, state) (kubernetesvault_rollout_workloads{state=~"stuck|outdated"} > 0)
+            and ignoring (state) count_over_time(max by (cluster) (max_over_time(kubernetesvault_rollout_workloads{state=~"stuck|outdated"}[3m]) > 0)[15m15s:15s]) > 60
+            unless ignoring (state) (
+              max by (cluster, state) (kubernetesvault_rollout_workloads{state=~"stuck|outdated"} > 0)
+                and max by (cluster, state) (ALERTS{alertname="KubernetesVaultWorkloadsOutdated",alertstate="firing"})
+            )
         labels:
           severity: warning
         annotations:
@@ -413,20 +479,24 @@ groups:
 
       - alert: KubernetesVaultAppWorkloadsOutdated
         expr: |
-          max by (cluster, namespace, reason) (
-            label_replace(max_over_time(kubernetesvault_app_outdated_workloads[3m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-          or max by (cluster, namespace, reason) (
-            label_replace(max_over_time(kubernetesvault_app_outdated_workloads[19m]), "namespace", "$1", "app_namespace", "(.*)")
-          ) > 0
-            and max by (cluster, namespace, reason) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="firing"})
-            and ignoring (reason) max by (cluster, namespace) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="pending"})
-        for: 15m
+          label_replace(
+            max by (cluster, app_namespace, reason) (kubernetesvault_app_outdated_workloads > 0)
+              and count_over_time(max by (cluster, app_namespace, reason) (max_over_time(kubernetesvault_app_outdated_workloads[3m]) > 0)[15m15s:15s]) > 60
+            or max by (cluster, app_namespace, reason) (max_over_time(kubernetesvault_app_outdated_workloads[3m]) > 0)
+              and max by (cluster, app_namespace, reason) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="firing"})
+            or max by (cluster, app_namespace, reason) (kubernetesvault_app_outdated_workloads > 0)
+              and ignoring (reason) count_over_time(max by (cluster, app_namespace) (max_over_time(kubernetesvault_app_outdated_workloads[3m]) > 0)[15m15s:15s]) > 60
+              unless ignoring (reason) (
+                max by (cluster, app_namespace, reason) (kubernetesvault_app_outdated_workloads > 0)
+                  and max by (cluster, app_namespace, reason) (ALERTS{alertname="KubernetesVaultAppWorkloadsOutdated",alertstate="firing"})
+              ),
+            "namespace", "$1", "app_namespace", "(.*)"
+          )
         labels:
           severity: warning
           fixed_by: app
         annotations:
-          summary: 'Workloads{{ with $labels.namespace }} in {{ . }}{{ end }} stay on an old version of a secret: {{ $value }} ({{ $labels.reason }})'
+          summary: 'Workloads{{ with $labels.app_namespace }} in {{ . }}{{ end }} stay on an old version of a secret: {{ $value }} ({{ $labels.reason }})'
           description: >-
             Their rollout is stuck, was undone, or cannot start. The Events of the workloads show the cause and the fix.
 
@@ -434,8 +504,12 @@ groups:
       - alert: KubernetesVaultChecksOverdue
         expr: |
           max by (cluster, kind) (max_over_time(kubernetesvault_oldest_check_age_seconds[3m]))
-          and max by (cluster, kind) (max_over_time(kubernetesvault_oldest_check_overdue[3m])) > 0
-        for: 10m
+          and (
+            max by (cluster, kind) (kubernetesvault_oldest_check_overdue > 0)
+              and count_over_time(max by (cluster, kind) (max_over_time(kubernetesvault_oldest_check_overdue[3m]) > 0)[10m15s:15s]) > 40
+            or max by (cluster, kind) (max_over_time(kubernetesvault_oldest_check_overdue[3m]) > 0)
+              and max by (cluster, kind) (ALERTS{alertname="KubernetesVaultChecksOverdue",alertstate="firing"})
+          )
         labels:
           severity: warning
         annotations:
@@ -490,8 +564,11 @@ groups:
             docs/reference/expiry.md explains how to replace it.
 
       - alert: KubernetesVaultWatchBroken
-        expr: sum by (cluster, instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[5m])) > 10
-        for: 5m
+        expr: |
+          sum by (cluster, instance) (irate(kubernetesvault_watch_restarts_total{cause!="timeout"}[2m])) > 0
+            and count_over_time((sum by (cluster, instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[5m])) > 10)[5m15s:15s]) > 20
+          or sum by (cluster, instance) (increase(kubernetesvault_watch_restarts_total{cause!="timeout"}[2m])) > 0
+            and max by (cluster, instance) (ALERTS{alertname="KubernetesVaultWatchBroken",alertstate="firing"})
         labels:
           severity: warning
         annotations:
