@@ -4,23 +4,18 @@ import {
   leadersNotice,
   type PodNotice,
 } from '../../shared/kube/events/events-api.ts';
+import { REPORTS_PER_SECOND } from '../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../shared/kube/events/standing-problems.ts';
 import { hasLostNamespace } from '../../shared/wire/entry-problem.ts';
 import { needsAction, type PodProblem } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
-
-/**
- * This is half the rate limit of the controller's Event recorder. The recorder therefore drops none of these Events,
- * and still has capacity for Events about pods that are waiting for a credential.
- */
-const MAX_EVENTS_PER_SECOND = 5;
 
 export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
 
 /** Writes a log line and a Kubernetes Event for each new problem of a pod, and for its recovery. */
 export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
   return new StandingProblems({
-    maxPerSecond: MAX_EVENTS_PER_SECOND,
+    maxPerSecond: REPORTS_PER_SECOND.runningPods,
     // A warning must not go on naming an obstacle or a cause that has given way to another one.
     keyOf: ({ reason, impact, names, obstacle, entry }) =>
       `${reason} ${impact} ${names} ${obstacle?.reason} ${obstacle?.subject} ${entry?.cause} ${entry?.dataKey}`,

@@ -3,6 +3,7 @@
 import { forApp, forNamespaceAdmin, forPlatform, runnable } from '../../../shared/base/advice.ts';
 import { type AssignedExplanation, inSentences, quoted } from '../../../shared/base/explanation.ts';
 import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import { selectorOf, type WriterDeployment } from './deployments.ts';
 
@@ -40,9 +41,6 @@ export function explainAbsence(deployment: WriterDeployment): Absence {
   };
 }
 
-/** Together with the Events about stale secrets, this stays below the rate limit of the Event recorder. */
-const MAX_EVENTS_PER_SECOND = 2;
-
 /** The queue of Events gives turns to namespaces and roles. A writer has no role there, so its `role` is empty. */
 type Subject = WriterDeployment & { readonly role: '' };
 
@@ -61,7 +59,7 @@ export function absenceReporter({ logger, write }: EventReporterDeps): AbsenceRe
     kind: 'Deployment',
   });
   return new StandingProblems({
-    maxPerSecond: MAX_EVENTS_PER_SECOND,
+    maxPerSecond: REPORTS_PER_SECOND.missingWriters,
     keyOf: ({ cause }) => cause,
     needsAction: () => true,
     report(writer, absence, isNew) {

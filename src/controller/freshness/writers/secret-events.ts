@@ -2,13 +2,11 @@
 import { inSentences } from '../../../shared/base/explanation.ts';
 import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
+import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
 import { needsAction, type PodProblem, toPodProblem } from '../problems.ts';
 import type { PodIdentity } from '../running-pod.ts';
-
-/** Together with the Events on pods and on missing writers, this stays below the rate limit of the Event recorder. */
-const MAX_EVENTS_PER_SECOND = 2;
 
 interface Subject extends Ticket {
   readonly kind: 'Secret';
@@ -39,7 +37,7 @@ export function explainForTeam(
 /** Writes no log lines, because the same problems are logged for the writer's pod. */
 export function secretReporter({ write }: EventReporterDeps): SecretReporter {
   return new StandingProblems({
-    maxPerSecond: MAX_EVENTS_PER_SECOND,
+    maxPerSecond: REPORTS_PER_SECOND.realSecrets,
     keyOf: ({ reason, entry }) => `${reason} ${entry?.cause} ${entry?.dataKey}`,
     needsAction,
     report(secret, problem) {

@@ -7,6 +7,7 @@ import {
   leadersNotice,
   MAX_MESSAGE_LENGTH,
 } from '../../../shared/kube/events/events-api.ts';
+import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import type { EventReason } from '../../../shared/kube/events/reasons.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import { ownerKey } from '../../../shared/kube/owner.ts';
@@ -17,9 +18,6 @@ import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
 import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
 import { fixSecret } from './vault-commands.ts';
-
-/** The Event recorder is rate-limited. This leaves it capacity for Events about waiting pods and stale secrets. */
-const MAX_WARNINGS_PER_SECOND = 3;
 
 /**
  * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
@@ -54,7 +52,7 @@ interface Warning extends Condition {
 export class EventReporter {
   readonly #deps: EventReporterDeps;
   readonly #warnings = new StandingProblems<Subject, Warning>({
-    maxPerSecond: MAX_WARNINGS_PER_SECOND,
+    maxPerSecond: REPORTS_PER_SECOND.rollouts,
     keyOf: ({ state, reason, subject }) => `${state} ${reason} ${subject}`,
     needsAction: () => true,
     report: ({ workload }, { eventReason, state, reason, message, remedy }, isNew) => {

@@ -21,15 +21,13 @@ import {
   type PodNotice,
   writeEvent,
 } from './events-api.ts';
+import { WRITES_PER_SECOND } from './rates.ts';
 import type { EventType } from './reasons.ts';
 
 interface RecorderDeps extends EventsApi, Timing {
   readonly logger: Logger;
 }
 
-// The limits are lower than in client-go: after an outage thousands of pods have the same problem,
-// and the log already has it.
-const WRITES_PER_SECOND = 10;
 const EACH_POD = { perSecond: 1 / 60, burst: 15 };
 /**
  * With more Normal Events than this in the queue, deliveries have priority: one is written each

@@ -4,6 +4,7 @@ import { FairQueue, type Ticket } from '../../base/fair-queue.ts';
 export const REPEAT_MS = 30 * 60_000;
 
 interface Rules<Subject, Problem> {
+  /** The reporter's share in rates.ts. */
   readonly maxPerSecond: number;
   /** A problem with another key is a new problem. */
   readonly keyOf: (problem: Problem) => string;

@@ -125,11 +125,11 @@ test(
     rig.answer = (ip) => saying(ip === ipOf(10_000) ? 'expired' : 'vault-unavailable', 'db.json');
     for (const pod of MANY) rig.warns(pod);
     await rig.advanceSeconds(100);
-    assert.ok(rig.questions.length <= 100 * 50 && rig.notices.length <= 100 * 5);
+    assert.ok(rig.questions.length <= 100 * 50 && rig.notices.length <= 100 * 4);
     rig.warns(other);
     await rig.advanceSeconds(2);
     assert.ok(rig.notices.some(({ pod }) => pod.namespace === 'billing'));
-    await rig.advanceSeconds(1_950);
+    await rig.advanceSeconds(2_450);
     assert.equal(new Set(rig.notices.map(({ pod }) => pod.uid)).size, 10_001);
     assert.equal(rig.log.lines.length, 10_001);
   },
