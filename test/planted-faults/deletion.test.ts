@@ -14,7 +14,7 @@ const fault = (title: string, file: string, from: string, to: string) => ({
 });
 
 noticedBy('simulation/healing', {}, [
-  fault('trusts the first answer of the policy', HEALING, 'SETTLE_MS = 10_000', 'SETTLE_MS = 0'),
+  fault('trusts the first answer of the policy', HEALING, '+ POLICY_LOADING_MS <=', '<='),
   fault('never gives up', 'rules', 'history?.isMissedAgain &&', 'false &&'),
   fault('forgets a StatefulSet without pods', HEALING, 'return !!last &&', 'return false &&'),
   fault('forgets a deletion without an answer', HEALING, '!asKubeError(error).retryable', 'true'),
@@ -50,7 +50,12 @@ noticedBy('simulation/broken-upgrade', {}, [
   fault('heeds an old stuck pod', 'init-images', 'pod.createdAt >= workedAt &&', ''),
   fault('forgets a stuck pod at once', 'init-images', 'REMEMBER_MS = 600_000', 'REMEMBER_MS = 0'),
   fault("trusts a webhook's image", 'init-images', '!image.includes(nameAndTag)', 'true'),
-  fault('replaces a replacement', OBSOLETE, 'createdAt <= answer.since + LOADING_MS', 'true'),
+  fault(
+    'replaces a replacement',
+    OBSOLETE,
+    'createdAt <= answer.since + POLICY_LOADING_MS',
+    'true',
+  ),
   fault('replaces pods after any upgrade', OBSOLETE, 'imageFault && image', 'image'),
 ]);
 

@@ -9,7 +9,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Injection } from '../../shared/kube/our-container.ts';
 import { hasEnded, isServed, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
-import type { PolicyProbe } from '../../shared/kube/policy-probe.ts';
+import { POLICY_LOADING_MS, type PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import type { Ineligible } from './eligibility.ts';
 
 export type Injections = Pick<PolicyProbe, 'injectionFor'>;
@@ -35,10 +35,8 @@ const ROUND_MS = 5_000;
 const BETWEEN_PROBES_MS = 100;
 /** A container that has run for this long without its secrets is failing, even if it has yet to say so. */
 const FAILING_AFTER_MS = 60_000;
-/** Each API server loads a policy by itself, so a pod that is created this soon after an answer may lack the change. */
-const LOADING_MS = 10_000;
-/** This is longer, so that the replacement of an obsolete pod is too new to be obsolete itself. */
-const SETTLE_MS = LOADING_MS + 4_000;
+/** This is longer than a policy takes to load, so that the replacement of an obsolete pod is too new to be obsolete itself. */
+const SETTLE_MS = POLICY_LOADING_MS + 4_000;
 /** A replacement fails within this time, if it fails like its predecessor. */
 const REMEMBER_MS = 30 * 60_000;
 
@@ -65,7 +63,7 @@ export class ObsoletePods extends PodKeeper<PodFacts, Disposable> {
   injectionAfter(namespace: string, createdAt: number): Injection | undefined {
     const answer = this.#answers.get(namespace);
     if (answer === undefined || answer.askedAt < answer.since + SETTLE_MS) return undefined;
-    return createdAt <= answer.since + LOADING_MS ? answer.injection : undefined;
+    return createdAt <= answer.since + POLICY_LOADING_MS ? answer.injection : undefined;
   }
 
   protected see(facts: PodFacts): void {

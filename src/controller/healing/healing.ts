@@ -5,6 +5,7 @@ import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import type { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import { POLICY_LOADING_MS } from '../../shared/kube/policy-probe.ts';
 import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
@@ -60,8 +61,6 @@ interface Wait {
   readonly retryAt: number;
 }
 
-/** Each API server loads a policy by itself, so the one that gets the new pod may be later than the one that we ask. */
-const SETTLE_MS = 10_000;
 const RETRY_MS = 10_000;
 /** Rollouts fetch an outdated workload again within this time. */
 const REFETCH_MS = 2_000;
@@ -189,7 +188,7 @@ export class Healing {
       return false;
     }
     this.#servedSince = missed.length > 0 ? (this.#servedSince ?? clock.now()) : undefined;
-    return (this.#servedSince ?? Infinity) + SETTLE_MS <= clock.now();
+    return (this.#servedSince ?? Infinity) + POLICY_LOADING_MS <= clock.now();
   }
 
   /** The deleted pod may have been the workload's only one, and then no pod is left to carry a warning. */

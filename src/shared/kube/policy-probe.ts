@@ -37,8 +37,10 @@ interface ProbeDeps {
 }
 
 const PROBE_NAME = 'kubernetes-vault-probe';
-/** An API server loads a new policy within seconds, and the chart starts our programs at the same time. */
-const LOADING_MS = 15_000;
+/** Each API server loads a policy by itself, so one may apply a change this much later than the one that has answered us. */
+export const POLICY_LOADING_MS = 10_000;
+/** The chart starts our programs while it installs the policy, so for this long a missing policy may be on its way. */
+const INSTALLING_MS = POLICY_LOADING_MS + 5_000;
 const RETRY_MS = 1_000;
 /** The pods of one workload share an answer. */
 const REMEMBER_MS = 10_000;
@@ -56,7 +58,7 @@ export class PolicyProbe {
   constructor(deps: ProbeDeps) {
     this.#deps = deps;
     this.isInstalled = parseBoolean(deps.variables['KUBERNETES_VAULT_INJECTION'] ?? '') === true;
-    this.#loadedBy = deps.clock.now() + (this.isInstalled ? LOADING_MS : 0);
+    this.#loadedBy = deps.clock.now() + (this.isInstalled ? INSTALLING_MS : 0);
   }
 
   /**
