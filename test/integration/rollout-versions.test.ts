@@ -257,9 +257,13 @@ for (const [name, settings, harm, command] of [
       const latest = await latestOf(`restore-${name}`);
       return latest.asOf > inUse.createdAt && latest;
     });
-    const [advised] = commandsIn(restoreSecret(inUse, new Map([[path, metadata]])));
+    const remedy = restoreSecret(inUse, { pods: [], vault: new Map([[path, metadata]]) });
+    const [advised, check] = commandsIn(remedy).toReversed();
     if (command === undefined) return assert.equal(advised, undefined);
     assert.match(advised ?? '', command);
+    assert.equal(check === undefined, name === 'deleted', 'only an undelete needs no check');
+    const expected = /current_version \d+/.exec(String(remedy))?.[0];
+    if (check) await types(`${check} | tr -s ' ' | grep -x '${expected}'`);
     await types(`${advised} && [ "$(vault kv get -field=a $S)" = good ]`);
   });
 }

@@ -115,7 +115,8 @@ class Storm {
     const web = this.#web;
     const conditions = this.#world.followed().flatMap(conditionsOf);
     const advice = conditions.map(({ remedy }) => remedy).join('\n');
-    const [, pod] = /kubectl delete pod (\S+)/.exec(advice) ?? [];
+    // The deletion that follows a change of the template is no advice by itself.
+    const [, pod] = /kubectl(?<!template has changed.*) delete pod (\S+)/.exec(advice) ?? [];
     if (pod !== undefined) {
       this.#do(`delete ${pod}`, () => (web.pods = web.pods.filter(({ name }) => name !== pod)));
     } else if (advice.includes('kubectl rollout restart')) {

@@ -131,7 +131,7 @@ test('each new version gets one try, and no Event asks a person to delete the po
   assert.deepEqual([web.serving(), world.deleted.length], [['good'], 2]);
   const events = world.events().join('\n');
   assert.match(events, messageFor('VaultPodReplaced', 'corrected'));
-  assert.doesNotMatch(events, /kubectl delete pod/);
+  assert.doesNotMatch(events, messageFor('VaultRolloutStuck', 'pod-to-delete'));
 });
 
 test('a pod that comes back with the failed revision reads the correction, or else is not deleted again', async () => {

@@ -170,6 +170,11 @@ function stuck(names: Names): Samples<StuckReason> {
     FROM_GIT,
     ROLLED_BACK,
     ARGO,
+    {
+      variant: 'promoted Argo Rollout',
+      facts: { argo: { stableRevision: sampleRevision(names, 3).hash, update: undefined } },
+    },
+    { variant: 'StatefulSet', detail: `${workload}-2`, facts: { isOrdered: true } },
   ];
   return {
     'pod-unready': [

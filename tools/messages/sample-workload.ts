@@ -16,7 +16,7 @@ export interface Names {
 
 export interface Situation extends Partial<Pick<TrackedWorkload, 'blocker' | 'recordProblem'>> {
   readonly status?: Partial<WorkloadStatus>;
-  readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy' | 'argo'>>;
+  readonly facts?: Partial<Pick<WorkloadFacts, 'release' | 'syncedBy' | 'argo' | 'isOrdered'>>;
   readonly inVault?: Partial<KvMetadata>;
   /** The last good release has failed with version 3 too. */
   readonly hasFailedBefore?: boolean;
@@ -42,10 +42,10 @@ export function sampleWorkload(
   names: Names,
   { status, facts, inVault, hasFailedBefore, ...problems }: Situation = {},
 ): TrackedWorkload {
-  const kind = facts?.argo ? 'Rollout' : 'Deployment';
+  const kind = facts?.argo ? 'Rollout' : facts?.isOrdered ? 'StatefulSet' : 'Deployment';
   const owner = { namespace: names.namespace, kind, name: names.workload };
   const workload = Object.assign(new TrackedWorkload(owner, 0), { unchecked: undefined }, problems);
-  const { release = 'first', syncedBy, argo } = facts ?? {};
+  const { release = 'first', syncedBy, argo, isOrdered } = facts ?? {};
   const inUse = versionsOf(names, 2);
   const lastGood = sampleRevision(names, 2);
   const failed = { ...sampleRevision(names, 3), release, hasFailed: true };
@@ -58,6 +58,7 @@ export function sampleWorkload(
     release,
     syncedBy,
     argo,
+    isOrdered,
   } as WorkloadFacts;
   workload.pods = [
     {
@@ -66,6 +67,14 @@ export function sampleWorkload(
       grantedVersions: inUse,
     } as RolloutPod,
   ];
+  if (isOrdered) {
+    const pod = {
+      name: `${names.workload}-2`,
+      revision: failed.hash,
+      grantedVersions: versionsOf(names, 3),
+    };
+    workload.pods = [...workload.pods, pod as RolloutPod];
+  }
   workload.status = {
     ...workload.status,
     changes: inUse.map((secret) => versionChange(secret, LATEST, true)),

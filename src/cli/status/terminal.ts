@@ -112,7 +112,10 @@ function workloadLines(workload: WorkloadRevisions): Line[] {
       `  ${one.hash}  ${stateOf(one)}, ${releaseOf(one)}, ${podsOf(one)}`,
       ...versionsOf(one).map(({ text }) => `    ${text}`),
     ]),
-    ...waysBack(workload).flatMap(({ label, command }) => [`→ ${label}`, `  ${command}`]),
+    ...waysBack(workload).flatMap(({ label, commands }) => [
+      `→ ${label}`,
+      ...commands.map((command) => `  ${command}`),
+    ]),
   ];
 }
 

@@ -227,7 +227,10 @@ export interface RevisionStatus {
 /** A shell command that returns a workload to the revision with this hash. */
 export interface RollbackTarget {
   readonly hash: string;
+  /** The command that reverts the pod template. */
   readonly command: string;
+  /** That command and any others that the workload needs, in their order. Controllers before 1.0.0-rc.7 omit this. */
+  readonly steps?: readonly { readonly command: string }[];
 }
 
 export interface SurveyState {

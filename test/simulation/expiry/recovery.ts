@@ -165,8 +165,11 @@ export class RecoveryWatch {
   }
 }
 
+/** The deletion that follows a change of the template is no advice by itself. */
 function podsToDelete(advice = ''): string[] | undefined {
-  return /kubectl delete pod ([\w -]+?) -n shop/.exec(advice)?.[1]?.split(' ');
+  return /kubectl(?<!template has changed.*) delete pod ([\w -]+?) -n shop/
+    .exec(advice)?.[1]
+    ?.split(' ');
 }
 
 /** Something other than a value keeps new pods from working, or the leader from seeing. */

@@ -6,8 +6,11 @@ test('every key, flag, variable, metric, Event reason, log field, chart value an
   const promised = promisedNames();
   assert.ok(promised.length > 400);
   const today = publicNames();
+  // A metric's line ends with its labels, and queries keep working if it gains another one.
+  const hasGainedLabel = (name: string) =>
+    name.startsWith('metric ') && today.values().some((one) => one.startsWith(`${name} `));
   assert.deepEqual(
-    promised.filter((name) => !today.has(name)),
+    promised.filter((name) => !today.has(name) && !hasGainedLabel(name)),
     [],
   );
 });

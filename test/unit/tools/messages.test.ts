@@ -21,6 +21,18 @@ test('the samples make the controllers write every Event reason that the manual 
   assert.deepEqual(new Set(Object.keys(EVENT_REASONS)).difference(new Set(written)), new Set());
 });
 
+test('an Event with a command that overwrites a secret says how to check first', () => {
+  const overwriting = SECTIONS.flatMap(({ messages }) => messages).filter(({ message }) =>
+    /vault kv (rollback|put|patch|delete|destroy) /.test(message),
+  );
+  assert.ok(overwriting.length > 0);
+  for (const { message } of overwriting)
+    assert.match(
+      message,
+      /vault kv metadata get \S+ still shows current_version \d+, run vault kv /,
+    );
+});
+
 test('the page of messages refuses a message that an Event would cut', () => {
   assert.ok(pageWith('x'.repeat(1_024)));
   assert.throws(() => pageWith('x'.repeat(1_025)), /is cut/);

@@ -11,7 +11,7 @@ import type { Finding, Situation } from './situation.ts';
 import type { Blocker, Progress, StuckReason } from './workload-status.ts';
 
 /** The command that deletes them has to fit into an Event. */
-const MAX_PODS_TO_DELETE = 10;
+export const MAX_PODS_TO_DELETE = 10;
 
 /** The first rule that applies gives the state. */
 const RULES = [

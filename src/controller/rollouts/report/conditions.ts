@@ -91,7 +91,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'pod-to-delete': (pods, { deletePod }) => [
     `the StatefulSet does not replace the pod ${pods.split(' ')[0]} while it is not ready`,
-    forApp`run ${deletePod(pods)}`,
+    forApp`if it is still not ready, run ${deletePod(pods)}`,
   ],
   'no-new-pod': () => [
     'no pod has been replaced for 10 minutes',
@@ -186,9 +186,9 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
     'its rollout was aborted, so the old pods stay',
     forApp`${fixSecret}; to try the latest version again, run ${retry}`,
   ],
-  'failing-release': (_, { goBack, restart }, changes) => {
+  'failing-release': (_, { goBack, restart, thenDeleteKeptPods }, changes) => {
     const cause = 'the latest release is failing, so no rollout starts';
-    const repair = forApp`fix the release${goBack ? advise` or, to go back, ${goBack}` : ''}`;
+    const repair = forApp`fix the release${goBack ? advise` or, to go back, ${goBack}` : ''}${thenDeleteKeptPods}`;
     return changes.every(isRotation)
       ? [cause, repair]
       : [
@@ -240,7 +240,7 @@ const MESSAGES: Readonly<Record<Reason, MessageTemplate>> = {
   ],
   'wrong-version': (pod, { deletePod }) => [
     `the pod ${pod} is crashing with different versions of its secrets from those recorded for its revision`,
-    forApp`run ${deletePod(pod)}`,
+    forApp`if it is still crashing, run ${deletePod(pod)}`,
   ],
   deleted: (path, { restoreSecret }) => [
     `the latest version of ${path} is deleted or destroyed, and the running pods keep the value that they have`,
@@ -409,7 +409,7 @@ function uncheckedCondition(reason: Unchecked | undefined): Condition[] {
 function withSuspect(
   stuck: Condition,
   { comparison, versionsAnnotation }: WorkloadStatus,
-  { goBack, fixSecret, fixSecretOfRelease }: Commands,
+  { goBack, thenDeleteKeptPods, fixSecret, fixSecretOfRelease }: Commands,
 ): Condition {
   if (comparison === undefined) return stuck;
   if (comparison.secrets.length === 0) {
@@ -427,7 +427,7 @@ function withSuspect(
     : `there are two possible causes: the release is new, and ${versions}`;
   const fix = comparison.isSameRelease ? fixSecret : fixSecretOfRelease;
   const inspect = fix ? advise`${stuck.remedy}, and ${fix}` : stuck.remedy;
-  const remedy = goBack ? advise`${inspect}; to go back, ${goBack}` : inspect;
+  const remedy = goBack ? advise`${inspect}; to go back, ${goBack}${thenDeleteKeptPods}` : inspect;
   return {
     ...stuck,
     message: `${stuck.message}, and ${suspect}`,

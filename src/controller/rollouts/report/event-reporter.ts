@@ -90,7 +90,7 @@ export class EventReporter {
     const kept = current.pins.find(({ path }) => path === retired?.path);
     if (retired === undefined || kept === undefined || !vault.has(kept.path)) return;
     const message = `the workload is back on an earlier revision, but keeps version ${kept.version} of ${kept.path}, because no pod has failed with it`;
-    const remedy = fixSecret(retired, vault);
+    const remedy = fixSecret(retired, [kept], { pods: workload.pods, vault });
     this.#deps.logger.info({ ...logFields(workload), remedy: String(remedy) }, message);
     const text = inSentences({ message, remedy });
     this.#write(workload, 'VaultVersionKept', current.hash, text);

@@ -82,7 +82,7 @@ function countOutages(
     outages.inc(
       outage
         ? { ...namesOf(workload), ...outageLabels(workload, outage) }
-        : { ...NO_NAMES, reason: '' },
+        : { ...NO_NAMES, reason: '', check: '' },
     );
   }
 }

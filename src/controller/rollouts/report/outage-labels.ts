@@ -1,7 +1,7 @@
-/** What the alert about an outage says: the secret, and the command to run. */
+/** What the alert about an outage says: the secret, the command to run, and what to check before that. */
 
 import { hasValidName, type Owner } from '../../../shared/kube/owner.ts';
-import { includesVersion, type RecordedVersion } from '../../../shared/wire/revision-record.ts';
+import type { RecordedVersion } from '../../../shared/wire/revision-record.ts';
 import { displayPath } from '../../../shared/wire/versions.ts';
 import type { Outage } from '../decide/outage.ts';
 import { differingVersions } from '../decide/revisions.ts';
@@ -10,7 +10,8 @@ import { listed } from '../listed.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { secretsOf } from '../vault-view.ts';
 import { annotationLines, realSecretsIn } from '../versions-annotation.ts';
-import { commandToRestore } from './vault-commands.ts';
+import { deletePodCommand } from './kubectl-commands.ts';
+import { findRollback } from './vault-commands.ts';
 
 const MAX_SECRETS_IN_COMMAND = 3;
 /** The longest `NAMESPACE/NAME` of a Secret. */
@@ -19,20 +20,19 @@ const MAX_SECRET_NAME = 63 + 1 + 253;
 export function outageLabels(
   workload: TrackedWorkload,
   outage: Outage,
-): Record<'secret' | 'reason' | 'command', string> {
+): Record<'secret' | 'reason' | 'command' | 'check', string> {
   const { owner, status } = workload;
   const { pod, reason } = outage;
-  const kubectl = (words: string) => `kubectl ${words} -n ${owner.namespace}`;
   const secret = listed(changedSecrets(workload, outage)) || 'a secret';
   if (status.progress.state === 'stuck' && status.progress.reason === 'pod-to-delete') {
-    const command = kubectl(`delete pod ${status.progress.detail}`);
-    return { secret, reason: 'pod-to-delete', command };
+    const command = deletePodCommand(status.progress.detail ?? '', owner);
+    return { secret, reason: 'pod-to-delete', command, check: '' };
   }
-  const rollback = reason === 'pod-unready' ? rollbackCommand(workload, outage) : undefined;
-  if (rollback) return { secret, reason: 'wrong-value', command: rollback };
+  const rollback = reason === 'pod-unready' ? rollbackLabels(workload, outage) : undefined;
+  if (rollback) return { secret, reason: 'wrong-value', ...rollback };
   const object = pod ? `pod ${pod.name}` : workloadLabel(owner);
-  const command = kubectl(`describe ${object}`);
-  return { secret, reason: pod?.hasBadInitImage ? 'init-image' : reason, command };
+  const command = `kubectl describe ${object} -n ${owner.namespace}`;
+  return { secret, reason: pod?.hasBadInitImage ? 'init-image' : reason, command, check: '' };
 }
 
 export function workloadLabel(owner: Owner): string {
@@ -62,17 +62,18 @@ function changedSecrets(workload: TrackedWorkload, outage: Outage): string[] {
   ];
 }
 
-/** Undefined once Vault has a newer version than the one that failed, because a rollback would overwrite that correction. */
-function rollbackCommand(
-  { status: { vault } }: TrackedWorkload,
+/** Undefined unless each of the changed secrets can be rolled back. */
+function rollbackLabels(
+  { pods, status: { vault } }: TrackedWorkload,
   outage: Outage,
-): string | undefined {
-  const commands = replacedVersions(outage).map((earlier) => {
-    const latest = vault.get(earlier.path);
-    const isStillLatest =
-      latest && includesVersion(outage.revision?.versions ?? [], { ...latest, path: earlier.path });
-    return isStillLatest ? commandToRestore(earlier, vault) : undefined;
-  });
-  const isUsable = commands.length <= MAX_SECRETS_IN_COMMAND && !commands.includes(undefined);
-  return (isUsable && commands.join(' && ')) || undefined;
+): Record<'command' | 'check', string> | undefined {
+  const replaced = replacedVersions(outage);
+  if (replaced.length === 0 || replaced.length > MAX_SECRETS_IN_COMMAND) return undefined;
+  const failed = outage.revision?.versions ?? [];
+  const rollbacks = replaced.flatMap((one) => findRollback(one, failed, { pods, vault }) ?? []);
+  if (rollbacks.length < replaced.length) return undefined;
+  return {
+    command: rollbacks.map(({ command }) => command).join(' && '),
+    check: rollbacks.map(({ check }) => check).join(' and '),
+  };
 }

@@ -4,7 +4,7 @@ import type { RecordedVersion, Revision } from '../../../shared/wire/revision-re
 import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
 import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/decide/revisions.ts';
-import { undoCommand } from '../../rollouts/report/commands.ts';
+import { stepsAround, undoCommand } from '../../rollouts/report/way-back.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
 import { workloadNameOf } from './workloads.ts';
@@ -74,7 +74,9 @@ function revisionsOf(
     workload.pods.some((pod) => pod.hasBadInitImage || obsoletePods.has(pod.uid));
   const rollbackTargetOf = (revision: Revision | undefined) => {
     const command = revision && !isOurFailure && undoCommand(workload, revision);
-    return command ? { hash: revision.hash, command } : null;
+    if (!command) return null;
+    const steps = stepsAround(command, workload, revision).map((step) => ({ command: step }));
+    return { hash: revision.hash, command, steps };
   };
   return {
     ...workloadNameOf(workload),

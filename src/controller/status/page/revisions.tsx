@@ -60,9 +60,14 @@ function Workload({ workload }: { workload: WorkloadRevisions }): VNode {
           </li>
         ))}
       </ul>
-      {say.waysBack(workload).map(({ label, command }) => (
+      {say.waysBack(workload).map(({ label, commands }) => (
         <p key={label}>
-          {label} <code class="command">{command}</code>
+          {label}{' '}
+          {commands.map((command) => (
+            <code key={command} class="command">
+              {command}
+            </code>
+          ))}
         </p>
       ))}
     </details>

@@ -271,8 +271,8 @@ function rolloutMetrics() {
     ),
     outages: gauge(
       'rollout_outages',
-      'Workloads that a rollout has left without a ready pod, with the secret and the command to run. The first 50 are named',
-      ['app_namespace', 'workload', 'secret', 'reason', 'command'],
+      'Workloads that a rollout has left without a ready pod, with the secret, the command to run, and what to check before a command that overwrites a secret. The first 50 are named',
+      ['app_namespace', 'workload', 'secret', 'reason', 'command', 'check'],
     ),
     appMistakes: gauge(
       'app_outdated_workloads',
