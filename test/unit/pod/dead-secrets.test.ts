@@ -283,6 +283,15 @@ test("if the database can't create the next user, the pod doesn't claim that Vau
   assert.deepEqual(await rig.problems(), ['revoked user', 'rejected user']);
 });
 
+test('a Vault that fails every request, as with a full audit disk, is unavailable and rejects nothing', async () => {
+  using rig = await aPod({ secrets: USER_FILE }, { lease: 100 });
+  const detail = 'HTTP 500: internal error';
+  const failure = new RetryableVaultError('unavailable', 'read', detail, { status: 500 });
+  rig.vault.client.send = () => Promise.reject(failure);
+  await rig.advanceSeconds(90);
+  assert.deepEqual(await rig.problems(), ['expired user', 'vault-unavailable user']);
+});
+
 test("if the database can't renew a user, the log says why the user is replaced", async () => {
   using rig = await aPod({ secrets: USER_FILE }, { lease: 100 });
   const { send } = rig.vault.client;

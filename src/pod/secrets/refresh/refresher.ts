@@ -255,7 +255,8 @@ export class SecretRefresher {
           );
         }
         lastLoggedReason = reason;
-        const hasEngineFailed = isEngineError(error) && this.#createsSecret();
+        const hasEngineFailed =
+          isEngineError(error) && this.#createsSecret() && (await this.#isVaultServing());
         this.#recordFailure(hasEngineFailed ? 'rejected' : problemReasonOf(explained), time);
       }
       await this.#pauseBeforeRead(backoffDelay(RETRY_BACKOFF, failures, random()));
@@ -272,6 +273,12 @@ export class SecretRefresher {
     if (!this.#hasSucceeded || !(await reader.mounts.isDenied(path))) return false;
     await pause(clock, REJECTION_GRACE_MS);
     return await reader.mounts.isDenied(path);
+  }
+
+  /** Vault answers 500 both for an engine that has failed, and for any request while its audit disk is full. */
+  async #isVaultServing(): Promise<boolean> {
+    const { path } = this.requested.request;
+    return !isVaultError(await this.#deps.reader.mounts.lookUp(path).catch(vaultFailure));
   }
 
   #recordFailure(reason: ProblemReason, time: number): void {
