@@ -12,6 +12,7 @@ import { Secret } from '../shared/base/secret.ts';
 import { LateError, timeoutAt } from '../shared/base/timeouts.ts';
 import { clientTls } from '../shared/base/trust.ts';
 import type { Environment, ReadFile } from '../shared/base/user-text.ts';
+import { saysApiOutage } from '../shared/wire/api-outage.ts';
 import { RejectedError } from './entry-error.ts';
 
 export const FIELD_MANAGER = 'vault-secrets';
@@ -122,7 +123,7 @@ export function connectToApi(
 /**
  * Returns the object in an answer. Nothing checks that it is a `T`.
  * @param sent the values in the request, in base64
- * @throws ConflictError, or a RejectedError with the API server's reason and none of those values
+ * @throws ConflictError; UnavailableError or RejectedError, with the API server's reason and none of those values
  */
 export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string[] = []): T {
   if (status === 200 || status === 201) return object as T;
@@ -147,6 +148,8 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
     invalid.join(', ') || (text(object['message']) ?? ''),
     values.map((value) => new Secret(value)),
   );
+  if (saysApiOutage(`${status} ${reason}`))
+    throw new UnavailableError(`the API server answered ${status}: ${reason}`);
   const details = detailsOf(status, text(object['message']) ?? '', mistakes[0] ?? {});
   const hint =
     details.cause === 'not-json'

@@ -2,6 +2,7 @@ import type { Term } from '../../shared/base/term.ts';
 import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
+import { saysApiOutage } from '../../shared/wire/api-outage.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
@@ -93,7 +94,7 @@ export class Starter {
     } catch (error) {
       const { kind, detail } = asKubeError(error);
       // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
-      if (kind === 'conflict' || kind === 'unreachable') return;
+      if (kind === 'conflict' || kind === 'unreachable' || saysApiOutage(detail)) return;
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
     }
 

@@ -162,6 +162,23 @@ test('an API server that does not answer is reported as that, and only after hal
   assert.deepEqual(await pod.problems(), ['api-server-unavailable shop/db']);
 });
 
+for (const [status, message, reason] of [
+  [503, 'apiserver is shutting down', 'api-server-unavailable'],
+  [429, 'Too many requests, please try again later.', 'api-server-unavailable'],
+  [500, 'etcdserver: request timed out', 'api-server-unavailable'],
+  [500, 'failed calling webhook "secrets.test": rpc error', 'secret-not-written'],
+  [500, 'failed to create typed patch object', 'secret-not-written'],
+] as const) {
+  test(`the answer ${status} "${message}" is reported as ${reason}`, async () => {
+    using world = aWorld();
+    world.upgrade(DB);
+    Object.assign(world.api, { send: async () => ({ status, object: { message } }) });
+    const pod = world.newPod();
+    await world.advanceSeconds(40);
+    assert.deepEqual(await pod.problems(), [`${reason} shop/db`]);
+  });
+}
+
 for (const [what, entry, inVault] of [
   [
     'its secret is emptied',
