@@ -68,6 +68,7 @@ export class FreshnessRig {
   replacement: Replacement | 'unknown' | undefined;
   /** Where a new leader starts its round, from 0 to 1. */
   random = 0;
+  canUseVault = true;
   readonly #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #onWarning = (_uid: string) => {};
   readonly monitor = new FreshnessMonitor({
@@ -98,7 +99,7 @@ export class FreshnessRig {
   });
 
   constructor(pods: readonly (PodBuilder | PodJson)[]) {
-    registerFreshnessMetrics(this.#metrics, this.monitor);
+    registerFreshnessMetrics(this.#metrics, this.monitor, () => this.canUseVault);
     this.lists(pods);
   }
 

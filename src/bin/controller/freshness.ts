@@ -25,6 +25,7 @@ export function monitorFreshness(
 ): FreshnessMonitor {
   const { settings, kube, clock, random, logger, metrics } = context;
   const scope = podScope(settings.kubernetes.watch);
+  const canUseVault = () => vault.unfitness() === undefined;
   const monitor = new FreshnessMonitor({
     clock,
     random,
@@ -34,7 +35,7 @@ export function monitorFreshness(
     tokens,
     write,
     ask: (sidecar, signal, listsSecrets) => {
-      const leader = { canUseVault: vault.unfitness() === undefined };
+      const leader = { canUseVault: canUseVault() };
       return askSidecar(sidecar, { clock, reverse, signal, leader, listsSecrets });
     },
     replacementOf: rollouts && ((uid) => findReplacement(uid, rollouts, healer)),
@@ -43,6 +44,6 @@ export function monitorFreshness(
       followProbeWarnings({ ...context, scope }, onWarning, signal),
     listWriters: (signal) => listWriters(kube, scope, signal),
   });
-  registerFreshnessMetrics(metrics, monitor);
+  registerFreshnessMetrics(metrics, monitor, canUseVault);
   return monitor;
 }

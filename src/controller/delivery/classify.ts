@@ -1,5 +1,7 @@
 /** Decides why a pod has not started, whether it is stuck, and who can fix that. `status` and the metrics both show the result. */
 import { isTimeout } from '../../shared/base/timeouts.ts';
+import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import { saysSealed, saysThrottled } from '../../shared/vault/client/vault-error.ts';
 import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { MistakeKind } from '../../shared/wire/mistakes.ts';
 import type { Failure, FailureReason } from '../../shared/wire/termination.ts';
@@ -105,8 +107,8 @@ const TEAM_BY_REASON: Readonly<Record<Reason, 'app' | 'platform'>> = {
   'vault-unreachable': 'platform',
 };
 
-/** A pod answers a push with `write-failed` for any problem with a secret, so only these details tell an outage from a mistake. */
-const OUTAGES: readonly MistakeKind[] = [
+/** A pod answers a push with `write-failed` for any problem with a secret, so only these details show that the app is not the cause. */
+const PLATFORM_MISTAKES: readonly MistakeKind[] = [
   'engine-error',
   'engine-timeout',
   'lease-quota',
@@ -116,7 +118,9 @@ const OUTAGES: readonly MistakeKind[] = [
 ];
 
 /** Whether the app's team should hear of the problem, rather than those who run the cluster, Vault and the controllers. */
-export function isAppMistake(cause: WaitCause, pod: PodRef): boolean {
+export function isAppMistake(cause: WaitCause, pod: PodFacts, canUseVault = true): boolean {
+  // A pod that logs in by itself has not said why it waits. Unless it waits for secrets, only an outage keeps it from exiting.
+  if (cause.reason === 'own-login') return canUseVault && pod.waitsForSecrets === true;
   if (cause.kind === 'delayed') return isDelayedByApp(cause.problem, pod);
   return isAppReason(
     cause.reason,
@@ -129,8 +133,11 @@ export function isAppMistake(cause: WaitCause, pod: PodRef): boolean {
 export function isDelayedByApp(problem: DelayReason, pod: PodRef): boolean {
   if (problem.kind === 'mint-limit' && problem.after) return isDelayedByApp(problem.after, pod);
   if ('role' in problem) return mayBeMistyped(problem);
-  const diagnosis = problem.kind === 'answered' ? problem.diagnosis : undefined;
-  return isAppReason(waitReasonOf(problem), pod, diagnosis);
+  if (problem.kind !== 'answered') return isAppReason(problem.kind, pod, undefined);
+  const { result, detail, diagnosis } = problem;
+  // For these two, an init container sends only a text.
+  if (result === 'write-failed' && (saysSealed(detail) || saysThrottled(detail))) return false;
+  return isAppReason(result, pod, diagnosis);
 }
 
 /** If the controllers' policy lists the roles one by one, Vault denies a wrong name instead of missing it. */
@@ -143,7 +150,7 @@ function mayBeMistyped({ kind, role, detail, wasAccepted }: RoleProblem): boolea
 
 function isAppReason(reason: Reason, pod: PodRef, diagnosis: Diagnosis | undefined): boolean {
   if (diagnosis?.cause === 'old-kubelet' || isTimeout(diagnosis?.cause)) return false;
-  if (diagnosis?.mistakes?.some(({ kind }) => OUTAGES.includes(kind))) return false;
+  if (diagnosis?.mistakes?.some(({ kind }) => PLATFORM_MISTAKES.includes(kind))) return false;
   // An app has no say in the login of its namespace's role.
   if (reason === 'login-refused' && pod.usesNamespaceRole) return false;
   return TEAM_BY_REASON[reason] === 'app';

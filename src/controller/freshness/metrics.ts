@@ -22,6 +22,7 @@ const NO_NAMES = { app_namespace: '', workload: '', subject: '' };
 export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
+  canUseVault: () => boolean,
 ): void {
   const { withProblems, appMistakes, unchecked, stranded, notReplaced, missingWriters } =
     metrics.secrets;
@@ -48,8 +49,12 @@ export function registerFreshnessMetrics(
     );
     for (const { reason, impact } of distinct.values()) withProblems.inc({ reason, impact });
     const labelOf = namespaceLabeler();
+    // Without Vault, no pod can be replaced, whatever else is in the way.
+    const fixable = reported.filter(
+      (one) => !one.skipsAppAlert && (!one.obstacle || canUseVault()),
+    );
     const ofApps = [
-      ...reported.map(({ reason, time, pod }) => ({ reason, time, namespace: pod.namespace })),
+      ...fixable.map(({ reason, time, pod }) => ({ reason, time, namespace: pod.namespace })),
       ...(findings.servedSecrets ?? []).flatMap(({ secret, problems }) =>
         problems.map(({ reason, time }) => ({ reason, time, namespace: namespaceOf(secret) })),
       ),

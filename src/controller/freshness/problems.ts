@@ -34,6 +34,8 @@ export interface PodProblem extends Explanation {
   readonly isOverdue?: true;
   /** The pod relies on being replaced before its secret ends, and this is why that won't happen without someone's help. */
   readonly obstacle?: Obstacle | undefined;
+  /** The app's team is not alerted, whatever the cause, because it can do nothing now. */
+  readonly skipsAppAlert?: true;
   /** Shown by the status page and `doctor`, but not in Events or metrics, because it may be wrong or a duplicate. */
   readonly skipsEventsAndMetrics?: true;
 }
@@ -66,6 +68,8 @@ export interface Replacement {
   readonly obstacle?: Obstacle;
   /** Nothing is wrong: the pod is kept for as long as is safe. */
   readonly isPlanned?: true;
+  /** Another pod of the workload is waiting for its secrets, and has an alert of its own. */
+  readonly hasWaitingPod?: boolean;
   readonly remedy: Remedy;
 }
 
@@ -288,5 +292,15 @@ function expiringSecret(
   if (isPlanned || !expiresSoon(life.endsAt - now, life.lifetimeMs))
     return [{ ...classified('secret-expires', { message, remedy }), names, time: life.endsAt }];
   const cause = { reason: 'secret-not-renewed', message, remedy } as const;
-  return [{ ...overdueRenewal(life.endsAt, now, cause), names, ...(obstacle && { obstacle }) }];
+  const overdue = { ...overdueRenewal(life.endsAt, now, cause), names };
+  const isForApp = !report || needsAppTeam(replacement);
+  return [{ ...overdue, ...(obstacle && { obstacle }), ...(!isForApp && { skipsAppAlert: true }) }];
+}
+
+/** An outage of Vault or of the API server causes these. */
+const OUTAGE_OBSTACLES: readonly string[] = ['no-vault', 'not-checked', 'refused'];
+
+/** After an outage, pods that have expired are replaced without anyone's help. */
+function needsAppTeam({ obstacle, hasWaitingPod }: Replacement): boolean {
+  return obstacle !== undefined && !OUTAGE_OBSTACLES.includes(obstacle.reason) && !hasWaitingPod;
 }

@@ -33,11 +33,14 @@ export function findReplacement(
 
 /** @param hold why the pod is kept. Without one, the pod depends on a rollout. */
 export function describeReplacement(
-  deadline: Pick<Deadline, 'pod' | 'revokedPaths' | 'noticedAt' | 'rollout' | 'latestStopAt'>,
+  deadline: Pick<
+    Deadline,
+    'pod' | 'revokedPaths' | 'noticedAt' | 'rollout' | 'latestStopAt' | 'hasWaitingPod'
+  >,
   hold?: Hold,
 ): Replacement {
   const { pod, revokedPaths, noticedAt, rollout, latestStopAt } = deadline;
-  const known = { revokedPaths, noticedAt };
+  const known = { revokedPaths, noticedAt, ...(deadline.hasWaitingPod && { hasWaitingPod: true }) };
   const workload = kubectlName(pod.owner);
   if (hold) {
     const obstacle = { workload, reason: hold.kind, subject: hold.subject ?? '' };

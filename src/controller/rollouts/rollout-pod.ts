@@ -89,7 +89,7 @@ export function decodeRolloutPod(
   return {
     ...replica,
     ...asHolder({ ...facts, held }, keepsTokensAlive),
-    ...healthOf(replica, status, held !== undefined || rejectsValue),
+    ...healthOf(replica, status, held?.deliveredAt ?? (rejectsValue ? 0 : undefined)),
     role: sanitize(roleOf(facts) ?? ''),
     versionsAnnotation: readVersionsAnnotation(metadata),
     refreshRequest: refreshRequestOf(metadata),
@@ -102,21 +102,29 @@ export function decodeRolloutPod(
   };
 }
 
+/** @param readAt when the pod read its secrets, if it has. After a reboot, it may have waited for Vault since long before. */
 function healthOf(
   { isReady, unreadySince = 0 }: Replica,
   status: PodStatus,
-  hasReadSecrets: boolean,
+  readAt: number | undefined,
 ): Pick<RolloutPod, 'tryingSince' | 'crashingUntil'> {
-  const startedAt = hasReadSecrets && !isReady ? firstUnreadyStart(status) : Infinity;
+  if (readAt === undefined) return { tryingSince: undefined, crashingUntil: 0 };
+  const startedAt = isReady ? Infinity : firstUnreadyStart(status);
   return {
-    tryingSince: startedAt === Infinity ? undefined : Math.max(unreadySince, startedAt),
-    crashingUntil: hasReadSecrets ? crashingUntil(status) : 0,
+    tryingSince: startedAt === Infinity ? undefined : Math.max(unreadySince, startedAt, readAt),
+    crashingUntil: crashingUntil(status),
   };
 }
 
 /** The containers of a terminating pod are meant to stop, so such a pod never counts. */
 export function isCrashing({ isTerminating, crashingUntil }: RolloutPod, now: number): boolean {
   return !isTerminating && now < crashingUntil;
+}
+
+/** Whether the pod has not got as far as its secrets, as in an outage of Vault. Such a pod has an alert of its own. */
+export function awaitsSecrets(pod: RolloutPod): boolean {
+  const { held, hasNode, isReady, isTerminating, tryingSince } = pod;
+  return held === undefined && hasNode && !isReady && !isTerminating && tryingSince === undefined;
 }
 
 /** @param startMs how long the app may run without becoming ready */

@@ -100,7 +100,9 @@ async function scraped(register: (metrics: Metrics) => void): Promise<Samples> {
 
 async function observe(sample: string, pod: WaitingPod, isRefused: boolean) {
   const controller = { waitingPods: () => [pod], confirmLead: () => true };
-  const samples = await scraped((metrics) => measureWaiting(metrics, controller, clock));
+  const samples = await scraped((metrics) =>
+    measureWaiting(metrics, controller, clock, () => true),
+  );
   const [status] = groupPods(listWaiting([pod], clock)).groups;
   assert.equal(status?.severity, 'problem', sample);
   const fixedBy = samples.find(({ name }) => name.endsWith('_stuck'))?.labels['fixed_by'] ?? '';
@@ -197,7 +199,7 @@ test('whatever counts as a failed mint or push raises that alert, except for an 
         const waitingPods = () => podsAfter(report ?? assert.fail());
         const samples = await scraped((metrics) => {
           metricsReporter(metrics.delivery, clock)(failure);
-          measureWaiting(metrics, { waitingPods, confirmLead: () => true }, clock);
+          measureWaiting(metrics, { waitingPods, confirmLead: () => true }, clock, () => true);
         });
         return { cluster: `${at} ${sample}`, samples };
       }),
@@ -252,7 +254,9 @@ test("an alert fires for a running pod unless status shows only a notice, and na
         podsWithProblems: [{ pod, problems: [problem] }],
       };
       const monitor = { findings: () => findings, writers: () => undefined };
-      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const samples = await scraped((metrics) =>
+        registerFreshnessMetrics(metrics, monitor, () => true),
+      );
       const { expiring, stale } = listRunning(findings, true);
       const [listed] = [...expiring, ...stale];
       assert.ok(listed);
@@ -327,7 +331,9 @@ test('a writer that status lists as missing is on the dashboard, and alerts', as
     MESSAGES.flatMap(({ writer }) => writer ?? []).map(async (writer, at) => {
       const found = { writers: [writer], skipped: 0, failure: undefined };
       const monitor = { findings: () => NO_FINDINGS, writers: () => found };
-      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
+      const samples = await scraped((metrics) =>
+        registerFreshnessMetrics(metrics, monitor, () => true),
+      );
       const [listed] = listWriterStatuses(found, () => true, true).deployments;
       assert.equal(listed?.state, 'missing');
       return { cluster: String(at), samples, reason: listed.problems[0]?.reason ?? '' };

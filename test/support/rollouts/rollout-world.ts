@@ -251,6 +251,12 @@ export class RolloutWorld {
     return lines.flatMap((line) => /^kubernetesvault_(rollout.* [1-9]\d*)$/.exec(line)?.[1] ?? []);
   }
 
+  /** The reasons for which the apps' teams are alerted about their workloads. */
+  async appAlerts(): Promise<string[]> {
+    const page = await this.#metrics.expose();
+    return page.match(/(?<=app_outdated_workloads\{reason=")[^"]*/g) ?? [];
+  }
+
   /** What the leader would report about the pod's secrets now. */
   problemOf(workload: ModelWorkload, pod = workload.pods[0]): PodProblem | undefined {
     const { uid, running } = this.#decode(workload, pod ?? assert.fail());

@@ -121,6 +121,7 @@ export function measureWaiting(
   metrics: Pick<Metrics, 'delivery' | 'onScrape'>,
   controller: { waitingPods(): Iterable<WaitingPod>; confirmLead(): boolean },
   clock: Clock,
+  canUseVault: () => boolean,
 ): void {
   const { waiting, oldestWait, ineligible, withoutContainer, stuck } = metrics.delivery;
   metrics.onScrape(async () => {
@@ -128,7 +129,7 @@ export function measureWaiting(
     controller.confirmLead();
     const groups = new Map<string, WaitLabels & { count: number; sinceMs: number }>();
     await forEachInSlices(clock, controller.waitingPods(), (pod) => {
-      const labels = labelsOf(pod, classify(pod, now));
+      const labels = labelsOf(pod, classify(pod, now), canUseVault());
       const key = JSON.stringify(labels);
       const group = groups.get(key) ?? { ...labels, count: 0, sinceMs: now };
       groups.set(key, group);
@@ -166,7 +167,7 @@ interface WaitLabels {
   readonly appNamespace: string | undefined;
 }
 
-function labelsOf(pod: WaitingPod, cause: WaitCause): WaitLabels {
+function labelsOf(pod: WaitingPod, cause: WaitCause, canUseVault: boolean): WaitLabels {
   const lacksContainer = cause.kind === 'refused' && cause.ineligible.lacksContainer === true;
   const isStuck = cause.isStuck && !lacksContainer;
   return {
@@ -174,7 +175,8 @@ function labelsOf(pod: WaitingPod, cause: WaitCause): WaitLabels {
     ineligible: pod.kind === 'ineligible' ? pod.reason : undefined,
     stuck: isStuck ? cause.reason : undefined,
     lacksContainer,
-    appNamespace: isStuck && isAppMistake(cause, pod.facts) ? pod.facts.namespace : undefined,
+    appNamespace:
+      isStuck && isAppMistake(cause, pod.facts, canUseVault) ? pod.facts.namespace : undefined,
   };
 }
 

@@ -12,7 +12,7 @@ import { isReady } from '../../pods/replica.ts';
 import { lifeOf, type Verdict } from '../../pods/verdict.ts';
 import type { Verdicts } from '../evidence.ts';
 import { isLost } from '../kv-metadata.ts';
-import type { RolloutPod } from '../rollout-pod.ts';
+import { awaitsSecrets, type RolloutPod } from '../rollout-pod.ts';
 import { lostNamedVersions } from '../vault-view.ts';
 import { isRotation } from '../versions-annotation.ts';
 import {
@@ -35,6 +35,8 @@ export interface Deadline extends Life, Required<ReplacementPlan>, Pick<Verdict,
   readonly rollout: 'unknown' | 'under-way' | 'planned' | 'none';
   /** The pod is its workload's only one, so the rollout waits for its last call. */
   readonly isLastPod: boolean;
+  /** Another pod of the workload is waiting for its secrets. */
+  readonly hasWaitingPod?: boolean;
 }
 
 interface EvaluatedWorkload extends ObservedWorkload {
@@ -99,6 +101,7 @@ export function findDeadlines(
   const otherPodsMs = (pods.length - 1) * (startMs + gracePeriodMs + minReadyMs);
   const rolloutOf = rolloutTest(workload, startMs, now);
   const fixedEnd = findFixedEnd(workload);
+  const hasWaitingPod = pods.some(awaitsSecrets);
   for (const { pod, life, revokedPaths } of due) {
     const own = revisions.find(({ hash }) => hash === pod.revision);
     const next = nextRevisionOf(pod, workload);
@@ -115,6 +118,7 @@ export function findDeadlines(
       noticedAt: earlier?.isRevoked === revoked ? earlier.noticedAt : now,
       rollout: isKnown ? rolloutOf(pod, life, revoked) : 'unknown',
       isLastPod: awaitsLastCall(workload),
+      hasWaitingPod,
       patienceMs: Math.min(startMs, life.maxStartMs),
       equalRevisions: [pod.revision, ...revisions.filter(isEqual).map(({ hash }) => hash)],
       hasFixedEnd: !revoked && fixedEnd !== undefined && endTogether(life, fixedEnd),

@@ -11,6 +11,7 @@ import {
 } from '../../../shared/wire/revision-record.ts';
 import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
+import { lifeOf } from '../../pods/verdict.ts';
 import type { GrantedVersion } from '../granted-paths.ts';
 import type { LookUp } from '../polled-path.ts';
 import { hasFailed as hasPodFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
@@ -273,7 +274,9 @@ function withHealth(current: Revision, seen: Observation, startMs: number): Revi
     current.hasWorked
       ? isCrashing(pod, now) || (!isServing && isOverdue(pod.tryingSince))
       : hasPodFailed(pod, startMs, now);
-  return own.some(isFailing) ? withFailure(current, seen) : current;
+  // A pod that has outlived its lease or certificate, as in a long outage of Vault, fails with any value.
+  const isValid = (pod: RolloutPod) => now < (lifeOf(pod)?.endsAt ?? Infinity);
+  return own.filter(isValid).some(isFailing) ? withFailure(current, seen) : current;
 }
 
 export function isAborted(facts: WorkloadFacts | undefined): boolean {

@@ -6,6 +6,7 @@ import {
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import type { Progress } from '../decide/workload-status.ts';
 import type { RolloutController } from '../rollout-controller.ts';
+import { awaitsSecrets } from '../rollout-pod.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { restartCommand } from './commands.ts';
 import { conditionsOf } from './conditions.ts';
@@ -25,8 +26,10 @@ const STATES = [
   'unchecked',
 ] as const;
 
+type Reason = Extract<Progress, { reason: string }>['reason'];
+
 /** These can come from the cluster, Vault or another team's secret. A pod that waits for a secret has an alert of its own. */
-const PLATFORM_REASONS: readonly Extract<Progress, { reason: string }>['reason'][] = [
+const PLATFORM_REASONS: readonly Reason[] = [
   'halted',
   'no-init-image',
   'no-policy',
@@ -34,6 +37,14 @@ const PLATFORM_REASONS: readonly Extract<Progress, { reason: string }>['reason']
   'read-again',
   'refused',
   'unguarded',
+];
+
+/** Any pod that is down can cause these, also one that is waiting for Vault. */
+const POD_DOWN_REASONS: readonly Reason[] = [
+  'budget',
+  'failing-release',
+  'member-down',
+  'pod-to-delete',
 ];
 
 const NO_NAMES = { app_namespace: '', workload: '', secret: '', command: '' };
@@ -63,13 +74,19 @@ export function registerRolloutMetrics(
     const oldestFirst = workloads
       .filter(({ status }) => status.progress.state !== 'current')
       .sort((a, b) => a.lastTransitionAt - b.lastTransitionAt);
-    for (const { owner, status } of oldestFirst) {
-      const { progress } = status;
-      const needsHelp = progress.state === 'stuck' || progress.state === 'outdated';
-      if (needsHelp && !PLATFORM_REASONS.includes(progress.reason))
-        appMistakes.inc({ reason: progress.reason, app_namespace: labelOf(owner.namespace) });
+    for (const workload of oldestFirst) {
+      const reason = reasonForApp(workload);
+      if (reason) appMistakes.inc({ reason, app_namespace: labelOf(workload.owner.namespace) });
     }
   });
+}
+
+/** Returns why the workload needs help from the app's team, if it does. */
+function reasonForApp({ status: { progress }, pods }: TrackedWorkload): Reason | undefined {
+  if (progress.state !== 'stuck' && progress.state !== 'outdated') return undefined;
+  const { reason } = progress;
+  const mayBeOutage = POD_DOWN_REASONS.includes(reason) && pods.some(awaitsSecrets);
+  return mayBeOutage || PLATFORM_REASONS.includes(reason) ? undefined : reason;
 }
 
 function countOutages(

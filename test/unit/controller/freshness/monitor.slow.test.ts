@@ -310,6 +310,24 @@ test("a kept pod's warning follows what is in its way, and a new term doesn't gu
   assert.match(rig.events().join(), messageFor('VaultSecretStale', 'not checked'));
 });
 
+for (const [when, replacement, canUseVault, isAlerted] of [
+  ['a budget keeps it', keptFor('budget'), true, true],
+  ['Vault is down', keptFor('no-rollout'), false, false],
+  ['healing waits for Vault', keptFor('no-vault'), true, false],
+  ['the API server is down', keptFor('not-checked'), true, false],
+  ['a new pod waits', { ...keptFor('no-rollout'), hasWaitingPod: true }, true, false],
+  ['it is being replaced', { revokedPaths: [], noticedAt: 0, remedy: 'wait' }, true, false],
+] as const) {
+  test(`an expiring pod ${isAlerted ? 'alerts' : "doesn't alert"} its app's team if ${when}`, async () => {
+    const rig = new FreshnessRig([aPodWithRollouts('web-0')]);
+    Object.assign(rig, { replacement, canUseVault });
+    rig.leads();
+    await rig.advanceSeconds(850);
+    assert.match((await rig.samples()).join(), /with_stale_secrets\{reason="secret-not-renewed"/);
+    assert.deepEqual(await rig.appAlerts(), isAlerted ? ['shop secret-not-renewed'] : []);
+  });
+}
+
 test('only 50 workloads with kept pods are named in the metric', async () => {
   const rig = new FreshnessRig(
     Array.from({ length: 60 }, (_, at) => aPodWithRollouts(`web-${at}`)),

@@ -151,7 +151,11 @@ function decoded(
     ],
     containerStatuses: [app],
   };
-  const json = asPod({ ...pod, metadata: { ...pod.metadata, ...metadata }, status });
+  const json = asPod({
+    ...pod,
+    metadata: { ...pod.metadata, creationTimestamp: ago(500), ...metadata },
+    status,
+  });
   const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
   return {
     ...(facts?.rollout ?? assert.fail()),

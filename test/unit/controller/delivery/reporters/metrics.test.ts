@@ -14,12 +14,12 @@ import { VIRTUAL_EPOCH as EPOCH } from '../../../../support/virtual-clock.ts';
 type Labels = Readonly<Record<string, string>>;
 
 /** A leader with its metrics. Its wall clock starts at EPOCH. */
-async function measured() {
+async function measured(canUseVault = true) {
   const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
   const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
   const rig: Rig = await leading([], { onReport: (report) => count(report) });
   const count = metricsReporter(metrics.delivery, rig.clock);
-  measureWaiting(metrics, rig.controller, rig.clock);
+  measureWaiting(metrics, rig.controller, rig.clock, () => canUseVault);
   const value = async (name: string, labels: Labels = {}) =>
     sampleOf(await metrics.expose(), name, labels);
   const series = async (name: string) =>
@@ -307,5 +307,33 @@ for (const answer of ['login-refused', 'pin-mismatch'] as const) {
     await rig.answers(web, answer);
     assert.deepEqual(await series('pods_stuck'), [`${answer},app,shop 1`]);
     assert.deepEqual([await series(PUSHES), await series(PUSH_FAILURES)], [['web 1'], []]);
+  });
+}
+
+for (const [reason, stuck] of [
+  ['Vault is sealed: unseal it', 'platform,'],
+  ['Vault did not deliver secret/db: too many requests (HTTP 429)', 'platform,'],
+  ['the volume is full', 'app,shop'],
+] as const) {
+  test(`a pod that has logged in, and answers "${reason}", is stuck for ${stuck}`, async () => {
+    const { rig, series } = await measured();
+    await rig.sees(web);
+    await rig.mints(web);
+    await rig.answers(web, 'write-failed', { reason, tokenUsed: true });
+    assert.deepEqual(await series('pods_stuck'), [`write-failed,${stuck} 1`]);
+  });
+}
+
+for (const [when, waitsForSecrets, canUseVault, stuck] of [
+  ['it would exit on an error of its own', false, true, 'platform,'],
+  ['Vault is down', true, false, 'platform,'],
+  ['it may be waiting for a secret', true, true, 'app,shop'],
+] as const) {
+  test(`a silent pod with vault-role is stuck for ${stuck} if ${when}`, async () => {
+    const { rig, series } = await measured(canUseVault);
+    const ownLogin = { ...web.facts(), approle: undefined, vaultRole: 'web', waitsForSecrets };
+    await rig.watchSays({ kind: 'pod', facts: ownLogin });
+    await rig.advance(121_000);
+    assert.deepEqual(await series('pods_stuck'), [`own-login,${stuck} 1`]);
   });
 }
