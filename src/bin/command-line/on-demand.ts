@@ -63,6 +63,7 @@ export async function runSubcommand(
     clock: systemClock,
     readFile: readSmallFile,
     isTerminal: Boolean(process.stdout.isTTY),
+    showsProgress: Boolean(process.stderr.isTTY) && variables['TERM'] !== 'dumb',
     connect: () => connect(clients, variables),
     currentNamespace: () => currentNamespace(variables),
   };
@@ -74,10 +75,7 @@ export async function runSubcommand(
       print(complete(command, variables));
       return 0;
     case 'check':
-      return await runCheck(command.options, {
-        ...deps,
-        showsProgress: process.stderr.isTTY && variables['TERM'] !== 'dumb',
-      });
+      return await runCheck(command.options, deps);
     case 'run-app':
       return await runApp(command.options, { ...deps, args: process.argv.slice(2) });
     case 'convert':

@@ -4,6 +4,7 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import type { KubeCredentials } from '../../shared/kube/api/credentials.ts';
 import type { KnownSetup } from '../../shared/wire/setup-remedy.ts';
+import type { VaultPace } from './vault/pace.ts';
 
 /** The options of `kubernetes-vault doctor`. */
 export interface DoctorCommand {
@@ -39,8 +40,13 @@ export interface DoctorDeps {
   readonly clock: Clock;
   /** Gets a line now and then, while a server makes the doctor wait. */
   readonly progress: (line: string) => void;
+  /** Times all requests to Vault. */
+  readonly vaultPace: VaultPace;
   /** What to close or revoke after the last check. */
   readonly atEnd: AsyncDisposableStack;
 }
 
-export type VaultDeps = Pick<DoctorDeps, 'settings' | 'variables' | 'clock' | 'progress' | 'atEnd'>;
+export type VaultDeps = Pick<
+  DoctorDeps,
+  'settings' | 'variables' | 'clock' | 'progress' | 'vaultPace' | 'atEnd'
+>;

@@ -244,21 +244,28 @@ const MAX_CONNECTIONS = 8;
 /** No probe begins later, so a server that never answers costs two deadlines. */
 const PROBES_MS = 15_000;
 
+interface NodeSearch {
+  /** Whether to look for a bad node after a good one has answered. */
+  readonly searches: boolean;
+  /** Whether it is too late for another probe, because of other requests to this server. */
+  readonly mustStop?: () => boolean;
+}
+
 /**
  * Examines an address behind which there may be several nodes. As long as one of them works, our programs do, and what is
  * wrong with another one is a warning.
  * @param examine opens one connection
- * @param searches whether to look for a bad node after a good one has answered
+ * @returns no finding if `mustStop` allows no probe
  */
 export async function examineNodes(
   examine: () => Promise<Finding[]>,
   clock: Clock,
-  { searches }: { readonly searches: boolean },
+  { searches, mustStop }: NodeSearch,
 ): Promise<Finding[]> {
   const until = clock.now() + PROBES_MS;
   let good: Finding[] | undefined;
   let bad: Finding[] | undefined;
-  for (let left = MAX_CONNECTIONS; left > 0 && clock.now() < until; ) {
+  for (let left = MAX_CONNECTIONS; left > 0 && clock.now() < until && !mustStop?.(); ) {
     // If another probe that hangs would be the last, all that are left look for a good node together.
     const isLastChance = !good && clock.now() + HTTP_DEADLINE_MS >= until;
     const length: number = isLastChance ? left : 1;

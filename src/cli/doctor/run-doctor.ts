@@ -1,5 +1,5 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
-import { systemClock } from '../../shared/base/clock.ts';
+import type { Clock } from '../../shared/base/clock.ts';
 import { type Environment, readTextSync } from '../../shared/base/user-text.ts';
 import { type LoadedSettings, loadSettings } from '../../shared/config/load-settings.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
@@ -35,8 +35,10 @@ import { examinePods, type PodSummary, summarizePods } from './pod/pod-summary.t
 import { examineTokens } from './pod/tokens.ts';
 import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
 import { examineRefusedPods } from './pod/variables.ts';
+import { startProgress } from './progress.ts';
 import { examineLeaseMounts } from './vault/metadata-rights.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
+import { VaultPace } from './vault/pace.ts';
 import { examineVault } from './vault/vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault/vault-policy.ts';
 
@@ -44,6 +46,9 @@ interface DoctorEnvironment {
   readonly variables: Environment;
   /** Whether the output goes to a terminal. */
   readonly isTerminal: boolean;
+  /** Whether standard error is a terminal. */
+  readonly showsProgress: boolean;
+  readonly clock: Clock;
   readonly print: (text: string) => void;
   /** For progress, which must not get into the JSON. */
   readonly complain: (text: string) => void;
@@ -55,13 +60,13 @@ const EXIT = { fine: 0, failed: 1, badConfiguration: 2 } as const;
 export async function runDoctor(
   command: DoctorCommand,
   { configName, configText }: { readonly configName: string; readonly configText: string },
-  { variables, isTerminal, print, complain }: DoctorEnvironment,
+  environment: DoctorEnvironment,
 ): Promise<number> {
+  const { variables, isTerminal, print } = environment;
   const { pod, output } = command;
   const loaded = loadSettings(configText, variables, readTextSync);
   const findings = configFindings(configName, loaded);
-  const progress = (line: string) => complain(`kubernetes-vault: ${line}\n`);
-  if (loaded.ok) findings.push(...(await examine(command, loaded.settings, variables, progress)));
+  if (loaded.ok) findings.push(...(await examine(command, loaded.settings, environment)));
   const choice = choiceIn(variables);
   const found = findings.map((finding) => withChoiceInAdvice(finding, choice));
   const colours = isTerminal && !variables['NO_COLOR'];
@@ -90,9 +95,12 @@ function configFindings(name: string, loaded: LoadedSettings): Finding[] {
 async function examine(
   command: DoctorCommand,
   settings: ControllerSettings,
-  variables: Environment,
-  progress: DoctorDeps['progress'],
+  { variables, clock, complain, showsProgress }: DoctorEnvironment,
 ): Promise<Finding[]> {
+  const vaultPace = new VaultPace(clock);
+  // With `kubectl exec --tty`, standard error arrives in the same stream as the JSON.
+  const output = { complain, showsProgress: showsProgress && command.output !== 'json' };
+  using progress = startProgress(vaultPace, clock, output);
   await using atEnd = new AsyncDisposableStack();
   const deps = {
     atEnd,
@@ -104,17 +112,19 @@ async function examine(
       setup: settings.namespaceRoles,
     },
     inPod: usesServiceAccount(variables),
-    credentials: credentialsFrom(variables),
-    clock: systemClock,
-    progress,
+    credentials: credentialsFrom(variables, clock),
+    clock,
+    progress: progress.note,
+    vaultPace,
   };
-  return await (command.pod === undefined ? examineAll(deps) : examinePod(deps, command.pod));
+  const findings = await (command.pod ? examinePod(deps, command.pod) : examineAll(deps));
+  return vaultPace.reportIn(findings, settings.vault.address);
 }
 
 /** Missing credentials become a finding, and do not end the examination. */
-function credentialsFrom(variables: Environment): KubeCredentials {
+function credentialsFrom(variables: Environment, clock: Clock): KubeCredentials {
   try {
-    return findCredentials(variables, systemClock);
+    return findCredentials(variables, clock);
   } catch (error) {
     return { access: () => Promise.reject(error), refused: () => {} };
   }
@@ -122,30 +132,17 @@ function credentialsFrom(variables: Environment): KubeCredentials {
 
 /** Checks everything that pods need to get their credentials. Mints, issues and pushes nothing. */
 async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
-  const { settings, command, inPod, clock } = deps;
-  const [kubernetes, vault] = await Promise.all([examineKubernetes(deps), examineVault(deps)]);
-  const client = kubernetes.clients?.controller;
-  const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
-  const { election } = settings;
-  const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
-  const listed =
-    client && !command.pre ? await summarizePods(client, settings.kubernetes, deps) : undefined;
-  const pods = isKubeError(listed) ? undefined : listed;
-  const podFindings = command.pre ? [] : await examineAllPods(client, listed, deps);
+  const { settings, command, clock } = deps;
+  const [cluster, vault] = await Promise.all([examineCluster(deps), examineVault(deps)]);
+  const pods = isKubeError(cluster.pods) ? undefined : cluster.pods;
   const named = command.roles.map(parseRoleName).filter((role) => role !== undefined);
   const roles = [...new Set([...named, ...(pods?.waiting.roles() ?? [])])].map((role) =>
     examineAppRole(vault.client, settings.vault.appRoleMount, role),
   );
   return [
-    ...kubernetes.findings,
-    ...(await examineKubelets(kubernetes.clients?.own)),
-    ...(await examineRollouts(client, deps, [...(pods?.workloadByKind.values() ?? [])])),
-    ...(await examineHealing(client, deps)),
-    ...leader,
-    ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
-    ...raftDir,
+    ...cluster.findings,
     ...vault.findings,
-    ...(await examineNamespaceRoles(vault.client, client, settings, {
+    ...(await examineNamespaceRoles(vault.client, cluster.client, settings, {
       clock,
       inUse: pods?.namespaceRoles,
     })),
@@ -155,9 +152,40 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
       ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]
       : []),
     ...(await examinePki(vault.client, settings.prometheus)),
-    ...podFindings,
-    ...(await examineTokens(deps, listed, vault.client)),
+    ...cluster.podFindings,
+    ...(await examineTokens(deps, cluster.pods, vault.client)),
   ];
+}
+
+interface Cluster {
+  readonly findings: readonly Finding[];
+  readonly podFindings: readonly Finding[];
+  readonly client: KubeClient | undefined;
+  readonly pods: PodSummary | KubeError | undefined;
+}
+
+/** The checks that don't need Vault. They run while the doctor waits for Vault, so the two waits don't add up. */
+async function examineCluster(deps: DoctorDeps): Promise<Cluster> {
+  const { settings, command, inPod, clock } = deps;
+  const kubernetes = await examineKubernetes(deps);
+  const client = kubernetes.clients?.controller;
+  const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
+  const { election } = settings;
+  const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
+  const pods =
+    client && !command.pre ? await summarizePods(client, settings.kubernetes, deps) : undefined;
+  const podFindings = command.pre ? [] : await examineAllPods(client, pods, deps);
+  const workloads = isKubeError(pods) ? [] : [...(pods?.workloadByKind.values() ?? [])];
+  const findings = [
+    ...kubernetes.findings,
+    ...(await examineKubelets(kubernetes.clients?.own)),
+    ...(await examineRollouts(client, deps, workloads)),
+    ...(await examineHealing(client, deps)),
+    ...leader,
+    ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
+    ...raftDir,
+  ];
+  return { findings, podFindings, client, pods };
 }
 
 /** The admission policy, and the pods that have no credential. */

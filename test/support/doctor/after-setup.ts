@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
+import { VaultPace } from '../../../src/cli/doctor/vault/pace.ts';
 import type { RolesToExamine } from '../../../src/cli/doctor/vault/role-shapes.ts';
 import { examineVault } from '../../../src/cli/doctor/vault/vault.ts';
 import { examineKeepAlive } from '../../../src/cli/doctor/vault/vault-policy.ts';
@@ -50,6 +51,7 @@ export async function doctorComplaints(
     variables: {},
     clock,
     progress: assert.fail,
+    vaultPace: new VaultPace(clock),
     atEnd,
   });
   const ofRoles = await examineNamespaceRoles(client, answering({ keys: jwks }), settings, which);

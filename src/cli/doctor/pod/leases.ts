@@ -22,6 +22,7 @@ import {
 } from '../../../shared/wire/versions.ts';
 import { about, type Finding } from '../finding.ts';
 import { allowLeaseList } from '../vault/metadata-rights.ts';
+import { GAVE_UP, GaveUpError, givenUp } from '../vault/pace.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 const CHECK = 'pod.leases';
@@ -92,7 +93,8 @@ async function examineLease(
   const it = about(CHECK, sanitize(path));
   const vault = await connect();
   if (vault === undefined) return it.skipped('cannot query Vault');
-  const listed = await listLeases(vault, lease.listPath).catch(vaultFailure);
+  const listed = await listLeases(vault, lease.listPath).catch(vaultFailure).catch(givenUp);
+  if (listed instanceof GaveUpError) return it.skipped(GAVE_UP);
   if (isVaultError(listed)) {
     const remedy =
       listed.kind === 'denied'

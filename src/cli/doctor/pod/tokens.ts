@@ -15,6 +15,7 @@ import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-e
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
+import { skipIfGivenUp } from '../vault/pace.ts';
 import { examineVault } from '../vault/vault.ts';
 import { examineKeepAlive } from '../vault/vault-policy.ts';
 import { examinePodLeases } from './leases.ts';
@@ -33,7 +34,7 @@ export async function examineTokens(
   pods: { readonly tokens: readonly KeptToken[] } | KubeError | undefined,
   client: VaultClient | undefined,
 ): Promise<Finding[]> {
-  const { settings, command, clock } = deps;
+  const { settings, command } = deps;
   if (!settings.tokens.keepAlive || command.pre) return [];
   const it = about('pods.tokens');
   if (pods === undefined) return [it.skipped('cannot query the API server')];
@@ -42,10 +43,18 @@ export async function examineTokens(
   const claims = pods.tokens;
   if (claims.length === 0)
     return [it.ok('no running pod depends on the controllers for its token')];
+  return await examineSample(deps, client, claims).catch((error) => [skipIfGivenUp(it)(error)]);
+}
 
+async function examineSample(
+  deps: DoctorDeps,
+  client: VaultClient,
+  claims: readonly KeptToken[],
+): Promise<Finding[]> {
+  const it = about('pods.tokens');
   const step = Math.ceil(claims.length / MAX_LOOKUPS);
   const sample = claims.filter((_, at) => at % step === 0);
-  const dead = await findDead(accessorsOf(deps, client), sample, clock).catch(vaultFailure);
+  const dead = await findDead(accessorsOf(deps, client), sample, deps.clock).catch(vaultFailure);
   if (isVaultError(dead)) return [it.skipped(`a lookup failed: ${dead.detail}`)];
   const rest = step === 1 ? '' : `; kubernetes-vault status covers all ${claims.length}`;
   const summary = `${sample.length} looked up, ${dead.length} dead${rest}`;
@@ -112,7 +121,7 @@ async function examinePodToken(
   if (client === undefined) return [rights, it.skipped('cannot query Vault')];
   const vault = accessorsOf(deps, client);
   const examining = claim ? examineKept(vault, claim) : examineLeftAlone(vault, pod, accessor);
-  const found = await examining.catch(vaultFailure);
+  const found = await examining.catch(vaultFailure).catch(skipIfGivenUp(it));
   return [rights, isVaultError(found) ? it.skipped(`its lookup failed: ${found.detail}`) : found];
 }
 

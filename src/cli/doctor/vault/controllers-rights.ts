@@ -3,14 +3,16 @@
 import { namespaceRoleParameters } from '../../../controller/delivery/namespace-roles.ts';
 import { advise } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, lookupSelf, readCapabilities } from '../../../shared/vault/token.ts';
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
-import { about, type Finding } from '../finding.ts';
+import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
+import { GAVE_UP, GaveUpError } from './pace.ts';
 import { covers, example } from './policy-matching.ts';
 import type { Rule } from './policy-parser.ts';
 import { grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
@@ -31,12 +33,17 @@ export async function examineRights(
   roles: NamespaceRoleSettings,
   engines: Engines,
 ): Promise<Finding[]> {
-  try {
-    return [await examineNeeded(vault, roles), ...(await examineExcess(vault, roles, engines))];
-  } catch (error) {
-    const reason = `cannot check what the token may do: ${vaultFailure(error).detail}`;
-    return [rights.failed(reason, 'check that Vault is healthy')];
-  }
+  const findings = await Promise.all([
+    examineNeeded(vault, roles).catch((error) => unchecked(rights, error)),
+    examineExcess(vault, roles, engines).catch((error) => unchecked(excess, error)),
+  ]);
+  return findings.flat();
+}
+
+function unchecked(it: FindingBuilder, error: unknown): Finding {
+  if (error instanceof GaveUpError) return it.skipped(GAVE_UP);
+  const reason = `cannot check what the token may do: ${vaultFailure(error).detail}`;
+  return it.failed(reason, 'check that Vault is healthy');
 }
 
 async function examineNeeded(vault: VaultClient, roles: NamespaceRoleSettings) {
@@ -118,6 +125,7 @@ async function readOwnRules(vault: VaultClient) {
   const { policies } = await lookupSelf(vault);
   for (const name of policies.filter((one) => one !== 'default')) {
     const found = await readPolicy(vault, name);
+    if (isVaultError(found) && isTemporary(found)) throw found;
     if (isVaultError(found)) unread.push(sanitize(name));
     else rules.push(...found.map((rule) => ({ ...rule, policy: sanitize(name) })));
   }

@@ -4,7 +4,11 @@ import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { elements } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
-import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../../shared/vault/client/vault-error.ts';
 import { readRoleSetting } from '../../../shared/vault/role-settings.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
@@ -17,6 +21,7 @@ import {
   policyPathsOf,
   whyNoEngineServes,
 } from './engines.ts';
+import { GaveUpError } from './pace.ts';
 import { type Access, type Client, permits, rulesFor } from './policy-matching.ts';
 import { describeDeadRules, describeRule } from './shared-policies.ts';
 import { firstOf, grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
@@ -44,14 +49,20 @@ export async function examineGrants(
     .filter(([, policies]) => policies.some((name) => name.startsWith(grantsPrefix(roles))))
     .map(([role]) => role);
   const names = [...new Set([...grantedNamespaces(roles), ...holders])];
+  const policyNamed = policyReader(vault);
   const findings: Finding[] = [];
-  for (const role of names.filter((name) => only === undefined || name === only)) {
+  const wanted = names.filter((name) => only === undefined || name === only);
+  for (const [checked, role] of wanted.entries()) {
     try {
       const policies =
         policiesByRole.get(role) ??
         (await readRoleSetting(vault, roles.mount, role, 'token_policies'));
-      findings.push(...(await examineRole(deps, role, policies)));
+      findings.push(...(await examineRole(deps, role, policies, policyNamed)));
     } catch (error) {
+      if (error instanceof GaveUpError) {
+        const reason = `${error.message}: ${firstOf(wanted.slice(checked).map((name) => sanitize(name)))}`;
+        return [...findings, about('namespace-roles.grants').skipped(reason)];
+      }
       const reason = `cannot read the role or its policies: ${vaultFailure(error).detail}`;
       findings.push(about('namespace-roles.grants', sanitize(role)).skipped(reason));
     }
@@ -59,12 +70,29 @@ export async function examineGrants(
   return findings;
 }
 
+type PolicyReader = (name: string) => Promise<readonly Access[] | VaultError>;
+
+/** Reads each policy once, because all roles have the policy for their own folder. */
+function policyReader(vault: VaultClient): PolicyReader {
+  const known = new Map<string, readonly Access[]>();
+  return async (name) => {
+    const rules = known.get(name) ?? (await readPolicy(vault, name));
+    if (!isVaultError(rules)) known.set(name, rules);
+    return rules;
+  };
+}
+
 /**
  * @param policies undefined if there is no such role
  * @throws VaultError
  */
-async function examineRole(deps: GrantsDeps, role: string, policies: unknown): Promise<Finding[]> {
-  const { vault, roles, engines, placeholder } = deps;
+async function examineRole(
+  deps: GrantsDeps,
+  role: string,
+  policies: unknown,
+  policyNamed: PolicyReader,
+): Promise<Finding[]> {
+  const { roles, engines, placeholder } = deps;
   const it = about('namespace-roles.grants', sanitize(role));
   if (policies === undefined) {
     const reason = 'Vault has no such role, and the controllers can create it only without grants';
@@ -73,7 +101,7 @@ async function examineRole(deps: GrantsDeps, role: string, policies: unknown): P
   const client = { placeholder, name: role };
   const prefix = grantsPrefix(roles);
   const names = elements(policies).map(String);
-  const { all, ofGrants, unread } = await readRules(vault, names, prefix);
+  const { all, ofGrants, unread } = await readRules(policyNamed, names, prefix);
   const missing = missingPaths(deps, role, rulesFor(client, all));
   if (missing.length > 0) {
     const hasPolicy = names.includes(prefix + role);
@@ -104,10 +132,10 @@ function checkDeadRules(
 }
 
 /** @throws VaultError */
-async function readRules(vault: VaultClient, policies: readonly string[], prefix: string) {
+async function readRules(policyNamed: PolicyReader, policies: readonly string[], prefix: string) {
   const [all, ofGrants, unread]: [Access[], Access[], string[]] = [[], [], []];
   for (const name of policies.filter((one) => one !== 'default')) {
-    const rules = await readPolicy(vault, name);
+    const rules = await policyNamed(name);
     if (!isVaultError(rules)) {
       all.push(...rules);
       if (name.startsWith(prefix)) ofGrants.push(...rules);

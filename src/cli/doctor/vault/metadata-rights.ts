@@ -9,6 +9,7 @@ import { ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
 import { type Engines, engineOf, metadataPathOf } from './engines.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
+import { skipIfGivenUp } from './pace.ts';
 import { example } from './policy-matching.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
@@ -84,7 +85,11 @@ export async function examineLeaseMounts(
     const reason = `the controller's token has no permission to list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
     return leases.warning(reason, allowLeaseList(leaseListPath(roles)));
   };
-  return await Promise.all(leaseMounts.map(examine));
+  return await Promise.all(
+    leaseMounts.map((mount) =>
+      examine(mount).catch(skipIfGivenUp(about('rollouts.leases', mount))),
+    ),
+  );
 }
 
 function mayListLeases(granted: Capabilities = []): boolean {

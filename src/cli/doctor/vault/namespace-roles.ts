@@ -19,12 +19,16 @@ import { type Engines, readEngines } from './engines.ts';
 import { examineGrants, type GrantsDeps } from './grants.ts';
 import { checkBoundClaims, checkRolesAreListed } from './listed-namespaces.ts';
 import { examineLeaseRights, examineMetadataRights } from './metadata-rights.ts';
+import { GAVE_UP, GaveUpError, givenUp, skipIfGivenUp } from './pace.ts';
 import { parsePolicy } from './policy-parser.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
 import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
 
 type Deps = Omit<GrantsDeps, 'placeholder'>;
+
+const all = about('namespace-roles');
+const ofMetadata = about('rollouts.metadata');
 
 /** Has no findings if namespace roles are off. */
 export async function examineNamespaceRoles(
@@ -34,21 +38,39 @@ export async function examineNamespaceRoles(
   which: RolesToExamine = { clock: systemClock },
 ): Promise<Finding[]> {
   if (namespaceRoles === undefined) return [];
-  if (vault === undefined) return [about('namespace-roles').skipped('cannot query Vault')];
-  const roles = await withSetupCommand(vault, namespaceRoles);
-  const [engines, { finding: ofShapes, policiesByRole }] = await Promise.all([
+  const deps = vault
+    ? await prepare(vault, namespaceRoles).catch(skipIfGivenUp(all))
+    : all.skipped('cannot query Vault');
+  if (!('result' in deps)) return await examineEach(deps, kube, rollouts, which);
+  return rollouts.enabled ? [deps, ofMetadata.skipped(deps.reason)] : [deps];
+}
+
+async function prepare(vault: VaultClient, settings: NamespaceRoleSettings): Promise<Deps> {
+  const [roles, engines] = await Promise.all([
+    withSetupCommand(vault, settings),
     readEngines(vault),
-    examineRoleShapes(vault, roles, which),
   ]);
-  const deps = { vault, roles, engines };
+  return { vault, roles, engines };
+}
+
+async function examineEach(
+  deps: Deps,
+  kube: KubeClient | undefined,
+  rollouts: ControllerSettings['rollouts'],
+  which: RolesToExamine,
+): Promise<Finding[]> {
+  const { vault, roles, engines } = deps;
+  const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
   const findings = await Promise.all([
     examineLoginMount(deps, kube),
     examineRoleMount(deps, (placeholder) =>
       examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
     ),
     examineRights(vault, roles, engines),
-    examineMetadataRights(vault, roles, rollouts, engines),
-    examineLeaseRights(vault, roles, rollouts, engines),
+    examineMetadataRights(vault, roles, rollouts, engines).catch(skipIfGivenUp(ofMetadata)),
+    examineLeaseRights(vault, roles, rollouts, engines).catch(
+      skipIfGivenUp(about('rollouts.leases')),
+    ),
   ]);
   return [
     ...findings.flat(),
@@ -71,7 +93,8 @@ async function inspect(
   { path, what }: { readonly path: string; readonly what: string },
   check: (found: Fields) => Finding[] | Promise<Finding[]>,
 ): Promise<Finding[]> {
-  const found = await readInVault(vault, path);
+  const found = await readInVault(vault, path).catch(givenUp);
+  if (found instanceof GaveUpError) return [it.skipped(GAVE_UP)];
   if (!isVaultError(found)) return await check(found);
   if (found.kind === 'denied') return [it.skipped(`the token has no permission to read ${path}`)];
   if (found.retryable) {

@@ -14,6 +14,7 @@ import {
 import type { RoleName } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { about, type Finding } from '../finding.ts';
+import { GAVE_UP, GaveUpError } from './pace.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface RolesToExamine {
@@ -61,16 +62,20 @@ export async function examineRoleShapes(
       if (faults.length > 0) wrong.push(`${sanitize(role)} (${faults.join(', ')})`);
     }
   } catch (error) {
-    const { kind, detail } = vaultFailure(error);
-    whyIncomplete =
-      kind === 'denied'
-        ? advise`the token has no permission to read the settings of the roles at auth/${mount}. To allow that, ${setUpAgain(settings)}`
-        : `cannot read the roles at auth/${mount}: ${detail}`;
+    whyIncomplete = whyUnread(error, settings);
   }
   if (wrong.length > 0) return { finding: warnOf(mount, wrong, whyIncomplete), policiesByRole };
   if (whyIncomplete !== undefined) return { finding: it.skipped(whyIncomplete), policiesByRole };
   const which = only === undefined ? `at auth/${mount}` : `named ${only}`;
   return { finding: it.ok(`no role ${which} is missing a policy or a limit`), policiesByRole };
+}
+
+function whyUnread(error: unknown, settings: NamespaceRoleSettings): Remedy {
+  if (error instanceof GaveUpError) return GAVE_UP;
+  const { kind, detail } = vaultFailure(error);
+  return kind === 'denied'
+    ? advise`the token has no permission to read the settings of the roles at auth/${settings.mount}. To allow that, ${setUpAgain(settings)}`
+    : `cannot read the roles at auth/${settings.mount}: ${detail}`;
 }
 
 /** An administrator may choose other policies and other limits, so only their absence counts. */

@@ -14,6 +14,7 @@ import { allows, readCapabilities } from '../../../shared/vault/token.ts';
 import { type RoleName, secretIdPath } from '../../../shared/wire/role-name.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
+import { skipIfGivenUp } from './pace.ts';
 import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
 
 /** @param roles only for a role of a namespace */
@@ -25,6 +26,16 @@ export async function examineAppRole(
 ): Promise<Finding> {
   const it = about('vault.role', role);
   if (client === undefined) return it.skipped('cannot query Vault');
+  return await examineRoleAccess(it, client, mount, role, roles).catch(skipIfGivenUp(it));
+}
+
+async function examineRoleAccess(
+  it: FindingBuilder,
+  client: VaultClient,
+  mount: string,
+  role: RoleName,
+  roles: NamespaceRoleSettings | undefined,
+): Promise<Finding> {
   const path = `auth/${mount}/role/${role}`;
   const mint = secretIdPath(mount, role);
   const destroy = `${mint}-accessor/destroy`;
@@ -56,6 +67,14 @@ export async function examineKeepAlive(
 ): Promise<Finding> {
   const it = about('vault.keep-alive');
   if (client === undefined) return it.skipped('cannot query Vault');
+  return await examineAccessorRights(it, client, roles).catch(skipIfGivenUp(it));
+}
+
+async function examineAccessorRights(
+  it: FindingBuilder,
+  client: VaultClient,
+  roles: NamespaceRoleSettings | undefined,
+): Promise<Finding> {
   const granted = await readCapabilities(client, ACCESSOR_PATHS).catch(vaultFailure);
   if (isVaultError(granted)) return cannotCheck(it, granted);
   const denied = ACCESSOR_PATHS.filter((_, at) => !allows(granted[at] ?? [], 'update'));
@@ -69,19 +88,33 @@ export async function examinePki(
   client: VaultClient | undefined,
   { certificate, clients }: ControllerSettings['prometheus'],
 ): Promise<Finding[]> {
-  if (client === undefined) return [];
+  const examine = (
+    path: string,
+    check: (it: FindingBuilder, vault: VaultClient) => Promise<Finding>,
+  ) => {
+    const it = about('vault.pki', path);
+    return client ? check(it, client).catch(skipIfGivenUp(it)) : it.skipped('cannot query Vault');
+  };
   const issuers = certificate.kind === 'vault' ? [certificate] : [];
   const mounts = clients.kind === 'signed-by-mounts' ? clients.mounts : [];
   return await Promise.all([
-    ...issuers.map(({ mount, role }) => examineIssuer(client, mount, role)),
-    ...mounts.map((mount) => examineClientCa(client, mount)),
+    ...issuers.map(({ mount, role }) =>
+      examine(`${mount}/issue/${role}`, (it, vault) => examineIssuer(it, vault, mount, role)),
+    ),
+    ...mounts.map((mount) =>
+      examine(`${mount}/cert/ca`, (it, vault) => examineClientCa(it, vault, mount)),
+    ),
   ]);
 }
 
-async function examineIssuer(client: VaultClient, mount: string, role: string): Promise<Finding> {
+async function examineIssuer(
+  it: FindingBuilder,
+  client: VaultClient,
+  mount: string,
+  role: string,
+): Promise<Finding> {
   const path = `${mount}/roles/${role}`;
   const issue = `${mount}/issue/${role}`;
-  const it = about('vault.pki', issue);
   const access = await accessTo(client, path, [issue]).catch(vaultFailure);
   if (isVaultError(access)) return cannotCheck(it, access);
   if (access.exists === false) {
@@ -92,8 +125,11 @@ async function examineIssuer(client: VaultClient, mount: string, role: string): 
   return it.failed("the controller's token has no permission to issue a certificate", allow(issue));
 }
 
-async function examineClientCa(client: VaultClient, mount: string): Promise<Finding> {
-  const it = about('vault.pki', `${mount}/cert/ca`);
+async function examineClientCa(
+  it: FindingBuilder,
+  client: VaultClient,
+  mount: string,
+): Promise<Finding> {
   const ca = await readCaCertificate(client, mount).catch(vaultFailure);
   if (!isVaultError(ca)) return it.ok('client certificates can be verified');
   const remedy = 'correct prometheus.tls.vaultCABackends, or check that mount';

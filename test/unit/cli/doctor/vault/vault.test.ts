@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
+import { VaultPace } from '../../../../../src/cli/doctor/vault/pace.ts';
 import { examineVault } from '../../../../../src/cli/doctor/vault/vault.ts';
 import { examineAppRole, examinePki } from '../../../../../src/cli/doctor/vault/vault-policy.ts';
-import { systemClock as clock } from '../../../../../src/shared/base/clock.ts';
 import { parseRoleName } from '../../../../../src/shared/wire/role-name.ts';
 import { inVault } from '../../../../support/config/config-text.ts';
 import { settingsOf } from '../../../../support/config/load.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
+import { jumpingClock } from '../../../../support/doctor/jumping-clock.ts';
 import { createTestCa, days } from '../../../../support/real/test-ca.ts';
 import {
   answeringServer,
@@ -68,10 +69,16 @@ async function found(
   tls = 'caCert: ca.pem',
   refusal?: number,
   addr = 'https://vault.vault',
+  msPerRequest = 0,
 ): Promise<string> {
   const answers = { ...HEALTHY, ...change };
+  const clock = jumpingClock();
+  const vaultPace = new VaultPace(clock);
   await using server = await answeringServer(
-    ({ path }) => answers[path.replace(/^\/v1\/|\?.*/g, '')] ?? json({}),
+    ({ path }) => {
+      clock.jump(msPerRequest);
+      return answers[path.replace(/^\/v1\/|\?.*/g, '')] ?? json({});
+    },
     { https },
   );
   await using proxy = await webProxyTo(server.origin, refusal);
@@ -84,6 +91,7 @@ async function found(
     variables,
     clock,
     progress: assert.fail,
+    vaultPace,
     atEnd,
   });
   const role = await examineAppRole(client, 'approle', parseRoleName('web') ?? assert.fail());
@@ -93,7 +101,10 @@ async function found(
     assert.ok(method === 'GET' || path.endsWith('/capabilities-self'), 'it changes nothing');
     assert.equal(headers['x-vault-request'], 'true', 'a Vault Proxy may require it');
   }
-  const printed = [...findings, role, ...pki].map(inShort).join('\n');
+  const printed = vaultPace
+    .reportIn([...findings, role, ...pki], addr)
+    .map(inShort)
+    .join('\n');
   assert.doesNotMatch(printed, /hvs\./);
   return printed;
 }
@@ -107,6 +118,32 @@ test('the doctor uses and names the controller’s route, and finds nothing wron
 test('if a proxy refuses, the doctor reports the proxy, and not Vault', async () => {
   const printed = await found({}, undefined, 403);
   assert.match(printed, /^failed .* the proxy did not connect \(HTTP\/1.1 403 .* → .* NO_PROXY/);
+});
+
+const outcomes = (printed: string) => printed.replace(/(vault\.[\w-]+).*/g, '$1').split('\n');
+const SKIPPED = ['token', 'role', 'pki', 'pki'].map((check) => `skipped vault.${check}`);
+
+test('if Vault cannot be reached, the doctor lists the checks that it skips', async () => {
+  assert.deepEqual(outcomes(await found({}, undefined, 403)), [
+    'failed vault.reachable',
+    ...['certificate', 'sealed', 'clock'].map((check) => `skipped vault.${check}`),
+    ...SKIPPED,
+  ]);
+});
+
+test('the time to fetch the CAs from a slow Vault counts too', async () => {
+  const printed = await found(
+    { 'other/ca/pem': { status: 200, body: ca.caPem } },
+    'vaultCABackends: [pki, other]',
+    undefined,
+    undefined,
+    8_000,
+  );
+  assert.deepEqual(outcomes(printed), [
+    'warning vault.reachable',
+    ...['certificate', 'sealed', 'clock', 'ca'].map((check) => `skipped vault.${check}`),
+    ...SKIPPED,
+  ]);
 });
 
 const LATE = { status: 200, body: JSON.stringify(HEALTH), headers: { date: '1 Jan 2020' } };

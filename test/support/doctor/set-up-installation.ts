@@ -1,0 +1,34 @@
+/** An installation whose Vault the script of `setup` has prepared, so that the doctor has many requests to make. */
+import { setupValues } from '../../../src/cli/setup/values.ts';
+import type { ConfigChange } from '../installation/config.ts';
+import { type Installation, sharedInstallation } from '../installation/installation.ts';
+import { Administrator, kvOn, planFor } from '../setup.ts';
+import { tokenIssuer } from '../vault/service-accounts.ts';
+
+export interface SetUpInstallation {
+  readonly home: Installation;
+  /** The controllers' configuration, for an address of its Vault. */
+  readonly configFor: (addr: string) => ConfigChange;
+}
+
+/** One for all tests of a file, with a grant for each of `namespaces`. */
+export async function setUpInstallation(namespaces: readonly string[]): Promise<SetUpInstallation> {
+  const home = await sharedInstallation();
+  const { vault } = home.servers;
+  const cluster = tokenIssuer();
+  const grants = [{ namespaces: [...namespaces], read: ['teams/shared/mail'], write: [] }];
+  const plan = { ...planFor(vault, cluster), kv: 'teams', grants };
+  await kvOn(vault, plan.kv);
+  await new Administrator(vault).setsUp(plan);
+  const values = setupValues(plan);
+  const { audience, ...login } = values.vault.auth.kubernetes;
+  const { enabled: _, ...namespaceRoles } = values.namespaceRoles;
+  const jwt = cluster.token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });
+  const auth = { kubernetes: { ...login, tokenFile: home.write('login-token', jwt) } };
+  const configFor = (addr: string) => ({
+    vault: { addr, token: undefined, auth },
+    namespaceRoles,
+    tokens: { keepAlive: true },
+  });
+  return { home, configFor };
+}
