@@ -186,6 +186,7 @@ test("the pods pull and are placed like the controllers, but nothing that select
     const { metadata, spec } = pod;
     assert.partialDeepStrictEqual(spec, { ...same, serviceAccountName: 'kv-kubernetes-vault' });
     assert.deepEqual([spec.affinity, spec.volumes], [{ nodeAffinity }, undefined]);
+    assert.ok(spec.containers[0].readinessProbe, "for Kyverno's require-probes");
     assert.partialDeepStrictEqual(metadata, {
       labels: {
         app: 'kubernetes-vault-upgrade-check',

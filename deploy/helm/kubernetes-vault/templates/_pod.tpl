@@ -195,7 +195,10 @@ which `helm upgrade --reuse-values` would leave out. GKE Autopilot refuses anti-
 {{- toYaml $affinity -}}
 {{- end -}}
 
-{{- /* Not empty with Helm 3. Some of its builds have a version that semverCompare refuses, such as v3.15+unreleased. */ -}}
-{{- define "kubernetes-vault.isHelm3" -}}
-{{- if hasPrefix "v3" .Capabilities.HelmVersion.Version }}true{{ end -}}
+{{- /*
+Not empty if `helm test --logs` may delete a successful pod before it reads the log, as Helm does up to 4.0.4. This covers
+all of 4.0, because some builds have no patch number. Others have a version that semverCompare refuses, such as v3.15+unreleased.
+*/ -}}
+{{- define "kubernetes-vault.helmDeletesBeforeLogs" -}}
+{{- if regexMatch `^v(3|4\.0)\b` .Capabilities.HelmVersion.Version }}true{{ end -}}
 {{- end -}}

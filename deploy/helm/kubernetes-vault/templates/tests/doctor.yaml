@@ -13,8 +13,8 @@ metadata:
     {{- omit (include "kubernetes-vault.commonLabels" . | fromYaml) "app.kubernetes.io/name" "app.kubernetes.io/instance" | toYaml | nindent 4 }}
   annotations:
     helm.sh/hook: test
-    {{- /* Helm 3 prints the report only with --logs, which it reads after it has deleted the pods of successful hooks. */}}
-    helm.sh/hook-delete-policy: before-hook-creation{{ if not (include "kubernetes-vault.isHelm3" .) }},hook-succeeded{{ end }}
+    {{- /* Helm prints the report only with --logs, which fails if the pod is already deleted. */}}
+    helm.sh/hook-delete-policy: before-hook-creation{{ if not (include "kubernetes-vault.helmDeletesBeforeLogs" .) }},hook-succeeded{{ end }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ include "kubernetes-vault.serviceAccountName" . | quote }}
@@ -31,6 +31,8 @@ spec:
       args: [doctor, --config, /kubernetes-vault/kubernetes-vault.yml]
       env:
         {{- include "kubernetes-vault.env" . | nindent 8 }}
+      {{- /* The probe never runs. It is for clusters that reject a pod without one. */}}
+      readinessProbe: { tcpSocket: { port: {{ .Values.health.port }} }, initialDelaySeconds: 86400 }
       securityContext:
         {{- toYaml .Values.securityContext | nindent 8 }}
       resources:
