@@ -59,6 +59,7 @@ describe('within 30 s and without a terminal, the built doctor names a Vault tha
 test('a node that hangs beside a fast one does not stop the checks', async () => {
   await using proxy = await faultyProxy(home.servers.vault.addr);
   proxy.faults.order({ fault: HANG, times: 2 });
+  proxy.faults.order({ fault: HANG, url: /login$/, times: 1 });
   const { findings } = await examined(home, { config: configFor(proxy.url) });
   assertFinds(findings, /^\w+ vault\.reachable/);
   assertFinds(findings, /^warning vault\.reachable: one node at this address works/);
