@@ -557,6 +557,7 @@ spec:
               fieldPath: status.podIP
         - name: NODE_EXTRA_CA_CERTS
           value: /etc/extra/ca.crt
+      readinessProbe: { tcpSocket: { port: 8081 }, initialDelaySeconds: 86400 }
       securityContext:
         allowPrivilegeEscalation: false
         capabilities:

@@ -542,6 +542,7 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.podIP
+      readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 86400 }
       securityContext:
         allowPrivilegeEscalation: false
         capabilities:

@@ -446,6 +446,10 @@ objects:
                 fieldPath: status.podIP
           - name: KUBERNETES_VAULT_INJECTION
             value: "true"
+        readinessProbe:
+          tcpSocket:
+            port: 8080
+          initialDelaySeconds: 86400
         securityContext:
           allowPrivilegeEscalation: false
           capabilities:
