@@ -39,10 +39,10 @@ describe('within 30 s and without a terminal, the built doctor names a Vault tha
     test(what, async () => {
       await using proxy = await faultyProxy(home.servers.vault.addr);
       proxy.faults.order(order);
-      // The programs of all cases start at once, which takes seconds on a small machine.
-      let startedAt = Infinity;
+      // The time counts from the fault, because all cases start at once, which takes seconds on a small machine.
+      let startedAt = -Infinity;
       proxy.insteadOf(() => {
-        startedAt = Math.min(startedAt, performance.now());
+        if (proxy.calls.length === (order.after ?? 0) + 1) startedAt = performance.now();
         return undefined;
       });
       const { findings, progress } = await examined(home, { args, config: configFor(proxy.url) });
