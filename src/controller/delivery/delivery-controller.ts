@@ -166,6 +166,7 @@ export class DeliveryController {
   #succeeded(delivery: Delivery): void {
     this.#finish(delivery, 'succeeded');
     this.#pods.delete(delivery.pod.facts.uid);
+    this.#deps.queue.mints.podStarted(delivery.target.role);
     this.#deps.reports.succeeded(delivery);
   }
 

@@ -50,6 +50,8 @@ const FORGET_PAUSE_AFTER_MS = 60_000;
  */
 const UNACCEPTED_PER_SECOND = 50;
 const UNACCEPTED_BURST = 200;
+/** A pod can pretend to have got its credential, for any role. */
+const MAX_ROLES_SEEN_WORKING = 10_000;
 
 /**
  * The queue of pods that wait for a mint, which is a request to Vault for a secret_id. It has circuit breakers at three
@@ -64,6 +66,8 @@ export class MintQueue<Pod extends MintTicket> {
   readonly #accepted = new FairQueue<Pod>();
   /** Has an entry for each role that Vault has ever minted for. The value says whether Vault still does. */
   readonly #isAcceptedByRole = new Map<string, boolean>();
+  /** The roles of the pods that have got a credential, also from another leader. */
+  readonly #seenWorking = new Set<string>();
   readonly #rolePauses = new Map<string, Pause<RoleProblem | undefined>>();
   /** The roles that got a 403 whose cause is still being looked up. */
   readonly #pendingDenials = new Map<string, RoleProblem>();
@@ -136,6 +140,11 @@ export class MintQueue<Pod extends MintTicket> {
     this.#deps.report({ kind: 'role-accepted', role: appRole });
   }
 
+  /** A standby calls this too, so that as the next leader it doesn't take a rejected role for an app's typo. */
+  podStarted(role: Role): void {
+    if (this.#seenWorking.size < MAX_ROLES_SEEN_WORKING) this.#seenWorking.add(qualifiedName(role));
+  }
+
   failed(mint: MintTicket, failure: VaultFailure): void {
     const { kind, detail, timeout } = failure;
     const refusal = this.refusalIn(failure, mint.appRole);
@@ -152,12 +161,8 @@ export class MintQueue<Pod extends MintTicket> {
   refusalIn(failure: VaultFailure, role: Role): RoleProblem | undefined {
     if (failure.retryable) return undefined;
     const kind = failure.roleProblem ?? REFUSALS[failure.kind] ?? 'role-rejected';
-    return {
-      kind,
-      role,
-      detail: failure.detail,
-      ...(this.wasAccepted(role) && { wasAccepted: true }),
-    };
+    const hasWorked = this.wasAccepted(role) || this.#seenWorking.has(qualifiedName(role));
+    return { kind, role, detail: failure.detail, ...(hasWorked && { wasAccepted: true }) };
   }
 
   /** Whether the namespace has a pause of its own. Without a namespace, whether all requests to Vault are paused. */

@@ -299,6 +299,19 @@ for (const [what, kind, detail, hasWorked, stuck] of [
   });
 }
 
+test('a new leader knows that a role has worked if it has seen one of its pods start as a standby', async () => {
+  const { rig, series } = await measured();
+  await rig.losesLeadership();
+  const earlier = web.named('earlier').at('10.0.0.2');
+  await rig.sees(earlier, earlier.ended(0), web);
+  await rig.leads();
+  await rig.ends('mint', new FinalVaultError('denied', 'POST secret-id', 'permission denied'), web);
+  await rig.ends('lookUpSelf', undefined);
+  assert.deepEqual(await series('pods_stuck'), ['role-denied,platform, 1']);
+  // An init container can pretend to have succeeded, so the role doesn't become a label.
+  assert.deepEqual(await series(MINT_FAILURES), [' 1']);
+});
+
 for (const answer of ['login-refused', 'pin-mismatch'] as const) {
   test(`the answer ${answer} is an app's mistake, and no failed push`, async () => {
     const { rig, series } = await measured();
