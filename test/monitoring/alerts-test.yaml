@@ -226,6 +226,20 @@ tests:
                 created with it. They remain valid after this alert resolves.
       - { eval_time: 20m, alertname: KubernetesVaultInterceptionSuspected }
 
+  - name: so is one before a controller's first scrape, but not one that may be long ago
+    interval: 15s
+    input_series:
+      - { series: 'kubernetesvault_interceptions_total{cluster="new",instance="a",certainty="suspected"}', values: 1x80 }
+      - { series: 'process_start_time_seconds{cluster="new",instance="a"}', values: -10x80 }
+      - { series: 'kubernetesvault_interceptions_total{cluster="old",instance="a",certainty="suspected"}', values: 1x80 }
+      - { series: 'process_start_time_seconds{cluster="old",instance="a"}', values: -3600x80 }
+    promql_expr_test:
+      - expr: count by (cluster) (ALERTS{alertname="KubernetesVaultInterceptionSuspected"})
+        eval_time: 1m
+        exp_samples: [{ labels: '{cluster="new"}', value: 1 }]
+    alert_rule_test:
+      - { eval_time: 15m, alertname: KubernetesVaultInterceptionSuspected }
+
   - name: Vault refuses one role, roles that it never accepted, and not the others
     interval: 15s
     input_series:
@@ -250,7 +264,7 @@ tests:
                 that denies the request.
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: In the last 10 minutes, Vault has rejected most secret_id requests for roles that it has never accepted
+              summary: In the last 10 minutes, Vault has rejected most secret_id requests for roles that it has not yet accepted from this leader
               description: >-
                 100% of the requests failed. The controller's log shows Vault's error, such as a missing role or a policy
                 that denies the request.
@@ -286,7 +300,7 @@ tests:
       - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="role-denied"}', values: 1x45 }
       - { series: 'kubernetesvault_pods_stuck{instance="a",fixed_by="platform",reason="vault-unreachable"}', values: 1x45 }
     promql_expr_test:
-      - expr: count by (alertname) (last_over_time(ALERTS{alertname!~".*(PodsStuck|Absent)"}[22m]))
+      - expr: count by (alertname) (last_over_time(ALERTS{alertname!~".*(PodsStuck|Absent)",alertstate="firing"}[22m]))
         eval_time: 22m
         exp_samples: [{ labels: '{alertname="KubernetesVaultVaultUnavailable"}', value: 1 }]
 
@@ -306,6 +320,13 @@ tests:
                 Vault is unreachable, sealed, overloaded or slow, or its audit disk is full. New pods get their
                 credentials late or not at all, so don't delete running pods. See
                 docs/how-to/vault-outage.md.
+
+  - name: a single scrape finds Vault down
+    interval: 1m
+    input_series:
+      - { series: 'kubernetesvault_vault_up{instance="a"}', values: '1 0 1 1' }
+    alert_rule_test:
+      - { eval_time: 105s, alertname: KubernetesVaultVaultUnavailable }
 
   - name: a rate limit lasts for a quarter of an hour
     interval: 1m

@@ -31,6 +31,7 @@ test('S40 the metrics show the leader, whether this controller leads, and why', 
 
   report({ kind: 'holder', holder: 'a_1', isUs: false });
   assert.equal(await of('election_acting'), 0);
+  assert.equal(await of('election_terms_total', { cause: 'expired' }), 0);
   assert.equal(await of('election_leader', { leader: 'a_1' }), 1);
 
   report({ kind: 'holder', holder: undefined, isUs: false });

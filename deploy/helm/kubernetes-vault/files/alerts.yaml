@@ -176,7 +176,12 @@ groups:
             lists those that still exist, and the VaultSecretFailed Events show the cause and the fix.
 
       - alert: KubernetesVaultInterceptionSuspected
-        expr: sum by (cluster) (increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
+        # increase() misses what a controller has counted before its first scrape.
+        expr: |
+          sum by (cluster) (increase(kubernetesvault_interceptions_total{certainty="suspected"}[15m])) > 0
+          or sum by (cluster) (
+            kubernetesvault_interceptions_total{certainty="suspected"} and ignoring (certainty) time() - process_start_time_seconds < 900
+          ) > 0
         labels:
           severity: critical
         annotations:
@@ -203,7 +208,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'In the last 10 minutes, Vault has rejected most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has never accepted{{ end }}'
+          summary: 'In the last 10 minutes, Vault has rejected most secret_id requests for {{ with $labels.approle }}role {{ . }}{{ else }}roles that it has not yet accepted from this leader{{ end }}'
           description: >-
             {{ $value | humanizePercentage }} of the requests failed. The controller's log shows Vault's error, such as a missing
             role or a policy that denies the request.
@@ -229,7 +234,11 @@ groups:
             containers. Often the pods cannot connect to Vault.
 
       - alert: KubernetesVaultVaultUnavailable
-        expr: max by (cluster) (max_over_time(kubernetesvault_vault_up[1m])) == 0
+        expr: |
+          max by (cluster) (kubernetesvault_vault_up) == 0
+          or max by (cluster) (max_over_time(kubernetesvault_vault_up[90s])) == 0
+            and max by (cluster) (ALERTS{alertname="KubernetesVaultVaultUnavailable",alertstate="firing"})
+        for: 1m
         labels:
           severity: critical
         annotations:
@@ -420,7 +429,7 @@ groups:
             {{- else if eq $present.reason "wrong-value" -}}
             The new pod fails. If the new value is wrong, write a correct one. To restore the previous value instead, first check that
             {{ with $present.check }}{{ reReplaceAll "(vault .+?) still" "`$1` still" . }}
-            {{- else }}nobody has corrected the secret, with `vault kv metadata get`{{ end }}, and then run
+            {{- else }}`vault kv metadata get PATH` shows no correction{{ end }}, and then run
             {{- else if eq $present.reason "pod-to-delete" -}}
             The StatefulSet has a new template, but keeps its failed pod. If that pod is still not ready, run
             {{- else if eq $present.reason "init-image" -}}

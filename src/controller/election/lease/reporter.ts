@@ -65,6 +65,8 @@ export function reportLease(outputs: Outputs, report: LeaseReport): void {
 function reportHolder(outputs: Outputs, leader: string | undefined, isUs: boolean): void {
   const { logger, metrics, clock } = outputs;
   const { election, cluster } = metrics;
+  // Prometheus would miss a term whose series begins at 1.
+  for (const cause of Object.keys(BEGAN)) election.terms.inc({ cause }, 0);
   election.leader.reset();
   election.leaderSince.reset();
   if (leader === undefined) return logger.info({}, 'no controller holds the Lease');
