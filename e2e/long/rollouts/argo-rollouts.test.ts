@@ -168,6 +168,28 @@ describe('Argo Rollouts', { skip: !isOwnCluster() && 'runs the controller on the
       await pausesWith(app, 'second', 'third');
     });
 
+    test('after a failure that follows the promotion, the advice leads back without a pause', async () => {
+      const app = rolloutIn('promoted', { replicas: 1, strategy: CANARY });
+      app.checksAtStart('[ ! -e /dev/shm/broken ] || exit 1');
+      await app.prepare();
+      await start(app);
+      await app.put('second');
+      await pausesWith(app, 'first', 'second');
+      await argo('promote', app);
+      await app.serves('second');
+      const [pod] = await app.pods();
+      const breaks = ['/bin/sh', '-c', ': > /dev/shm/broken; kill 1'];
+      // The container may end before the command does.
+      await app.kubectl('exec', `${pod?.metadata.name}`, '--', ...breaks).catch(String);
+      const isStuck = /^VaultRolloutStuck .* --full$/;
+      await app.follows(isStuck, UNDO);
+      await app.until('it pauses on the way back', async () => {
+        return (await app.kubectl('get', app.target, '-o=jsonpath={.status.phase}')) === 'Paused';
+      });
+      await app.follows(isStuck, /kubectl argo rollouts promote .*/);
+      await app.serves('first');
+    });
+
     test('a paused Rollout and one with workloadRef say why nothing rolls', async () => {
       const app = rolloutIn('paused', { replicas: 1, strategy: { canary: {} } });
       await app.prepare();
