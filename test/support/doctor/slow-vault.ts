@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { DoctorCommand } from '../../../src/cli/doctor/deps.ts';
 import type { Finding } from '../../../src/cli/doctor/finding.ts';
 import { runDoctor } from '../../../src/cli/doctor/run-doctor.ts';
+import { GAVE_UP } from '../../../src/cli/doctor/vault/pace.ts';
 import { assertFinds } from '../installation/doctor.ts';
 import { type FaultyProxy, faultyProxy } from '../servers/faulty-proxy.ts';
 import { inShort } from './findings.ts';
@@ -11,7 +12,7 @@ import { jumpingClock } from './jumping-clock.ts';
 import type { SetUpInstallation } from './set-up-installation.ts';
 
 export const SLOW =
-  /^warning vault\.reachable: \S+ is slow: .* don't start if responses take over 10s/;
+  /^(?:failed|warning) vault\.reachable: \S+ is slow: .* don't start if responses take over 10s/;
 const NEEDS_VAULT = /^(?:vault\.|namespace-roles|rollouts\.(?:metadata|leases)|pods?\.token)/;
 
 interface Examination {
@@ -96,6 +97,8 @@ export async function assertCopesWithSlowVault(
     // Up to eight requests are under way at once.
     assert.ok(proxy.calls.length <= first + 10, report);
     const skipped = findings.filter(({ result }) => result === 'skipped');
+    const hasGivenUp = skipped.some(({ reason }) => reason === GAVE_UP);
+    if (hasGivenUp) assertFinds(findings.map(inShort), /^failed vault\.reachable/);
     const isNew = (one: Finding) =>
       !known.has(outcomeOf(one)) && !skipped.includes(one) && !SLOW.test(inShort(one));
     assert.deepEqual(findings.filter(isNew), [], report);

@@ -6,13 +6,13 @@ import type { Clock } from '../../../shared/base/clock.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
 import type { Patience } from '../../../shared/base/patience.ts';
 import { CaFetchError } from '../../../shared/vault/ca/ca-bundle.ts';
-import { isTemporary } from '../../../shared/vault/client/outage.ts';
+import { isTemporary, SLOW_RESPONSE_MS } from '../../../shared/vault/client/outage.ts';
 import { DEFAULT_DEADLINE_MS } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 
-/** A request that takes this long is slow. Each faster response makes up for this much waiting. */
-const SLOW_MS = 1_000;
+/** A request that fails sooner has not made the doctor wait. Each response in time makes up for this much waiting. */
+const MOMENT_MS = 1_000;
 /**
  * No request begins after this much waiting. A request that has timed out can still try another node, and the last one
  * ends after 22 s, which leaves time to report within 30 s.
@@ -123,7 +123,7 @@ export class VaultPace {
 
   #count(startedAt: number, failure: string | undefined): void {
     const now = this.#clock.now();
-    const isSlow = now - startedAt >= SLOW_MS;
+    const isSlow = now - startedAt > (failure === undefined ? SLOW_RESPONSE_MS : MOMENT_MS);
     const waitedMs = (this.#failures?.ms ?? 0) + now - Math.max(startedAt, this.#countedUntil);
     if (isSlow) this.#countedUntil = now;
     if (failure !== undefined) {
@@ -135,11 +135,11 @@ export class VaultPace {
     this.#hasBeenFast ||= !isSlow;
     // The report needs the reason for giving up, even if a request that was under way succeeds.
     if (this.#hasGivenUp) return;
-    this.#slowMs = Math.max(0, this.#slowMs + (isSlow ? waitedMs : -SLOW_MS));
+    this.#slowMs = Math.max(0, this.#slowMs + (isSlow ? waitedMs : -MOMENT_MS));
     this.#failures = undefined;
   }
 
-  /** A slow Vault is only a warning, because pods still get their secrets. */
+  /** Pods still get their secrets from a slow Vault. But if checks are skipped, the doctor must not pass. */
   #verdict(address: string): Finding | undefined {
     const it = about('vault.reachable');
     const remedy =
@@ -150,6 +150,6 @@ export class VaultPace {
     if (!this.isExhausted && this.#slowestMs < NEAR_DEADLINE_MS) return undefined;
     const [slowest, deadline] = [this.#slowestMs, DEFAULT_DEADLINE_MS].map(formatDuration);
     const reason = `${address} is slow: a response took ${slowest}. That delays new pods, and they don't start if responses take over ${deadline}`;
-    return it.warning(reason, remedy);
+    return this.#hasGivenUp ? it.failed(reason, remedy) : it.warning(reason, remedy);
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../shared/base/clock.ts';
-import { isOutage } from '../../../shared/vault/client/outage.ts';
+import { isOutage, SLOW_RESPONSE_MS } from '../../../shared/vault/client/outage.ts';
 import type { VaultClient, VaultRequest } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
@@ -24,7 +24,7 @@ interface VaultContactDeps {
 
 /** Together, these are the time that a controller takes to notice that Vault is unreachable. */
 const QUIET_MS = 6_000;
-const DEADLINE_MS = 3_000;
+const DEADLINE_MS = SLOW_RESPONSE_MS;
 
 /**
  * Whether this controller can use Vault. Any answer counts, so a controller that is busy with pods never looks cut off.

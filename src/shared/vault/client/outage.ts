@@ -4,6 +4,9 @@
  */
 import type { VaultError } from './vault-error.ts';
 
+/** If Vault's responses keep taking longer than this, its alert fires and the doctor fails. */
+export const SLOW_RESPONSE_MS = 3_000;
+
 /**
  * Whether Vault is sealed, unreachable, failing, or without an active node. A `malformed` answer is never an outage,
  * because a tenant's path can cause one, and so can a proxy that blocks a single endpoint.

@@ -22,7 +22,7 @@ const delay = (seconds: number) => ({ kind: 'delay', ms: seconds * 1_000 }) as c
 type Outage = [order: Parameters<FaultPlan['order']>[0], finding: RegExp, args?: string[]];
 
 const OUTAGES: Readonly<Record<string, Outage>> = {
-  'takes 2 s for each request': [{ fault: delay(2) }, SLOW],
+  'takes 4 s for each request': [{ fault: delay(4) }, SLOW],
   'takes 8 s for each request': [{ fault: delay(8) }, SLOW],
   'takes 8 s for each request about one pod': [{ fault: delay(8) }, SLOW, ['pod', 'shop/waiting']],
   'takes 8 s for all but its health check': [{ fault: delay(8), url: NOT_HEALTH }, SLOW],

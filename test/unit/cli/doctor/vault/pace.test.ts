@@ -38,19 +38,19 @@ function timedVault() {
   };
 }
 
-test('the doctor sends no request after 12 s of slow responses, and warns', async () => {
-  for (const ms of [1_000, 4_000, 8_000, 9_900]) {
+test('the doctor sends no request after 12 s of slow responses, and fails', async () => {
+  for (const ms of [3_100, 4_000, 8_000, 9_900]) {
     const { ask, verdict } = timedVault();
     let sent = 0;
     while (sent < 100 && (await ask(ms))) sent += 1;
     assert.equal(sent, Math.ceil(12_000 / ms));
-    assert.match(verdict(), new RegExp(`^warning .* is slow: a response took ${ms / 1_000}s`));
+    assert.match(verdict(), new RegExp(`^failed .* is slow: a response took ${ms / 1_000}s`));
   }
 });
 
 test('thousands of requests with an occasional slow one are all sent, without a warning', async () => {
   const { ask, verdict } = timedVault();
-  for (let at = 0; at < 2_000; at += 1) assert.ok(await ask(at % 10 === 0 ? 4_000 : 900));
+  for (let at = 0; at < 2_000; at += 1) assert.ok(await ask(at % 10 === 0 ? 4_000 : 3_000));
   assert.match(verdict(), /^ok /);
 });
 
@@ -69,13 +69,13 @@ test('requests that wait together count once, and a response of 5 s is worth a w
   assert.match(verdict(), /^warning .* a response took 5s/);
 });
 
-test('a Vault that stops responding is a failure, but one that denies slowly is only slow', async () => {
+test('a Vault that stops responding is told from one that denies slowly', async () => {
   for (const [error, says] of [
     [TIMEOUT, /^failed vault\.reachable: vault does not serve requests: .*timed out/],
-    [new FinalVaultError('denied', 'read', 'permission denied'), /^warning .* is slow/],
+    [new FinalVaultError('denied', 'read', 'permission denied'), /^failed .* is slow/],
   ] as const) {
     const { ask, verdict } = timedVault();
-    await ask(3_000);
+    await ask(4_000);
     await ask(10_000, { error });
     assert.equal(await ask(5), false);
     assert.match(verdict(), says);

@@ -140,7 +140,7 @@ test('the time to fetch the CAs from a slow Vault counts too', async () => {
     8_000,
   );
   assert.deepEqual(outcomes(printed), [
-    'warning vault.reachable',
+    'failed vault.reachable',
     ...['certificate', 'sealed', 'clock', 'ca'].map((check) => `skipped vault.${check}`),
     ...SKIPPED,
   ]);
