@@ -82,10 +82,11 @@ tests:
                 why it cannot become the leader: it cannot write the Lease, cannot reach the API
                 server, or has no Vault token.
 
-  - name: the lead changes every two minutes
+  - name: the lead changes every two minutes, and one controller is scraped twice
     interval: 15s
     input_series:
       - { series: 'kubernetesvault_election_terms_total{instance="a",cause="expired"}', values: '0x7 1x15 2x15 3x15 4x15' }
+      - { series: 'kubernetesvault_election_terms_total{instance="a",cause="expired",job="second"}', values: '0x7 1x15 2x15 3x15 4x15' }
       - { series: 'kubernetesvault_election_terms_total{instance="b",cause="expired"}', values: '0x15 1x15 2x15 3x15 4x7' }
     alert_rule_test:
       - { eval_time: 5m, alertname: KubernetesVaultLeaderChanging }

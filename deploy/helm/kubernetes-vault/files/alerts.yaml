@@ -43,11 +43,12 @@ groups:
             has no Vault token.
 
       - alert: KubernetesVaultLeaderChanging
-        expr: sum by (cluster) (increase(kubernetesvault_election_terms_total[15m])) > 5
+        # Two jobs may scrape the same controller.
+        expr: sum by (cluster) (max by (cluster, instance, cause) (increase(kubernetesvault_election_terms_total[15m]))) > 5
         labels:
           severity: warning
         annotations:
-          summary: 'The leader of kubernetes-vault has changed {{ $value | humanize }} times in the last 15 minutes'
+          summary: 'The leader of kubernetes-vault has changed {{ printf "%.0f" $value }} times in the last 15 minutes'
           description: >-
             Controllers have crashed, run short of CPU, or failed to renew their Lease in time. The `cause`
             label of kubernetesvault_election_terms_total shows why each became the leader, and the
