@@ -12,15 +12,13 @@ import {
   isUnedited,
   type LiveSecret,
   lostKeys,
+  RELEASE_LABEL,
   type SecretData,
+  SOURCES,
   WRITTEN_BY,
 } from './live-secret.ts';
 import { encodeNote, NOTE, type Note } from './note.ts';
 
-/** Lists the Vault paths of a Secret, for people. */
-const SOURCES = 'secret.boostport.com/sources';
-/** The chart sets this label to the release's name, unless the entry sets it. */
-const RELEASE_LABEL = 'secret.boostport.com/release';
 /**
  * An apply with this version can only create a Secret: the API server ignores the version of a new object, and no
  * Secret is the first object in etcd. A POST would do the same, but RBAC can't limit it by name.

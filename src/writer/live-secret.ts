@@ -8,6 +8,10 @@ import { NOTE, type Note, parseNote } from './note.ts';
 
 /** The chart sets this annotation to `NAMESPACE/RELEASE`. It survives a backup, unlike the UID and the managed fields. */
 export const WRITTEN_BY = 'secret.boostport.com/written-by';
+/** Lists the Vault paths of a Secret, for people and for `uses`. The writer never reads it, so anyone may remove it. */
+export const SOURCES = 'secret.boostport.com/sources';
+/** The chart sets this label to the release's name, unless the entry sets it. */
+export const RELEASE_LABEL = 'secret.boostport.com/release';
 
 /** The `data` of a Secret, whose values are in base64. */
 export type SecretData = Texts;

@@ -1,9 +1,13 @@
 /** `uses` on pods that the real admission policy has changed, with the rights of an app's team. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { before, describe, test } from 'node:test';
 import { AGENT_LABEL } from '../../src/cli/common/admission/policy.ts';
+import { readCluster } from '../../src/cli/uses/cluster.ts';
 import type { Found } from '../../src/cli/uses/users.ts';
+import { systemClock } from '../../src/shared/base/clock.ts';
+import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
+import { createKubeClient, type KubeRequest } from '../../src/shared/kube/api/kube-client.ts';
 import { encodeVersions } from '../../src/shared/wire/versions.ts';
 import { helmOn } from '../support/chart/chart-cluster.ts';
 import { CHART, helmSucceeds } from '../support/chart/helm.ts';
@@ -303,4 +307,91 @@ test("a shared writer's Secrets of the same name each have their own users", asy
     ['red/app red/db', 'writers/all-writer red/db'],
   );
   assert.ok(unresolved.some(({ why }) => why.startsWith('the entry blue.broken ')));
+});
+
+/** Creates a Secret as a writer leaves it. */
+function written(namespace: string, name: string, by: string, sources?: string) {
+  const labels = { 'secret.boostport.com/release': by.split('/')[1] };
+  const annotations = {
+    'secret.boostport.com/written-by': by,
+    'secret.boostport.com/sources': sources,
+  };
+  const secret = { apiVersion: 'v1', kind: 'Secret', stringData: { key: 'swordfish' } };
+  return create(name, secret, { namespace, labels, annotations });
+}
+
+async function found(user: typeof admin, ...args: readonly string[]): Promise<string[]> {
+  const { users, unresolved }: Found = JSON.parse(await uses(user, ...args, '-o', 'json'));
+  return [
+    ...users.map(
+      ({ kind, name, as, change, secret }) => `${kind}/${name} ${as} ${change} ${secret}`,
+    ),
+    ...unresolved.map(({ kind, name, why }) => `${kind}/${name}: ${why}`),
+  ];
+}
+
+describe('a team whose writer is in another namespace', () => {
+  const IN_GREEN = ['teams/green', '-n', 'green'];
+  let member: typeof admin;
+  before(async () => {
+    await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'green' } });
+    member = await teamMember(plane, 'green', 'edit');
+    await written('green', 'db', 'writers/all', 'teams/common, teams/data/green');
+    await written('green', 'mail', 'writers/all', 'teams/mail');
+    await create('app', naming('db', 'key'), { namespace: 'green' });
+    await create('mailer', naming('mail', 'key'), { namespace: 'green' });
+  });
+
+  test('finds the Secret and its user with edit', async () => {
+    assert.deepEqual(await found(member, ...IN_GREEN), [
+      'Pod/app variable new-pod green/db',
+      'Secret/db writer in-place green/db',
+    ]);
+  });
+
+  test("never receives a Secret's data", async () => {
+    const client = createKubeClient(findCredentials(member, systemClock), systemClock);
+    using _ = { [Symbol.dispose]: client.close };
+    let received = '';
+    async function* stream(request: KubeRequest): AsyncGenerator<Buffer, void> {
+      for await (const chunk of client.stream(request)) {
+        received += chunk;
+        yield chunk;
+      }
+    }
+    await readCluster({ ...client, stream }, 'green', () => []);
+    assert.match(received, /teams\/mail/);
+    assert.ok(!received.includes(btoa('swordfish')));
+  });
+
+  test('is warned with view, and the command still succeeds', async () => {
+    const env = await teamMember(plane, 'green', 'view');
+    for (const output of ['table', 'json']) {
+      const args = [PROGRAM, 'uses', ...IN_GREEN, '-o', output];
+      const { stdout, stderr } = await execute(process.execPath, args, { env });
+      assert.match(stdout, /^Found no user|"forbidden": \[\]/);
+      assert.match(stderr, /^warning: .* another namespace.* permission to list Secrets in green/);
+    }
+  });
+});
+
+test('a Secret without a writer, or without its paths, is unresolved', async () => {
+  await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'cold' } });
+  await written('cold', 'frozen', 'cold/uninstalled', 'teams/cold');
+  await written('cold', 'unrelated', 'cold/uninstalled', 'teams/other');
+  await written('cold', 'waiting', 'writers/all');
+  await create('app', naming('frozen', 'key'), { namespace: 'cold' });
+  const frozen =
+    'the Secret cold/frozen was made from this path, but no writer was found that updates it';
+  assert.deepEqual(await found(admin, 'teams/cold', '-n', 'cold'), [
+    `Pod/app: ${frozen}`,
+    `Secret/frozen: ${frozen}`,
+    "Secret/waiting: the Secret cold/waiting doesn't show its paths until a writer updates it",
+  ]);
+});
+
+test("a writer's entry takes precedence over its Secret's annotation", async () => {
+  const withoutSecret = await found(editor, API, '-n', 'shop');
+  await written('shop', 'api', 'shop/secrets', `${API}, kv/shop/prod/other`);
+  assert.deepEqual(await found(editor, API, '-n', 'shop'), withoutSecret);
 });

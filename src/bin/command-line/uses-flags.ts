@@ -24,13 +24,14 @@ export function addUses(program: Command, choose: (options: UsesCommand) => void
 }
 
 const NOTES = `
-The view ClusterRole is sufficient. The command doesn't read Secrets or connect to Vault.
+The view ClusterRole is sufficient, but finding a shared writer's Secrets with -n requires edit.
+The command reads only the metadata of Secrets, and doesn't connect to Vault.
 
 Examples:
   kubernetes-vault uses secret/apps/shop/api -n shop
   kubernetes-vault uses secret/shared -A --output json
 
-Exit codes: 0 the search completed, with or without results; 1 some resources cannot be listed; 2 the command line is invalid`;
+Exit codes: 0 the search completed, with or without results; 1 some resources other than Secrets cannot be listed; 2 the command line is invalid`;
 
 /** A path that can match nothing is refused, because an empty list would look like good news. */
 function parsePath(text: string): string {

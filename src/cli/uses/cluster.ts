@@ -1,6 +1,6 @@
-/** Lists what `uses` needs. The ClusterRole `view` allows all of it, because no Secret is among it. */
+/** Lists what `uses` needs. The ClusterRole `view` allows all of it, except for the Secrets' metadata. */
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { asKubeError, type KubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { findBlockingSetting, isExempt } from '../../shared/kube/workloads/blocking-setting.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
@@ -8,6 +8,7 @@ import type { KubeObject, Pod } from '../../shared/wire/kubernetes.ts';
 import { BUILT_IN_KINDS, type Kind, listKind, ROLLED_OUT_KINDS } from '../common/model/kinds.ts';
 import { configMapsIn, type PodModel } from '../common/model/pod-model.ts';
 import { workloadsIn } from '../common/model/workloads.ts';
+import { listRealSecrets, type RealSecret } from './real-secrets.ts';
 
 /** A pod that has not ended, or the pod template of a workload. */
 export interface App extends PodModel {
@@ -22,7 +23,10 @@ type ServiceAccount = KubeObject & Pick<NonNullable<Pod['spec']>, 'imagePullSecr
 
 export interface Cluster {
   readonly apps: readonly App[];
-  /** The resources that the caller may not list. */
+  readonly secrets: readonly RealSecret[];
+  /** Why `secrets` is empty. The search goes on without them, because `view` must be sufficient for it. */
+  readonly secretsError: KubeError | undefined;
+  /** The other resources that the caller may not list. */
   readonly forbidden: readonly string[];
 }
 
@@ -49,7 +53,12 @@ export async function readCluster(
       return [];
     }
   }
-  const [accounts, ...lists] = await Promise.all([
+  let secretsError: KubeError | undefined;
+  const [secrets, accounts, ...lists] = await Promise.all([
+    listRealSecrets(client, namespace || undefined).catch((error: unknown) => {
+      secretsError = asKubeError(error);
+      return [];
+    }),
     list<ServiceAccount>({ apiVersion: 'v1', kind: 'ServiceAccount' }),
     ...BUILT_IN_KINDS.map((kind) => list(kind)),
   ]);
@@ -68,7 +77,7 @@ export async function readCluster(
     ...app,
     configMaps: byNamespace.get(app.owner.namespace) ?? new Map(),
   }));
-  return { apps, forbidden: forbidden.sort() };
+  return { apps, secrets, secretsError, forbidden: forbidden.sort() };
 }
 
 function keyOf({ metadata }: KubeObject): string {

@@ -1,7 +1,12 @@
 /** Finds the paths that an app reads, by itself or through a real Secret, and how a change reaches it. */
 import { basename } from 'node:path/posix';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
-import { inFolder, namesVersion, type SecretRequest } from '../../pod/secrets/read/request.ts';
+import {
+  inFolder,
+  namesVersion,
+  requestFor,
+  type SecretRequest,
+} from '../../pod/secrets/read/request.ts';
 import { possibleRequests } from '../../pod/secrets/template/named-fields.ts';
 import { parseBoolean } from '../../shared/base/user-text.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
@@ -10,7 +15,7 @@ import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Entry, LIST_KEY } from '../../writer/list.ts';
 import { inOwnNamespace } from '../../writer/restored-entry.ts';
-import { parseSources, type Source } from '../../writer/sources.ts';
+import { parseSources } from '../../writer/sources.ts';
 import { restoreReferences } from '../common/admission/restore-references.ts';
 import { ourContainer } from '../common/model/our-container.ts';
 import { annotationsOf } from '../common/model/workloads.ts';
@@ -25,15 +30,21 @@ import {
   secretsNamedBy,
   settingOf,
 } from './plan-app.ts';
+import type { RealSecret } from './real-secrets.ts';
 
 export interface Read {
-  /** Undefined if a template computes the path. */
+  /** Undefined if the path is unknown, as when a template computes it. */
   readonly request: SecretRequest | undefined;
+  /** Why the path is unknown, or why a change may never arrive. */
+  readonly problem?: string | undefined;
   readonly as: NamedSecret['as'] | 'writer';
   /** The real Secret that is written or used, as `NAMESPACE/NAME`. */
   readonly secret?: string;
   readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'release' | 'never';
 }
+
+/** An app, or a real Secret that stands in for a writer that wasn't found. */
+export type Reader = Pick<App, 'owner' | 'pod' | 'isTemplate'>;
 
 interface ReadsDeps {
   readonly cluster: Cluster;
@@ -41,24 +52,54 @@ interface ReadsDeps {
   readonly unresolved: (app: App, why: string) => void;
 }
 
-/** A source of a real Secret, which is named as `NAMESPACE/NAME`. */
-type Written = Source & { readonly secret: string };
+/** A request from which a real Secret is made. */
+interface Written extends Pick<Read, 'request' | 'problem'> {
+  /** `NAMESPACE/NAME`. */
+  readonly secret: string;
+  /** Undefined if the request may fill any key. */
+  readonly key?: string | undefined;
+}
 
 const LOGIN_ANNOTATIONS = annotationsAskingFor('login');
 
 /** Changes the pods: they get back the references to Secrets that the admission policy has rewritten. */
-export function findReads(deps: ReadsDeps): (readonly [App, Read[]])[] {
+export function findReads(deps: ReadsDeps): (readonly [Reader, Read[]])[] {
   const apps = deps.cluster.apps.map((app) => ({ app, written: writtenBy(app, deps) }));
+  // An entry tells more than a Secret's annotation: the keys, the versions, and the paths in every branch of a template.
+  const inEntries = new Set(
+    apps.flatMap(({ written = [] }) => written.map(({ secret }) => secret)),
+  );
+  const others = deps.cluster.secrets
+    .filter(({ namespace, name }) => !inEntries.has(`${namespace}/${name}`))
+    .map((one) => ({ reader: standInFor(one), written: recordedOn(one) }));
   const realSecrets = Map.groupBy(
-    apps.flatMap(({ written }) => written ?? []),
+    [...apps, ...others].flatMap(({ written }) => written ?? []),
     ({ secret }) => secret,
   );
-  return apps.map(({ app, written }) => [
-    app,
-    written?.flatMap(({ file, secret }) =>
-      readsIn(file, { as: 'writer', secret, change: 'in-place' }),
-    ) ?? readsOf(app, realSecrets, deps),
-  ]);
+  const asWriter = (source: Written): Read => readOf(source, 'writer', 'in-place');
+  return [
+    ...apps.map(
+      ({ app, written }) =>
+        [app, written?.map(asWriter) ?? readsOf(app, realSecrets, deps)] as const,
+    ),
+    ...others.map(({ reader, written }) => [reader, written.map(asWriter)] as const),
+  ];
+}
+
+function standInFor({ namespace, name }: RealSecret): Reader {
+  return { owner: { namespace, kind: 'Secret', name }, pod: {}, isTemplate: true };
+}
+
+function recordedOn({ namespace, name, paths, hasWriterElsewhere }: RealSecret): Written[] {
+  const secret = `${namespace}/${name}`;
+  if (paths === undefined) {
+    const problem = `the Secret ${secret} doesn't show its paths until a writer updates it`;
+    return [{ secret, request: undefined, problem }];
+  }
+  const problem = hasWriterElsewhere
+    ? undefined
+    : `the Secret ${secret} was made from this path, but no writer was found that updates it`;
+  return paths.map((path) => ({ secret, request: requestFor(path), problem }));
 }
 
 /** Returns undefined if the app is not a writer. */
@@ -75,7 +116,9 @@ function writtenBy(app: App, { layoutOf, unresolved }: ReadsDeps): Written[] | u
         return [];
       }
       return inOwnNamespace(entry, namespace, all).namespaces.flatMap((target) =>
-        sources.map((source) => ({ ...source, secret: `${target}/${entry.name}` })),
+        sources.flatMap(({ key, file }) =>
+          requestsIn(file).map((request) => ({ secret: `${target}/${entry.name}`, key, request })),
+        ),
       );
     });
   } catch {
@@ -98,7 +141,7 @@ function readsOf(
   for (const { variable, problem } of problems) unresolved(app, `${variable} ${problem}`);
   const direct = files.flatMap((file) => {
     const as = formOf(file, pod, named);
-    return readsIn(file, { as, change: changeOf(app, as, false) });
+    return requestsIn(file).map((request) => readOf({ request }, as, changeOf(app, as, false)));
   });
   if (problems.length === 0 && mayReadMore(pod, direct))
     unresolved(
@@ -108,9 +151,7 @@ function readsOf(
   const throughSecrets = named.flatMap(({ secret: name, keys, as }) =>
     (realSecrets.get(`${owner.namespace}/${name}`) ?? [])
       .filter(({ key }) => key === undefined || keys.length === 0 || keys.includes(key))
-      .flatMap(({ file, secret }) =>
-        readsIn(file, { as, secret, change: changeOf(app, as, true) }),
-      ),
+      .map((source) => readOf(source, as, changeOf(app, as, true))),
   );
   return [...direct, ...throughSecrets];
 }
@@ -129,20 +170,21 @@ function mayReadMore(pod: Pod, reads: readonly Read[]): boolean {
   );
 }
 
-function readsIn({ source }: PlannedFile, how: Omit<Read, 'request'>): Read[] {
-  if (source.kind === 'volume') return source.files.flatMap((file) => readsIn(file, how));
-  if (source.kind === 'variables') return source.variables.flatMap((file) => readsIn(file, how));
-  const requests =
-    source.kind === 'secret'
-      ? [source.request]
-      : possibleRequests(source.template.nodes).map(
-          (one) => one && inFolder(one, source.template.folder),
-        );
-  return requests.map((request) => ({
-    ...how,
-    request,
-    change: request && namesVersion(request) ? 'never' : how.change,
-  }));
+function requestsIn({ source }: PlannedFile): Read['request'][] {
+  if (source.kind === 'volume') return source.files.flatMap(requestsIn);
+  if (source.kind === 'variables') return source.variables.flatMap(requestsIn);
+  if (source.kind === 'secret') return [source.request];
+  const { nodes, folder } = source.template;
+  return possibleRequests(nodes).map((one) => one && inFolder(one, folder));
+}
+
+function readOf(
+  { request, problem, secret }: Omit<Read, 'as' | 'change'>,
+  as: Read['as'],
+  change: Read['change'],
+): Read {
+  const isPinned = request !== undefined && namesVersion(request);
+  return { request, problem, as, ...(secret && { secret }), change: isPinned ? 'never' : change };
 }
 
 function formOf(

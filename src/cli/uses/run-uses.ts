@@ -2,6 +2,7 @@
 import { messageOf } from '../../shared/base/errors.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import type { KubeError } from '../../shared/kube/api/kube-error.ts';
 import { type Cluster, readCluster } from './cluster.ts';
 import { templateConfigMapsOf } from './plan-app.ts';
 import { findUsers, type User } from './users.ts';
@@ -43,7 +44,7 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
     deps.complain(`error: ${messageOf(error)}\n`);
     return 1;
   }
-  const { forbidden } = cluster;
+  const { forbidden, secretsError } = cluster;
   const { users, unresolved } = findUsers(cluster, path, folder);
   if (output === 'json') {
     deps.print(`${JSON.stringify({ path, namespace, users, unresolved, forbidden }, null, 2)}\n`);
@@ -56,14 +57,24 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
       );
     if (namespace)
       deps.print(
-        `Not searched: other namespaces, and Secrets that their writers put into ${namespace}. Use -A for those, or ask your platform team to.\n`,
+        "Not searched: other namespaces, and paths that their writers' templates compute or read conditionally. Use -A for those, or ask your platform team to.\n",
       );
   }
+  if (secretsError) deps.complain(secretsWarning(secretsError, namespace));
   if (forbidden.length === 0) return 0;
   deps.complain(
     `error: the list is incomplete, because you don't have permission to list ${forbidden.join(', ')} in ${namespace ?? 'all namespaces'}: specify your own namespace with -n, or ask the cluster's administrator for the ClusterRole view\n`,
   );
   return 1;
+}
+
+function secretsWarning(error: KubeError, namespace: string | undefined): string {
+  const cause =
+    error.kind === 'forbidden'
+      ? `you don't have permission to list Secrets in ${namespace ?? 'all namespaces'}, which the ClusterRole edit includes`
+      : messageOf(error);
+  const writer = namespace ? 'is in another namespace, or is gone' : 'is gone';
+  return `warning: the list omits any real Secret whose writer ${writer}, and its users: ${cause}\n`;
 }
 
 function table(users: readonly User[]): string {

@@ -8,10 +8,10 @@ import { parseVersions } from '../../shared/wire/versions.ts';
 import { ourContainer } from '../common/model/our-container.ts';
 import type { App, Cluster } from './cluster.ts';
 import { referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
-import { findReads, type Read } from './reads.ts';
+import { findReads, type Read, type Reader } from './reads.ts';
 
 /** The pods of one workload that use one version of a secret in the same way. */
-export interface User extends Owner, Omit<Read, 'request'> {
+export interface User extends Owner, Omit<Read, 'request' | 'problem'> {
   readonly path: string;
   readonly version: number | undefined;
   readonly pods: readonly string[];
@@ -26,7 +26,7 @@ export interface Found {
 }
 
 interface Match {
-  readonly app: App;
+  readonly app: Reader;
   readonly use: Omit<User, 'pods' | 'since'>;
 }
 
@@ -37,13 +37,13 @@ const NO_FOLDER =
 /** @param layout of the namespaces' folders, for apps that don't show theirs */
 export function findUsers(cluster: Cluster, wanted: string, layout: string | undefined): Found {
   const gaps = new Map<string, Found['unresolved'][number]>();
-  const unresolved = ({ owner }: App, why: string): never[] => {
+  const unresolved = ({ owner }: Reader, why: string): never[] => {
     gaps.set(JSON.stringify([owner, why]), { ...owner, why });
     return [];
   };
   const layoutOf = layoutsOf(cluster.apps, layout);
-  const match = (app: App, { request, ...how }: Read): Match[] => {
-    if (request === undefined) return unresolved(app, 'a template computes a path');
+  const match = (app: Reader, { request, problem, ...how }: Read): Match[] => {
+    if (request === undefined) return unresolved(app, problem ?? 'a template computes a path');
     const { path } = request;
     const target = isRelative(wanted)
       ? namespaceFolder(layoutOf(app), app.owner.namespace) + wanted.slice(1)
@@ -56,6 +56,7 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
         `the path ${path.replaceAll(UNKNOWN_VALUE, '*')} depends on a variable`,
       );
     if (!isWithin(path, target)) return [];
+    if (problem !== undefined) return unresolved(app, problem);
     return [
       {
         app,
@@ -70,8 +71,8 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
 }
 
 /** Without a layout of its own or from the caller, an app takes the one on which its namespace, or else all pods, agree. */
-function layoutsOf(apps: readonly App[], given: string | undefined): (app: App) => string {
-  const shownBy = ({ pod }: App) =>
+function layoutsOf(apps: readonly App[], given: string | undefined): (app: Reader) => string {
+  const shownBy = ({ pod }: Reader) =>
     parseLayout(settingOf(ourContainer(pod), 'VAULT_KV_FOLDER') ?? referencesOf(pod)?.folder ?? '');
   const agreedBy = (some: readonly App[]) => {
     const layouts = new Set(
