@@ -88,7 +88,7 @@ export function refreshNow(team: Team): void {
   test('files and a real Secret follow within 5 s, and a rollout starts within 15 s', async (t) => {
     await step('1. Write a new value, and destroy the old ones');
     const startedAt = Date.now();
-    await step("2. Refresh the pods' secrets");
+    await step("3. Refresh the pods' secrets");
     // On a busy machine, kubectl takes seconds to start, so the times count from its end.
     const annotatedAt = Date.now();
     await web.until('the rollout starts', async () => (await web.generation()) > 1);
@@ -121,11 +121,11 @@ export function refreshNow(team: Team): void {
 
   test('the rest of the page leaves no pod with the old value', async () => {
     await web.serves('new-value');
-    const users = await step('3. See who still has the old value');
+    const users = await step('4. See who still has the old value');
     assert.match(users, /Deployment\/web .* by a rollout .* 2$/m);
     for (const name of [...Object.keys(pods), 'secrets-writer'])
       assert.match(users, new RegExp(`/${name} .* in place `));
-    await step('4. Delete the pods that remain');
+    await step('5. Delete the pods that remain');
     await web.serves('new-value');
   });
 }

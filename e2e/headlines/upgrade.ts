@@ -61,7 +61,7 @@ export function upgrade(team: Team): void {
   test('the last release’s app and writer follow a change, and the writer’s upgrade leaves its Secret alone', async () => {
     await rolling.put('second');
     await team.put('settings', { PASSWORD: "it's new" });
-    await reader.types(guide('how-to/leaked-secret', "2. Refresh the pods' secrets"));
+    await reader.types(guide('how-to/leaked-secret', "3. Refresh the pods' secrets"));
     await eventually(
       'the Secret follows',
       async () => (await team.valueIn('settings', 'PASSWORD')) === "it's new",

@@ -165,7 +165,7 @@ describe('Flux', {
     await app.event(/^VaultVersionLost/);
     // `status` exits with 1 while there is a problem.
     const status = () => reader.typed('kubernetes-vault status').catch(String);
-    const users = () => step('3. See who still has the old value');
+    const users = () => step('4. See who still has the old value');
     assert.match(await users(), /by a rollout .* 1$/m);
     const holder = (await app.pods()).find(isReady)?.metadata.name;
     assert.match(
@@ -176,7 +176,7 @@ describe('Flux', {
       await app.event(FAILING_RELEASE),
       adviceFor('VaultRolloutBlocked', 'failing-release, new release, from Git'),
     );
-    await step('4. Delete the pods that remain');
+    await step('5. Delete the pods that remain');
     await lasts(app, 'new-value', 1);
     assert.match(await users(), /by a rollout .* 2$/m);
     assert.doesNotMatch(await status(), messageFor('VaultVersionLost', 'version-lost', app.secret));
