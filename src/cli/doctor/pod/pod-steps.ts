@@ -36,6 +36,7 @@ import type { Container, Pod, VolumeMount } from '../../../shared/wire/kubernete
 import type { PodRules } from '../deps.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { checkHiddenFiles } from './hidden-files.ts';
+import { describeInitFailure } from './init-failure.ts';
 import { checkImage } from './init-image.ts';
 import { checkRuntime } from './variables.ts';
 
@@ -65,7 +66,7 @@ export function checkSteps(
     checkWatched(found, scope),
     checkAnnotations(found, eligibility),
     ...checkWarnings(pod),
-    checkContainer(found, now),
+    checkContainer(found, options, now),
     checkIp(pod, options),
     checkAuthorization(eligibility, options),
     ...checkMounts(json, pod.initContainer),
@@ -188,7 +189,7 @@ export function ineligibleFinding(
   return it.failed(message, remedy);
 }
 
-function checkContainer({ pod, json }: FoundPod, now: number): Finding {
+function checkContainer({ pod, json }: FoundPod, { setup }: PodRules, now: number): Finding {
   const it = about('pod.init-container');
   const { initState, failure } = pod;
   if (pod.initContainer === undefined) return it.skipped('no annotation names it');
@@ -201,7 +202,7 @@ function checkContainer({ pod, json }: FoundPod, now: number): Finding {
     const { message, remedy } = explainIneligible(badImage);
     return it.failed(`${message}${kubeletsReason(json, pod.initContainer)}`, remedy);
   }
-  const said = failure === undefined ? '' : `; it said: ${failure.message}`;
+  const said = failure === undefined ? '' : `; it said: ${describeInitFailure(pod, setup)}`;
   if (initState.kind === 'running') return checkRunning(it, initState, said, now);
   if (initState.kind === 'waiting') {
     if (isBeingRestored(json.spec ?? {}, json.status ?? {}))

@@ -14,6 +14,7 @@ import { parseRoleName, type RoleName } from '../../../shared/wire/role-name.ts'
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
+import { describeInitFailure } from './init-failure.ts';
 import { imageWarning } from './init-image.ts';
 
 /** Further pods mostly have the same problem. */
@@ -104,8 +105,9 @@ function checkIneligible(
 ): Finding {
   const it = about('pods.waiting', `${pod.namespace}/${pod.name}`);
   const { reason } = ineligible;
-  if (isNormalAtStart(reason) && pod.failure !== undefined) {
-    return it.warning(`its init container has failed: ${pod.failure.message}`, forDetails(pod));
+  const failure = describeInitFailure(pod, setup);
+  if (isNormalAtStart(reason) && failure !== undefined) {
+    return it.warning(`its init container has failed: ${failure}`, forDetails(pod));
   }
   const { message, remedy } = explainIneligible(ineligible, setup);
   // A pod with the injector's annotations may be the injector's to serve.

@@ -159,7 +159,7 @@ function explainMistakes(
   return explainMistakes({ ...diagnosis, mistakes: mistakes.slice(0, -1), more: more + 1 }, grant);
 }
 
-function grantRemedy(
+export function grantRemedy(
   { grant }: Diagnosis,
   pod: PodLogin,
   setup: KnownSetup | undefined,

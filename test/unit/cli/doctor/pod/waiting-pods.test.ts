@@ -10,6 +10,7 @@ import { FinalKubeError } from '../../../../../src/shared/kube/api/kube-error.ts
 import { podScope } from '../../../../../src/shared/kube/follow-pods.ts';
 import type { PodFacts } from '../../../../../src/shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
+import { withGrant } from '../../../../../src/shared/wire/grant.ts';
 import { KINDS } from '../../../../embedded/api-server/kinds.ts';
 import { aPod, type PodBuilder } from '../../../../support/delivery/pods.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
@@ -257,6 +258,24 @@ test('a pod whose init container keeps failing is listed with its words', async 
   const pods = [{ ...POD.waiting().facts(), failure }];
   const [, finding] = await waitingAmong(pods).findings(POLICY);
   assert.equal(finding?.reason, 'its init container has failed: add a role_id');
+});
+
+test("the doctor doesn't repeat a pod's request for a grant that the access file has", async () => {
+  const paths = { read: ['secret/shared/mail'], write: [] };
+  const message = withGrant('denied', { namespace: 'shop', ...paths, mayNeedEngine: false });
+  const facts = POD.ended(1).saying('secret-denied', message).facts();
+  const pod = { ...facts, usesNamespaceRole: true };
+  for (const [granted, expected] of [
+    ['shop', /denied; the grant is in access.yaml, but not in effect in Vault: [^{]*$/],
+    ['blog', /denied; to allow it, add this line under grants/],
+  ] as const) {
+    const eligibility = { ...OPTIONS, setup: { grants: [{ namespaces: [granted], ...paths }] } };
+    const all = checkSteps({ pod, json: {}, selected: true }, SCOPE, eligibility, STARTED);
+    assert.match(all.find(({ check }) => check === 'pod.init-container')?.reason ?? '', expected);
+    const waiting = new WaitingPods({ ...depsAt(STARTED), eligibility });
+    waiting.add({ ...pod, initState: POD.waiting().facts().initState });
+    assert.match((await waiting.findings(POLICY))[1]?.reason ?? '', expected);
+  }
 });
 
 test('an init image without a version is reported once, with one of its pods', async () => {
