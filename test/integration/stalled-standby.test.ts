@@ -1,6 +1,5 @@
 /** Three nodes of OpenBao. One standby has stopped replicating, so every newer token and lease looks revoked there. */
 import assert from 'node:assert/strict';
-import type { Socket } from 'node:net';
 import { after, test } from 'node:test';
 import { listLeases } from '../../src/controller/rollouts/lease-list.ts';
 import { vaultAccessors } from '../../src/controller/tokens/accessors.ts';
@@ -13,18 +12,16 @@ import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { leaseListPath } from '../../src/shared/wire/versions.ts';
 import { TokenWorld } from '../support/keep-alive.ts';
 import { type OpenBao, startOpenBaoPersistent } from '../support/real/openbao.ts';
-import { balancer, relay } from '../support/servers/balancer.ts';
-import { tcpPeer } from '../support/servers/tls-peer.ts';
+import { addStallingStandby } from '../support/real/stalling-standby.ts';
+import { balancer } from '../support/servers/balancer.ts';
 import { until } from '../support/until.ts';
 
 const running = new AsyncDisposableStack();
 after(() => running.disposeAsync());
 
-const replication = new Set<Socket>();
-let isStalled = false;
 const active = running.use(await startOpenBaoPersistent());
 const healthy = running.use(await active.addNode());
-const stalled = running.use(await active.addNode(startClusterProxy));
+const { node: stalled, stall } = await addStallingStandby(active, running);
 
 // Each login has a lease, so each mount stands for the path of a dynamic secret.
 const MOUNTS = ['approle', 'first', 'revoked'] as const;
@@ -45,8 +42,7 @@ const older = await logIn('approle');
 for (const node of [healthy, stalled]) {
   await until('the standby has caught up', () => knows(clientOf(node), older));
 }
-isStalled = true;
-for (const socket of replication) socket.destroy();
+stall();
 const [newer, revoked] = [await logIn('approle'), await logIn('revoked')];
 await logIn('first');
 await active.request('POST', 'auth/token/revoke-accessor', { accessor: revoked });
@@ -128,16 +124,6 @@ test('the leader calls a token gone only when a node that has caught up says so'
   // Vault knows the first token, which only lacks the tag of a pod.
   assert.deepEqual(risks(), ['unconfirmed', 'gone']);
 });
-
-/** The active node replicates through this proxy. The standby forwards requests over a connection of its own. */
-async function startClusterProxy(clusterPort: number): Promise<number> {
-  const proxy = await tcpPeer((socket) => {
-    if (isStalled) return void socket.destroy();
-    replication.add(socket);
-    relay(socket, new URL(`http://127.0.0.1:${clusterPort}`));
-  });
-  return running.use(proxy).port;
-}
 
 function clientOf({ addr }: Pick<OpenBao, 'addr'>): VaultClient {
   const client = createVaultClient({ address: addr, token: () => new Secret(ownToken) }, clock);

@@ -67,7 +67,7 @@ export async function logIn(vault: OpenBao, role: string, cluster = 'prod'): Pro
 
 /** The names of a cluster's roles, and the IDs of all tokens, entities and aliases. */
 export async function contentsOf(vault: OpenBao, cluster = 'prod') {
-  const list = (path: string) =>
+  const list = (path: string): Promise<string[]> =>
     vault.request<{ data: { keys?: string[] } }>('LIST', path).then(
       ({ data }) => data.keys?.toSorted() ?? [],
       (error) => (error.status === 404 ? [] : Promise.reject(error)),

@@ -1,8 +1,13 @@
-/** Sends thousands of requests to Vault with an administrator's token, and reports the progress. */
-import { type Fields, fields } from '../../shared/base/json.ts';
+/** Sends thousands of requests to Vault with an administrator's token, gets current answers, and reports the progress. */
+import { elements, type Fields, fields } from '../../shared/base/json.ts';
 import { patience } from '../../shared/base/patience.ts';
-import { parseFields, type VaultRequest } from '../../shared/vault/client/vault-client.ts';
+import {
+  parseFields,
+  type VaultClient,
+  type VaultRequest,
+} from '../../shared/vault/client/vault-client.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import { forwardingClient } from '../../shared/vault/up-to-date.ts';
 import type { Caller } from '../common/caller/login.ts';
 
 /** Vault returns a list in one piece, and by default gives up on a request after 90 s. */
@@ -10,13 +15,30 @@ const LIMITS = { deadlineMs: 95_000, maxAnswerMiB: 256 };
 const CONCURRENCY = 8;
 const PROGRESS_EVERY_MS = 5_000;
 
-export class AdminSession {
+interface List {
+  readonly keys: string[];
+  /** Some lists have details for each key. */
+  readonly keyInfo: Fields;
+}
+
+export class AdminSession implements AsyncDisposable {
   readonly #caller: Caller;
   readonly #progress: (line: string) => void;
+  #client: Promise<VaultClient & AsyncDisposable> | undefined;
 
   constructor(caller: Caller, progress: (line: string) => void) {
     this.#caller = caller;
     this.#progress = progress;
+  }
+
+  /** Later answers reflect everything that Vault has stored by now, even if they come through a standby that lags. */
+  catchUp(): Promise<void> {
+    // The next request opens a new client.
+    return this.#closeClient();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#closeClient();
   }
 
   /** Returns the `data` at a path, or undefined if there is none, as for an empty list. */
@@ -31,8 +53,21 @@ export class AdminSession {
     }
   }
 
-  async list(path: string): Promise<Fields> {
-    return (await this.read(path, 'list=true')) ?? {};
+  /** Under a policy's `pagination_limit`, OpenBao returns one page, with no sign that there are more. */
+  async list(path: string): Promise<List> {
+    const keys = new Set<string>();
+    const keyInfo: Fields = {};
+    for (let query = 'list=true'; ; ) {
+      const page = await this.read(path, query);
+      const names = elements(page?.['keys']).map(String);
+      // A list without pages ignores `after`, and repeats its keys.
+      const isRepeated = names.some((name) => keys.has(name));
+      for (const name of names) keys.add(name);
+      Object.assign(keyInfo, fields(page?.['key_info']));
+      const last = names.at(-1);
+      if (last === undefined || isRepeated) return { keys: [...keys], keyInfo };
+      query = `list=true&after=${encodeURIComponent(last)}`;
+    }
   }
 
   async write(path: string, body: Fields): Promise<Fields> {
@@ -73,11 +108,28 @@ export class AdminSession {
     if (errors.length > 0) throw errors[0];
   }
 
-  #send(request: VaultRequest): Promise<string> {
-    const { access, clock } = this.#caller;
-    const { token } = access.login;
-    // Each request has its own patience, because a large run waits for a rate limit for many minutes in all.
-    const patiently = patience('Vault', clock, () => {});
-    return patiently(() => access.vault.send({ ...request, token, upToDate: true }, LIMITS));
+  async #closeClient(): Promise<void> {
+    // The request that has opened the client has reported its failure.
+    const client = await this.#client?.catch(() => undefined);
+    this.#client = undefined;
+    await client?.[Symbol.asyncDispose]();
   }
+
+  async #send(request: VaultRequest): Promise<string> {
+    this.#client ??= forwardingClient(patientClient(this.#caller), this.#caller.clock);
+    return await (await this.#client).send(request);
+  }
+}
+
+function patientClient({ access, clock }: Caller): VaultClient {
+  return {
+    send(request, options) {
+      const withToken = { token: access.login.token, ...request };
+      // Each request has its own patience, because a large run waits for a rate limit for many minutes in all.
+      const patiently = patience('Vault', clock, () => {});
+      return patiently(() => access.vault.send(withToken, { ...LIMITS, ...options }));
+    },
+    // The connections belong to the caller.
+    close() {},
+  };
 }

@@ -16,6 +16,11 @@ export interface Role extends Owned {
   readonly whyCustom: string | undefined;
 }
 
+interface StoredRole extends Role {
+  /** Whether `setup` has given it the policy for its namespace's grants. The role keeps that name after its last grant. */
+  readonly hasGrant: boolean;
+}
+
 interface Token extends Owned {
   readonly accessor: string;
 }
@@ -26,6 +31,12 @@ export interface Alias extends Owned {
   readonly entity: string;
   /** How many aliases its entity has, at any mount. */
   readonly aliasesOfEntity: number;
+}
+
+export interface Contents {
+  readonly roles: readonly StoredRole[];
+  readonly tokens: readonly Token[];
+  readonly aliases: readonly Alias[];
 }
 
 type IsWanted = (role: string) => boolean;
@@ -48,20 +59,32 @@ export class Inventory {
     this.#installation = installation;
   }
 
-  async roles(isWanted: IsWanted): Promise<Role[]> {
-    const path = `auth/${this.#installation.pods}/role`;
-    const names = keysOf(await this.#vault.list(path)).filter(isWanted);
-    const roles: Role[] = [];
+  async contents(isWanted: IsWanted): Promise<Contents> {
+    return {
+      roles: await this.#roles(isWanted),
+      tokens: await this.tokens(isWanted),
+      aliases: await this.aliases(isWanted),
+    };
+  }
+
+  async #roles(isWanted: IsWanted): Promise<StoredRole[]> {
+    const { pods, ownFolder, grantsPrefix } = this.#installation;
+    const path = `auth/${pods}/role`;
+    const names = (await this.#vault.list(path)).keys.filter(isWanted);
+    const roles: StoredRole[] = [];
     await this.#vault.forEach('reading roles', names, async (role) => {
       const settings = await this.#vault.read(`${path}/${role}`);
-      if (settings) roles.push({ role, whyCustom: whyCustom(role, settings, this.#installation) });
+      if (settings === undefined) return;
+      const hasGrant = elements(settings['token_policies']).includes(grantsPrefix + role);
+      const why = hasGrant ? 'set up for a grant' : whyCustom(role, settings, ownFolder);
+      roles.push({ role, hasGrant, whyCustom: why });
     });
     return roles;
   }
 
   /** Vault can't list the tokens of a role, so this looks up all tokens. */
   async tokens(isWanted: IsWanted): Promise<Token[]> {
-    const accessors = keysOf(await this.#vault.list('auth/token/accessors'));
+    const { keys: accessors } = await this.#vault.list('auth/token/accessors');
     const unknown = accessors.filter((accessor) => !this.#roleByAccessor.has(accessor));
     await this.#vault.forEach('looking up tokens', unknown, async (accessor) => {
       const { path, meta } = await this.#vault
@@ -76,9 +99,14 @@ export class Inventory {
     });
   }
 
+  /** Vault lists a token until its revocation has finished, so the next search has to look up these tokens again. */
+  forget(tokens: readonly Token[]): void {
+    for (const { accessor } of tokens) this.#roleByAccessor.delete(accessor);
+  }
+
   async aliases(isWanted: IsWanted): Promise<Alias[]> {
-    const { key_info: listed } = await this.#vault.list('identity/entity-alias/id');
-    const all = Object.entries(fields(listed)).map(([id, value]) => {
+    const { keyInfo } = await this.#vault.list('identity/entity-alias/id');
+    const all = Object.entries(keyInfo).map(([id, value]) => {
       const info = fields(value);
       return { id, info, entity: String(info['canonical_id']) };
     });
@@ -123,10 +151,6 @@ export class Inventory {
   }
 }
 
-function keysOf({ keys }: Fields): string[] {
-  return elements(keys).map(String);
-}
-
 function isEmpty(value: unknown): boolean {
   return !value || (typeof value === 'object' && Object.keys(value).length === 0);
 }
@@ -149,10 +173,9 @@ const USUAL_SETTINGS: Fields = {
 function whyCustom(
   role: string,
   { token_policies: policies, ...settings }: Fields,
-  { ownFolder, grantsPrefix }: Installation,
+  ownFolder: string,
 ): string | undefined {
   if (role.includes('.')) return 'a role for one app';
-  if (elements(policies).includes(grantsPrefix + role)) return 'set up for a grant';
   if (String(policies) !== ownFolder) return 'has its own token_policies';
   const changed = Object.entries(settings).find(([name, value]) =>
     name in USUAL_SETTINGS ? value !== USUAL_SETTINGS[name] : !isEmpty(value),

@@ -3,7 +3,7 @@
  * even if the database is down. Vault doesn't tell which token a lease belongs to, so this looks up all leases.
  */
 import { type Clock, pause } from '../../shared/base/clock.ts';
-import { elements, type Fields } from '../../shared/base/json.ts';
+import type { Fields } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import type { AdminSession } from './admin-session.ts';
 
@@ -37,8 +37,7 @@ async function allLeases(vault: AdminSession): Promise<string[]> {
     const below: string[] = [];
     await vault.forEach('listing leases', folders, async (folder) => {
       const { keys } = await vault.list(`sys/leases/lookup/${folder.slice(0, -1)}`);
-      for (const key of elements(keys).map(String))
-        (key.endsWith('/') ? below : ids).push(folder + key);
+      for (const key of keys) (key.endsWith('/') ? below : ids).push(folder + key);
     });
     folders = below;
   }

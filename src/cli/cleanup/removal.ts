@@ -28,6 +28,7 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
   const { vault, kube, installation, inventory, findInUse } = cleanup;
   const names = new Set(Object.values(confirmed).flatMap((all) => all.map(({ role }) => role)));
   // The question may have waited for a long time.
+  await vault.catchUp();
   const inUse = new Set(await findInUse());
   const isWanted = (role: string) => names.has(role) && !inUse.has(namespaceOfRole(role));
 
@@ -41,6 +42,7 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
   });
 
   // The cluster is queried after Vault, so none of these tokens can belong to a pod that starts later.
+  await vault.catchUp();
   const found = {
     tokens: await inventory.tokens(isWanted),
     aliases: await inventory.aliases(isWanted),
@@ -51,6 +53,7 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
   await vault.forEach('revoking tokens', tokens, ({ accessor }) =>
     vault.write('auth/token/revoke-accessor', { accessor }).catch(ignoreMissingToken),
   );
+  inventory.forget(tokens);
   await deleteEntities(vault, aliases);
 
   const skipped = new Set([...names].map(namespaceOfRole)).intersection(inUse);

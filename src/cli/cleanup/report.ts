@@ -52,3 +52,32 @@ export function customRoleList(roles: readonly Role[]): string {
     ...roles.map(({ role, whyCustom }) => `  ${sanitize(`${role} (${whyCustom})`)}`).sort(),
   ].join('\n');
 }
+
+const REMOVAL_GUIDE = 'docs/how-to/access.md#remove-a-namespace';
+
+export function unusedGrantsNote(namespaces: readonly string[]): string {
+  return `These namespaces don't exist, and setup has prepared their roles for a grant in the access file: ${namespaces.join(', ')}. The roles are unused, and are kept for the namespaces' first pods. If a namespace will never be created, follow ${REMOVAL_GUIDE}`;
+}
+
+/**
+ * The controllers create a role again without its grants, so no advice removes a role and leaves its grant.
+ * @param granted those of the kept roles that were set up for a grant
+ */
+export function keptRolesAdvice(kept: readonly Owned[], granted: readonly string[]): string {
+  const sentences = ['the custom roles remain, with their tokens and entities'];
+  if (kept.some(({ role }) => !granted.includes(namespaceOfRole(role)))) {
+    sentences.push(
+      'To remove those that are no longer needed, pass their namespaces to this command, and add --include-custom-roles',
+    );
+  }
+  if (granted.length > 0) {
+    sentences.push(
+      `These namespaces were set up with a grant in the access file: ${granted.join(', ')}. If such a namespace will have pods again, keep its role. Otherwise, follow ${REMOVAL_GUIDE}`,
+    );
+  }
+  return sentences.join('. ');
+}
+
+export function removedGrantsAdvice(namespaces: readonly string[]): string {
+  return `the access file may still have a grant for these namespaces: ${namespaces.join(', ')}. Remove the grant, or create the role again before the namespace gets a pod: docs/how-to/remove-role.md#create-the-role-again`;
+}

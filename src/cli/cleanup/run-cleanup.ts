@@ -1,7 +1,8 @@
-/** Shows what Vault has of some namespaces, and removes it after a confirmation. */
+/** Shows what Vault has of some namespaces, and removes it after a confirmation, and checks that it is gone. */
 import { createInterface } from 'node:readline';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { isLagError } from '../../shared/vault/up-to-date.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
 import { readClusterId } from '../common/access/cluster-id.ts';
 import { readLabel } from '../common/access/options/names.ts';
@@ -9,16 +10,19 @@ import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
 import { AdminSession } from './admin-session.ts';
 import { existingNamespaces, namespacesWithPods } from './cluster.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
-import { type Alias, Inventory, type Owned, type Role } from './inventory.ts';
+import { type Contents, Inventory, type Owned, type Role } from './inventory.ts';
 import { unrevokedLeases } from './leases.ts';
 import { type Cleanup, remove } from './removal.ts';
 import {
   customRoleList,
+  keptRolesAdvice,
   type Leftovers,
   leaseWarning,
   namespacesOf,
+  removedGrantsAdvice,
   summary,
   table,
+  unusedGrantsNote,
 } from './report.ts';
 
 export interface CleanupCommand {
@@ -40,6 +44,8 @@ interface CleanupDeps extends VaultDeps {
 const WARNING =
   'Revoking a token also revokes its leases, which drops its database users. No secret is deleted.';
 
+const USE_ACTIVE_NODE = 'set VAULT_ADDR or BAO_ADDR to the address of the active node';
+
 /** Returns the exit code. */
 export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Promise<number> {
   const { print, complain } = deps;
@@ -47,18 +53,21 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
   let afterFailure = 'Nothing was changed.';
   try {
     using caller = await logInAsCaller(deps);
-    const cleanup = await prepare(command, new AdminSession(caller, say), deps.connect());
-    const found = await findLeftovers(command, cleanup);
+    await using vault = new AdminSession(caller, say);
+    const cleanup = await prepare(command, vault, deps.connect());
+    const { found, expected } = await findLeftovers(command, cleanup);
+    const printExpected = () => expected.length > 0 && print(`${unusedGrantsNote(expected)}\n`);
     const checkLeases = async () => {
       afterFailure =
         'The leases were not checked. Correct the cause, and run the same command again.';
-      const leases = await unrevokedLeases(cleanup.vault, caller.clock);
+      const leases = await unrevokedLeases(vault, caller.clock);
       if (leases.length > 0) say(leaseWarning(leases));
       return leases;
     };
     const scope = `${command.namespaces.length > 0 ? 'the specified' : 'deleted'} namespaces of the cluster ${cleanup.installation.name}`;
     if (namespacesOf(found).length === 0) {
       print(`Vault has no roles, tokens or entities for ${scope}.\n`);
+      printExpected();
       // An earlier run may have left some.
       if (!command.dryRun) await checkLeases();
       return 0;
@@ -66,30 +75,30 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     const custom = await cleanup.inventory.customRoles(found.roles, found.aliases);
     print(`Vault has the following for ${scope}:\n\n${table(found)}\n\n`);
     if (custom.length > 0) print(`${customRoleList(custom)}\n\n`);
+    printExpected();
     print(`Found ${summary(found)}.\n${WARNING}\n`);
     if (command.dryRun) return 0;
 
-    const confirmed = await confirm(command, found, custom, deps);
+    const kept = await confirm(command, found, custom, deps);
     afterFailure = 'The removal is incomplete. Correct the cause, and run the same command again.';
     const startedAt = caller.clock.now();
-    const { removed, skipped } = await remove(cleanup, confirmed);
+    const { removed, skipped } = await remove(cleanup, without(found, kept));
+    const selected = new Set([...command.namespaces, ...namespacesOf(found)]);
+    await requireGone(cleanup, selected.difference(new Set(skipped)), kept);
     print(`Removed ${summary(removed)}.\n`);
-    const keepsRoles =
-      confirmed.roles.length < found.roles.length ||
-      confirmed.aliases.length < found.aliases.length;
-    if (keepsRoles)
-      say(
-        'the custom roles remain, with their tokens and entities. To remove them, add --include-custom-roles',
-      );
+    const removedGrants = withGrant(found, removed.roles);
+    if (removedGrants.length > 0) say(removedGrantsAdvice(removedGrants));
+    if (kept.length > 0) say(keptRolesAdvice(kept, withGrant(found, kept)));
     if (skipped.length > 0)
       say(
         `these namespaces came into use during the run, so their old tokens remain valid: ${skipped.join(', ')}. To remove them, stop their pods, and pass their names to this command`,
       );
     // Older leases cause only a warning, or another team's broken database would fail every run.
     const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
-    return keepsRoles || leavesLeases || skipped.length > 0 ? 1 : 0;
+    return kept.length > 0 || leavesLeases || skipped.length > 0 ? 1 : 0;
   } catch (error) {
-    say(`${messageOf(error)}\n${afterFailure}`);
+    const remedy = isLagError(error) ? `, or ${USE_ACTIVE_NODE}` : '';
+    say(`${messageOf(error)}${remedy}\n${afterFailure}`);
     return 1;
   }
 }
@@ -108,10 +117,11 @@ async function prepare(
   return { vault, kube, installation, findInUse, inventory: new Inventory(vault, installation) };
 }
 
+/** `expected` has the namespaces that seem not to exist yet. They are selected only by name. */
 async function findLeftovers(
   { namespaces }: CleanupCommand,
   { inventory, findInUse }: Cleanup,
-): Promise<{ roles: Role[]; tokens: Owned[]; aliases: Alias[] }> {
+): Promise<{ found: Contents; expected: string[] }> {
   const named = new Set(namespaces);
   const inUse = await findInUse();
   const rejected = [...named.intersection(inUse)];
@@ -124,21 +134,41 @@ async function findLeftovers(
     const name = namespaceOfRole(role);
     return named.size > 0 ? named.has(name) : readLabel(name) === name && !inUse.has(name);
   };
-  return {
-    roles: await inventory.roles(isWanted),
-    tokens: await inventory.tokens(isWanted),
-    aliases: await inventory.aliases(isWanted),
-  };
+  const all = await inventory.contents(isWanted);
+  // Every login leaves an entity, which outlasts its token.
+  const used = new Set(namespacesOf({ ...all, roles: [] }));
+  const expected = withGrant(all, all.roles).filter((name) => !used.has(name) && !named.has(name));
+  const roles = all.roles.filter(({ role }) => !expected.includes(namespaceOfRole(role)));
+  return { found: { ...all, roles }, expected };
 }
 
-/** Returns what may be removed, or throws if the user declines. The end of the input counts as "no". */
+/** Returns those of some roles that were set up for a grant. Such a role has the name of its namespace. */
+function withGrant({ roles }: Contents, some: readonly Owned[]): string[] {
+  const names = new Set(some.map(({ role }) => role));
+  return roles.flatMap(({ role, hasGrant }) => (hasGrant && names.has(role) ? role : [])).sort();
+}
+
+/** Vault also reports success for a deletion that has found nothing, and a login can finish during the removal. */
+async function requireGone(
+  { vault, inventory }: Cleanup,
+  namespaces: ReadonlySet<string>,
+  kept: readonly Role[],
+): Promise<void> {
+  await vault.catchUp();
+  const all = await inventory.contents((role) => namespaces.has(namespaceOfRole(role)));
+  const left = without(all, kept);
+  if (namespacesOf(left).length > 0)
+    throw new Error(`Vault still has ${summary(left)}:\n\n${table(left)}\n`);
+}
+
+/** Returns the roles to keep, or throws if the user declines. The end of the input counts as "no". */
 async function confirm(
   { yes, includeCustomRoles }: CleanupCommand,
   found: Leftovers,
   custom: readonly Role[],
   { stdin, complain }: CleanupDeps,
-): Promise<Leftovers> {
-  if (yes) return includeCustomRoles ? found : without(found, custom);
+): Promise<readonly Role[]> {
+  if (yes) return includeCustomRoles ? [] : custom;
   using input = createInterface({ input: stdin });
   const answers = input[Symbol.asyncIterator]();
   const ask = async (question: string) => {
@@ -149,8 +179,9 @@ async function confirm(
   };
   const isWhole =
     custom.length === 0 || includeCustomRoles || (await ask('Include the custom roles?'));
-  const chosen = isWhole ? found : without(found, custom);
-  if (namespacesOf(chosen).length === 0 || (await ask(`Remove ${summary(chosen)}?`))) return chosen;
+  const kept = isWhole ? [] : custom;
+  const chosen = without(found, kept);
+  if (namespacesOf(chosen).length === 0 || (await ask(`Remove ${summary(chosen)}?`))) return kept;
   throw new Error('the removal was not confirmed. To confirm it in a script, add --yes');
 }
 

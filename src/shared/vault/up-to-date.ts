@@ -51,7 +51,47 @@ export async function upToDateClient(
   clock: Clock,
   signal?: AbortSignal,
 ): Promise<VaultClient> {
-  const marker = await writeMarker(vault, signal && { signal });
+  const marker = await writeMarker(vault, WRITE_MARKER, signal && { signal });
+  return await clientAfter(vault, marker, clock, signal);
+}
+
+/**
+ * Like `upToDateClient`, but for a command: a standby that lags forwards the requests to the active node if its version
+ * can, and the client can be used for an hour. Disposing removes the marker from Vault.
+ * @throws RetryableVaultError if the node that answers lags and doesn't forward, or Vault is failing
+ */
+export async function forwardingClient(
+  vault: VaultClient,
+  clock: Clock,
+): Promise<VaultClient & AsyncDisposable> {
+  const forwarding: VaultClient = {
+    send: (request, options) => vault.send({ ...request, forwardIfBehind: true }, options),
+    close() {},
+  };
+  const marker = await writeMarker(forwarding, { ...WRITE_MARKER, wrappingTtlSeconds: 3_600 });
+  const removeMarker = async () => {
+    const { wrappingToken: token, index } = marker;
+    const request = { name: NAME, method: 'POST', path: 'sys/wrapping/unwrap', index } as const;
+    // After a failure, the marker expires by itself.
+    await forwarding.send({ ...request, body: { token } }).catch(vaultFailure);
+  };
+  try {
+    return {
+      ...(await clientAfter(forwarding, marker, clock)),
+      [Symbol.asyncDispose]: removeMarker,
+    };
+  } catch (error) {
+    await removeMarker();
+    throw error;
+  }
+}
+
+async function clientAfter(
+  vault: VaultClient,
+  marker: Marker,
+  clock: Clock,
+  signal?: AbortSignal,
+): Promise<VaultClient> {
   let lag: VaultError | undefined;
   for (const waitMs of WAITS_MS) {
     await pause(clock, waitMs, signal);
@@ -67,12 +107,16 @@ export async function upToDateClient(
   };
 }
 
-async function writeMarker(vault: VaultClient, options?: CallOptions): Promise<Marker> {
+async function writeMarker(
+  vault: VaultClient,
+  request: VaultRequest,
+  options?: CallOptions,
+): Promise<Marker> {
   let index: string | undefined;
   const onIndex = (found: string) => {
     index = found;
   };
-  const answer = await ask(vault, WRITE_MARKER, { ...options, onIndex }).catch(vaultFailure);
+  const answer = await ask(vault, request, { ...options, onIndex }).catch(vaultFailure);
   if (isVaultError(answer)) throw asRetryable(answer);
   return { wrappingToken: new Secret(answer.object('wrap_info').text('token')), index };
 }
@@ -118,9 +162,14 @@ function saysLagging({ detail }: VaultError): boolean {
   return /^HTTP (?:412|429)|wrapping token is not valid/.test(detail) && !saysOverRateQuota(detail);
 }
 
+const LAG = 'a node of Vault seems to lag behind the active node, so check its replication';
+
 function lagError({ request, detail }: VaultError): VaultError {
-  const cause = 'a node of Vault seems to lag behind the active node, so check its replication';
-  return new RetryableVaultError('unavailable', request, `${detail}; ${cause}`);
+  return new RetryableVaultError('unavailable', request, `${detail}; ${LAG}`);
+}
+
+export function isLagError(error: unknown): boolean {
+  return isVaultError(error) && error.detail.endsWith(LAG);
 }
 
 /** A refusal that is about the marker must not pass for Vault's answer to the caller's request. */

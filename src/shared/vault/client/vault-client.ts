@@ -48,6 +48,8 @@ export interface VaultRequest {
   readonly upToDate?: boolean;
   /** From `onIndex`: a standby that has not reached it must not answer. Unlike `upToDate`, this never lapses. */
   readonly index?: string | undefined;
+  /** Whether a standby that has not reached the index forwards the request to the active node, instead of refusing it. */
+  readonly forwardIfBehind?: boolean;
 }
 
 export interface CallOptions {
@@ -86,7 +88,7 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const recent = request.upToDate && clock.now() < last.until ? last.index : undefined;
     const headers = {
       ...headersOf(request, token, namespace),
-      ...requiring(request.index ?? recent),
+      ...requiring(request.index ?? recent, request),
     };
     const body = request.body === undefined ? undefined : encodeBody(request.body);
     const secrets = secretsOf(request, token);
@@ -164,9 +166,10 @@ function headersOf(request: VaultRequest, token: Secret | undefined, namespace?:
 }
 
 /** A standby of OpenBao 2.7 that lags waits for a moment, and then answers 429. One of Vault Enterprise answers 412 at once. */
-function requiring(index: string | undefined) {
+function requiring(index: string | undefined, { forwardIfBehind }: VaultRequest) {
   if (index === undefined) return {};
-  return { 'x-vault-index': index, 'x-vault-inconsistent': 'await-state' };
+  const ifBehind = forwardIfBehind ? 'forward-active-node' : 'await-state';
+  return { 'x-vault-index': index, 'x-vault-inconsistent': ifBehind };
 }
 
 function urlOf(address: string, { path, query = '' }: VaultRequest): URL {

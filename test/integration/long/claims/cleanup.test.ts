@@ -1,67 +1,20 @@
-/** The built `cleanup`, with the manual's Vault policy, in a Vault that the real script has set up for two clusters. */
+/** The special cases of `cleanup`, in a Vault that serves two clusters. test/integration/cleanup.test.ts has the main ones. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { afterEach, test } from 'node:test';
-import { type Answer, clusterFor, contentsOf, logIn } from '../../../support/cleanup.ts';
-import { blocksIn } from '../../../support/docs/markdown.ts';
+import { type Answer, contentsOf, logIn } from '../../../support/cleanup.ts';
+import { type Cluster, cleanupRig, POLICY, refusing } from '../../../support/cleanup-rig.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { startPostgres } from '../../../support/real/postgres.ts';
 import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
-import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
-import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
-
-const PAGE = readFileSync(
-  new URL('../../../../docs/reference/cleanup.md', import.meta.url),
-  'utf8',
-);
-const POLICY = blocksIn(PAGE, 'hcl').join('');
+import { Administrator, planFor } from '../../../support/setup.ts';
 
 const vault = await shared(startOpenBao());
 const proxy = await shared(faultyProxy(vault.addr));
-const issuer = tokenIssuer();
-const write = (path: string, body: object) => vault.request<Answer>('POST', path, body);
+const rig = await cleanupRig(vault, proxy.url);
+const { issuer, write, startPod, cleanup, changesNothing } = rig;
 const renew = (token: string) => vault.requestAs(token, 'POST', 'auth/token/renew-self');
-const refusing = (status: number, error: string) => ({
-  status,
-  body: JSON.stringify({ errors: [error] }),
-});
-await kvOn(vault);
-for (const name of ['prod', 'preprod'])
-  await new Administrator(vault).setsUp(planFor(vault, issuer, name));
-await write('sys/policies/acl/cleanup', { policy: POLICY });
-const { auth } = await write('auth/token/create', { policies: ['cleanup'] });
-
-/** Both logins of a pod. Returns its token. */
-async function startPod(namespace: string, name = 'prod'): Promise<string> {
-  await write(`auth/${name}-accounts/login`, { role: 'role-id', jwt: issuer.token({ namespace }) });
-  return await logIn(vault, namespace, name);
-}
-
-type Cluster = Awaited<ReturnType<typeof clusterFor>>;
-
-/** Returns both outputs, and then the exit code. */
-async function cleanup(
-  args: string,
-  { input = '', arrange = (_cluster: Cluster): unknown => undefined } = {},
-): Promise<string> {
-  const login = { VAULT_ADDR: proxy.url, VAULT_TOKEN: auth.client_token };
-  const administrator = new Administrator(vault, 'vault', login);
-  using cluster = await clusterFor(administrator);
-  cluster.namespaces.push('busy', 'idle');
-  cluster.withPods.push('busy', 'deleted-by-force');
-  arrange(cluster);
-  return await administrator.types(
-    `set +e; printf '${input}' | kubernetes-vault cleanup ${args} 2>&1; printf "exit $?"`,
-  );
-}
-
-async function changesNothing(...args: Parameters<typeof cleanup>): Promise<string> {
-  const before = await contentsOf(vault);
-  const output = await cleanup(...args);
-  assert.deepEqual(await contentsOf(vault), before);
-  return output;
-}
+await new Administrator(vault).setsUp(planFor(vault, issuer, 'preprod'));
 
 // All of this has to survive every test.
 for (const name of ['busy', 'idle', 'deleted-by-force']) await startPod(name);
@@ -141,7 +94,8 @@ test('roles that a person has created or changed need their own confirmation', a
     assert.match(await cleanup(args, { input: 'n\ny\n' }), /custom roles remain.*\nexit 1$/);
     assert.deepEqual(await contentsOf(vault), before);
   }
-  assert.match(await cleanup('', { input: 'y\ny\n' }), /Removed 5 roles.*\nexit 0$/);
+  assert.match(await cleanup('bound --yes --include-custom-roles'), /Removed 1 role.*\nexit 0$/);
+  assert.match(await cleanup('', { input: 'y\ny\n' }), /Removed 4 roles.*\n.*granted.*\nexit 0$/);
 });
 
 test('entities that a person has changed need that confirmation too, even without a role', async () => {
@@ -191,7 +145,7 @@ test("a database user that Vault can't drop is reported until it is gone", async
   await postgres.run('ALTER USER admin LOGIN;');
   const revoke = 'path "sys/leases/revoke/*" { capabilities = ["update"] }';
   await write('sys/policies/acl/cleanup', { policy: POLICY + revoke });
-  const administrator = new Administrator(vault, 'vault', { VAULT_TOKEN: auth.client_token });
+  const administrator = new Administrator(vault, 'vault', { VAULT_TOKEN: rig.token });
   await administrator.types(`vault lease revoke -sync ${lease}`);
   await write('sys/policies/acl/cleanup', { policy: POLICY });
   assert.match(await cleanup('--yes'), /^Vault has no .*\nexit 0$/);
@@ -246,7 +200,8 @@ test('a namespace that gets a pod after its role is deleted keeps its tokens', a
 
 test('a token that appears after the listing is revoked too, and one that has expired is no error', async () => {
   await startPod('shop');
-  const lists = [{ status: 200, body: '{"data": {"keys": ["expired"]}}' }];
+  // The first listing ends when its second page repeats the first.
+  const lists = Array(2).fill({ status: 200, body: '{"data": {"keys": ["expired"]}}' });
   proxy.insteadOf(({ url }) => (url.includes('token/accessors') ? lists.pop() : undefined));
   assert.match(await cleanup('--yes'), /Found 1 role, 0 tokens.*Removed 1 role, 1 token.*exit 0$/s);
 });

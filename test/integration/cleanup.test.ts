@@ -1,0 +1,82 @@
+/** The main cases of `cleanup`. The special and the slow ones are in long/claims. */
+import assert from 'node:assert/strict';
+import { afterEach, test } from 'node:test';
+import { type Answer, contentsOf } from '../support/cleanup.ts';
+import { cleanupRig, POLICY, refusing } from '../support/cleanup-rig.ts';
+import { shared } from '../support/installation/shared.ts';
+import { startOpenBao } from '../support/real/openbao.ts';
+import { faultyProxy } from '../support/servers/faulty-proxy.ts';
+
+const vault = await shared(startOpenBao());
+const proxy = await shared(faultyProxy(vault.addr));
+const grants = [{ namespaces: ['future'], read: ['secret/shared/mail'], write: [] }];
+const { write, startPod, cleanup, changesNothing } = await cleanupRig(vault, proxy.url, grants);
+
+// All of this has to survive.
+for (const name of ['busy', 'idle']) await startPod(name);
+const kept = await contentsOf(vault);
+
+afterEach(() => proxy.insteadOf(undefined));
+
+test("it doesn't report success while a role, token or entity is left, and a second run removes them", async () => {
+  await startPod('shop');
+  proxy.insteadOf(({ method, url }) =>
+    method === 'DELETE' || /revoke-accessor|batch-delete/.test(url)
+      ? { status: 204, body: '' }
+      : undefined,
+  );
+  const output = await changesNothing('shop --yes');
+  assert.match(output, /still has 1 role, 1 token and 2 entities.*\nshop +1 +1 +2\n.*exit 1$/s);
+  assert.doesNotMatch(output, /Removed/);
+
+  proxy.insteadOf(undefined);
+  assert.match(await cleanup('shop --yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('it continues if a token is being revoked by someone else', async () => {
+  const token = await startPod('shop');
+  const { data } = await vault.requestAs<Answer>(token, 'GET', 'auth/token/lookup-self');
+  const list = JSON.stringify({ data: { keys: [data['accessor']] } });
+  // During a revocation, Vault still lists the token's accessor, and answers like this.
+  let isBeingRevoked = false;
+  proxy.insteadOf(({ url }) => {
+    isBeingRevoked ||= url.includes('revoke-accessor');
+    if (url.includes('token/accessors')) return { status: 200, body: list };
+    if (url.includes('revoke-accessor')) return refusing(400, 'token not found');
+    return isBeingRevoked && url.includes('lookup-accessor')
+      ? refusing(403, 'bad token')
+      : undefined;
+  });
+  assert.match(await cleanup('shop --yes'), /Removed 1 role.*\nexit 0$/);
+  await write('auth/token/revoke', { token });
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('it removes everything under a pagination_limit', async (t) => {
+  const policy = POLICY.replace(/("list".*\]) \}/g, '$1, pagination_limit = 2 }');
+  const refusal = await write('sys/policies/acl/cleanup', { policy }).then(() => '', String);
+  if (refusal.includes('pagination_limit')) return t.skip('only OpenBao has this limit');
+  t.after(() => write('sys/policies/acl/cleanup', { policy: POLICY }));
+  assert.equal(refusal, '');
+  for (let n = 0; n < 5; n += 1) await startPod(`pr-${n}`);
+  assert.match(await cleanup('--yes'), /Removed 5 roles, 5 tokens and 10 entities.*exit 0$/s);
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test("the role for a grant is kept while its namespace doesn't exist yet", async () => {
+  const output = await changesNothing('--yes --include-custom-roles');
+  assert.match(output, /^Vault has no .*grant in the access file.*: future\..*exit 0$/s);
+  assert.doesNotMatch(output, /--include-custom-roles/);
+});
+
+test('once that namespace has come and gone, the advice starts with the access file', async () => {
+  await startPod('future');
+  const output = await changesNothing('--yes');
+  assert.match(output, /grant in the access file.*: future\..*#remove-a-namespace.*exit 1$/s);
+  assert.doesNotMatch(output, /--include-custom-roles/);
+  assert.match(
+    await cleanup('future --yes --include-custom-roles'),
+    /Removed 1 role.*access file.*: future\..*#create-the-role-again.*exit 0$/s,
+  );
+});
