@@ -35,7 +35,7 @@ export class Supervisor implements Disposable {
     } catch (error) {
       // Node's message can quote a variable's value.
       const code = codeOf(error);
-      say(code === 'ENOENT' ? `${program}: command not found` : `cannot run ${program}: ${code}`);
+      say(whyNotStarted(program, code));
       return code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable;
     }
   }
@@ -50,6 +50,22 @@ export class Supervisor implements Disposable {
     if (this.#child === undefined) this.#interruption.resolve(signal);
     else if (!isFromKeyboard) this.#child.kill(signal);
   };
+}
+
+/** What only a shell understands: several words, an operator, an expansion, or a command that is built in. */
+const SHELL_SYNTAX = /[\s&|;<>$`]|^(cd|source|export)$/;
+
+/** Only the first word is shown, and no assigned value, because the rest may contain a secret. */
+function whyNotStarted(program: string, code: string | undefined): string {
+  const shown = program.trim().replace(/([\s=]).+/s, '$1…');
+  const failure =
+    code === 'ENOENT' ? `${shown}: command not found` : `cannot run ${shown}: ${code}`;
+  if (code === 'EACCES') return failure;
+  if (/^[A-Za-z_]\w*=/.test(program) && !/\s/.test(program))
+    return `${failure}. To set an environment variable, use env, as in: -- env PORT=8080 npm start`;
+  return SHELL_SYNTAX.test(program)
+    ? `${failure}. run starts no shell. To use one, write: -- sh -c 'COMMAND'`
+    : failure;
 }
 
 /** Node doesn't say who has sent a signal. Keys reach only the terminal's foreground process group. */
