@@ -1,6 +1,7 @@
 /** Combines the shell's variables with the container's, and reports what the user may not expect. It prints no value. */
 import { resolve } from 'node:path/posix';
 import type { Environment } from '../../shared/base/user-text.ts';
+import { ABSOLUTE_PATH, pathsNamedIn } from './pod-paths.ts';
 import { flagFor } from './refusal.ts';
 import type { RenderedApp } from './render-app.ts';
 
@@ -21,13 +22,20 @@ interface EnvironmentDeps {
 const DIRECTORY = 'CREDENTIALS_PATH';
 
 export function environmentFor(
-  { variables, paths }: Omit<RenderedApp, 'files'>,
+  { variables, paths, sharedParents }: Omit<RenderedApp, 'files'>,
   { localPaths, skip = [] }: EnvironmentOptions,
   { shell, directory, forTemplates, say }: EnvironmentDeps,
 ): Environment {
   const own = new Map([...variables].filter(([name]) => !skip.includes(name)));
   const set = new Map([...own, [DIRECTORY, directory]]);
   for (const [name, value] of own) {
+    if (
+      name !== DIRECTORY &&
+      pathsNamedIn(value).some((path) => sharedParents.has(path) && !paths.has(path))
+    )
+      say(
+        `${name} names a directory in the pod that contains a mount. It stays unchanged, because the directory may contain other files too`,
+      );
     const local = withLocalPaths(value, paths, directory);
     if (local === value || local === set.get(name)) continue;
     if (localPaths) set.set(name, local);
@@ -51,9 +59,6 @@ export function environmentFor(
   }
   return environment;
 }
-
-/** An absolute path that stands alone, or in a list, an option or a `file:` URL. The path of another URL doesn't match. */
-const ABSOLUTE_PATH = /(?<=^|[\s=:,;"'([@]|file:\/\/)(?<!classpath\*?:)\/(?!\/)[^\s:,;"'&?*)[\]]+/g;
 
 function withLocalPaths(value: string, paths: RenderedApp['paths'], directory: string): string {
   return value.replace(ABSOLUTE_PATH, (path) => {

@@ -4,9 +4,10 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { App } from './app.ts';
 import type { Consent } from './guards.ts';
+import { type FilesWithParents, withParents } from './pod-paths.ts';
 import { projectionsOf } from './real-secrets.ts';
 import { explainRefused } from './refusal.ts';
-import { type Files, renderFiles } from './render-files.ts';
+import { renderFiles } from './render-files.ts';
 import { renderVariables } from './render-variables.ts';
 import type { RenderContext } from './values.ts';
 import { variablesOf } from './variables.ts';
@@ -15,6 +16,7 @@ export interface RenderOptions extends Consent {
   /** The value of `-n`. */
   readonly namespace?: string | undefined;
   readonly skip?: RenderContext['skip'] | undefined;
+  readonly localPaths?: boolean | undefined;
 }
 
 interface RenderDeps extends Pick<RenderContext, 'values' | 'say'> {
@@ -26,14 +28,14 @@ interface RenderDeps extends Pick<RenderContext, 'values' | 'say'> {
   readonly args: readonly string[] | undefined;
 }
 
-export interface RenderedApp extends Files {
+export interface RenderedApp extends FilesWithParents {
   readonly variables: ReadonlyMap<string, string>;
 }
 
 /** @throws InputError */
 export async function renderApp(
   app: App,
-  { skip = [], allowVariable = [], namespace }: RenderOptions,
+  { skip = [], allowVariable = [], namespace, localPaths = false }: RenderOptions,
   deps: RenderDeps,
 ): Promise<RenderedApp> {
   const problems: string[] = [];
@@ -44,7 +46,8 @@ export async function renderApp(
   for (const name of skip.filter((one) => !known.includes(one)))
     deps.say(`warning: --skip ${name} matches no variable, file, volume or source of envFrom`);
   for (const warning of deps.values.warnings) deps.say(warning);
-  if (problems.length + refused.length === 0) return { variables, ...files };
+  if (problems.length + refused.length === 0)
+    return { variables, ...withParents(files, variables, localPaths) };
   if (problems.length > 0 && namespace === undefined)
     problems.push(`Your namespace is ${deps.namespace}. For another one, add -n NAME.`);
   const advice =

@@ -325,6 +325,22 @@ test("a writer's Secrets have the restrictions of the app's namespace", async ()
   assert.equal(ending, 2);
 });
 
+test('the directory above a mount is reported, and works with --local-paths', async () => {
+  const app = webWith(
+    { secrets: 'key = ./api#key', folder: '/bindings/api' },
+    {
+      env: [{ name: 'SERVICE_BINDING_ROOT', value: '/bindings' }],
+      volumeMounts: [{ name: 'db', mountPath: '/bindings/db' }],
+    },
+  );
+  Object.assign(app.spec.template.spec, {
+    volumes: [{ name: 'db', secret: { secretName: 'from-vault.db' } }],
+  });
+  assert.match((await run(app, 'true')).stderr, /SERVICE_BINDING_ROOT names.*--local-paths/);
+  const script = 'cd "$SERVICE_BINDING_ROOT" && cat db/password api/key';
+  assert.equal((await run(app, script, { flags: '--local-paths' })).stdout, 'hunter2abc123');
+});
+
 test("a pod's own init container delivers its VAULT_SECRETS", async () => {
   const app = webWith(
     { 'init-container': 'vault', approle: 'web' },

@@ -10,7 +10,11 @@ const paths = new Map([
 function combine(manifest: Record<string, string>, options: object, shell = {}) {
   const said: string[] = [];
   const say = (line: string) => void said.push(line);
-  const rendered = { variables: new Map(Object.entries(manifest)), paths };
+  const rendered = {
+    variables: new Map(Object.entries(manifest)),
+    paths,
+    sharedParents: new Set(['/app']),
+  };
   const deps = { shell, directory: '/local', forTemplates: [], say };
   return { variables: environmentFor(rendered, options, deps), said };
 }
@@ -40,6 +44,12 @@ test("other paths, and the shell's values, are left alone", () => {
   const shell = { B: '/secrets' };
   const { variables } = combine({ A, ...shell }, { localPaths: true, skip: ['B'] }, shell);
   assert.deepEqual(variables, { A, ...shell, CREDENTIALS_PATH: '/local' });
+});
+
+test('a directory that may have other files is reported, and never replaced', () => {
+  const { variables, said } = combine({ A: '/app' }, { localPaths: true });
+  assert.equal(variables['A'], '/app');
+  assert.match(said.join(), /^A names a directory .* stays unchanged/);
 });
 
 test('only variables that change are reported', () => {
