@@ -10,6 +10,7 @@ import { isTestHook } from '../common/references/mentions.ts';
 import { type App, appsOf } from './app.ts';
 import { realSecretsIn, usesRealSecret } from './real-secrets.ts';
 import { flagFor } from './refusal.ts';
+import { isCiphertext } from './unusable.ts';
 
 export interface Choice {
   /** `NAME`, `KIND/NAME`, or the title that `check` prints. */
@@ -24,7 +25,9 @@ export function chooseApp(all: readonly ManifestObject[], options: Choice & Targ
   const checked = chooseWorkload(workloads, writers, options.workload);
   const { namespace, pod } = checked.workload;
   const objects = all.filter(
-    ({ metadata }) => (metadata?.namespace ?? options.namespace) === namespace,
+    ({ metadata }) =>
+      (metadata?.namespace ?? options.namespace) === namespace ||
+      isCiphertext(String(metadata?.name)),
   );
   const realSecrets = realSecretsIn(namespace, writers);
   const readsVault = ({ container, fileMounts, references }: App) =>

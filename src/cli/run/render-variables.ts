@@ -1,10 +1,10 @@
 /** Gives a container's variables their values. */
-import { isUtf8 } from 'node:buffer';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { listedKeys, providing } from '../common/model/writer-entries.ts';
 import type { App } from './app.ts';
 import { isRiskyVariable } from './guards.ts';
 import { type Refused, riskOf } from './refusal.ts';
+import { BINARY, isBinary } from './unusable.ts';
 import { type RenderContext, type Rendered, warnLeftOut } from './values.ts';
 import { expand, type Variable, variablesOf } from './variables.ts';
 
@@ -26,18 +26,31 @@ export async function renderVariables(
     planned.push(...(one.kind === 'all-keys' ? await keysOf(one, context) : [one]));
   const variables = new Map<string, string>();
   const refused: Refused[] = [];
-  for (const variable of planned) {
+  for (const [index, variable] of planned.entries()) {
     const { name } = variable;
     let value: string | undefined;
     if (skip.includes(name)) value = inherited(name, context);
     else if (variable.kind === 'unavailable') refused.push(variable);
-    else if (!isRiskyVariable(name) || allowVariable.includes(name))
+    else if (variable.kind === 'unusable') {
+      if (isReplaced(name, planned.slice(index + 1))) continue;
+      if (variable.isOptional) warnLeftOut(name, [variable.reason], context);
+      else refused.push(variable);
+    } else if (!isRiskyVariable(name) || allowVariable.includes(name))
       value = await renderVariable(variable, variables, context);
     else if (isDispensable(variable)) warnLeftOut(name, [riskOf([name])], context);
     else refused.push({ name });
     if (value !== undefined) variables.set(name, value);
   }
   return { variables, names: planned.map(({ name }) => name), refused };
+}
+
+/** Whether a later variable has the same name, and no variable refers to the value before that. */
+function isReplaced(name: string, later: readonly Variable[]): boolean {
+  for (const one of later) {
+    if (one.kind === 'literal' && one.value.includes(`$(${name})`)) return false;
+    if (one.name === name) return true;
+  }
+  return false;
 }
 
 /** Only Vault knows which keys the sources in `from` add. */
@@ -90,8 +103,7 @@ async function renderKey(
   const files = rendered.files.filter(({ path }) => path === key);
   if (files.length === 0 && !isOptional)
     return failure(`the Secret ${secret.entry.name} has no key ${key}`);
-  const bytes = Buffer.from(files[0]?.content ?? '');
-  if (bytes.includes(0) || !isUtf8(bytes)) return failure("a variable can't hold binary data");
+  if (isBinary(Buffer.from(files[0]?.content ?? ''))) return failure(BINARY);
   return { ...rendered, files };
 }
 

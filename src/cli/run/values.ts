@@ -9,6 +9,7 @@ import { CallerRenderer } from '../common/caller/render.ts';
 import type { App } from './app.ts';
 import { type GuardedReader, NEEDS_POD, NotIssuedError } from './guarded-reader.ts';
 import type { RealSecret } from './real-secrets.ts';
+import { whyUnusable } from './unusable.ts';
 
 export interface Rendered {
   readonly files: readonly RenderedFile[];
@@ -35,6 +36,9 @@ export class Values {
   }
 
   async renderFile(file: PlannedFile): Promise<Rendered> {
+    const problem = file.source.kind === 'template' && whyUnusable(file.source.template.source);
+    if (problem)
+      return { files: [], problems: [`${file.path}: its template ${problem}`], isNotIssued: false };
     const renderer = this.#ofPod;
     const outputs = await renderer.render((one) => this.#reader.load(one, renderer), [file]);
     return resultOf(outputs, renderer);

@@ -8,6 +8,7 @@ import type { Container, EnvVar, StringMap } from '../../shared/wire/kubernetes.
 import { UNKNOWN } from '../common/admission/admit.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import type { RealSecret, RealSecrets } from './real-secrets.ts';
+import { type Content, contentOf, isCiphertext, whyUnusable } from './unusable.ts';
 
 /** A container, and everything from which its variables can come. */
 export interface VariableSources {
@@ -21,9 +22,9 @@ export interface VariableSources {
   readonly references: References | undefined;
   /** Whether the container gets the variables of the annotations. */
   readonly isAnnotated: boolean;
-  /** The objects of the input that are in the pod's namespace. */
+  /** The objects of the input that are in the pod's namespace, or whose identity is encrypted. */
   readonly objects: readonly ManifestObject[];
-  /** A Secret among the objects takes precedence over one of these. */
+  /** A Secret among the objects takes precedence over one of these, unless its values are unusable. */
   readonly realSecrets: RealSecrets;
 }
 
@@ -37,6 +38,8 @@ export type Variable = { readonly name: string } & (
   /** Only a `literal` can refer to earlier variables. */
   | { readonly kind: 'literal' | 'copied'; readonly value: string }
   | { readonly kind: 'unavailable'; readonly reason: string }
+  /** The input has a value, but not the one that the pod would get. */
+  | { readonly kind: 'unusable'; readonly reason: string; readonly isOptional: boolean }
 );
 
 /** Lists the variables in the order in which the kubelet sets them, so a later one replaces an earlier one. */
@@ -72,25 +75,39 @@ function importedVariables(app: VariableSources, skip: readonly string[]): Varia
       if (skip.includes(name)) return [];
       const kind = configMapRef ? 'ConfigMap' : 'Secret';
       const data = dataOf(kind, name, app);
-      const secret = data || configMapRef ? undefined : app.realSecrets.get(name);
+      const isUsable = data?.values().every((content) => 'value' in content);
+      const secret = isUsable || configMapRef ? undefined : app.realSecrets.get(name);
       if (secret)
         return [
           { name, kind: 'all-keys', secret, prefix: String(prefix ?? ''), isOptional: !!optional },
         ];
       if (data === undefined && !optional)
-        return [{ name: String(name), kind: 'unavailable', reason: lacks(kind, 'of envFrom') }];
-      return [...(data ?? [])].map(([key, value]) => ({
-        name: `${prefix ?? ''}${key}`,
-        kind: 'copied',
-        value,
-      }));
+        return [
+          { name: String(name), kind: 'unavailable', reason: lacks(kind, 'of envFrom', app) },
+        ];
+      return [...(data ?? [])].map(([key, content]) =>
+        copied(`${prefix ?? ''}${key}`, content, `the ${kind} ${name}`, !!optional),
+      );
     },
   );
 }
 
+function copied(name: string, content: Content, source: string, isOptional: boolean): Variable {
+  return 'value' in content
+    ? { name, kind: 'copied', value: content.value }
+    : { name, kind: 'unusable', reason: `the value in ${source} ${content.problem}`, isOptional };
+}
+
+function literal(name: string, value: string): Variable {
+  const problem = whyUnusable(value);
+  return problem === undefined
+    ? { name, kind: 'literal', value }
+    : { name, kind: 'unusable', reason: `the value ${problem}`, isOptional: false };
+}
+
 function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSources): Variable[] {
   const name = String(given);
-  if (!valueFrom) return [{ name, kind: 'literal', value: String(value ?? '') }];
+  if (!valueFrom) return [literal(name, String(value ?? ''))];
   const { secretKeyRef, configMapKeyRef, fieldRef } = valueFrom;
   const reference = secretKeyRef ?? configMapKeyRef;
   if (!reference) return [fromPodField(name, fieldRef?.fieldPath, app)];
@@ -104,17 +121,21 @@ function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSourc
   const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
   const data = dataOf(kind, source, app);
   const found = data?.get(key);
-  if (found !== undefined) return [{ name, kind: 'copied', value: found }];
   const secret = secretKeyRef && app.realSecrets.get(source);
+  if (found && ('value' in found || !secret))
+    return [copied(name, found, `the ${kind} ${source}`, !!optional)];
   if (secret) return [{ name, kind: 'key', secret, key: String(key), isOptional: !!optional }];
   const reason = data
     ? `the input does not contain the key ${key} of the ${kind} ${source}`
-    : lacks(kind, source);
+    : lacks(kind, source, app);
   return optional ? [] : [{ name, kind: 'unavailable', reason }];
 }
 
-function lacks(kind: string, which: string): string {
-  return `the input does not contain the ${kind} ${which}${kind === 'Secret' ? ' or its writer' : ''}`;
+function lacks(kind: string, which: string, { objects }: VariableSources): string {
+  const writer = kind === 'Secret' ? ' or its writer' : '';
+  // By default, SOPS encrypts every value in a file, even an object's name.
+  const isHidden = objects.some(({ metadata }) => isCiphertext(String(metadata?.name)));
+  return `the input does not contain the ${kind} ${which}${writer}${isHidden ? ', unless SOPS has encrypted its name' : ''}`;
 }
 
 function fromPodField(name: string, field: string | undefined, app: VariableSources): Variable {
@@ -129,12 +150,12 @@ function dataOf(
   kind: string,
   name: string,
   { objects }: VariableSources,
-): Map<string, string> | undefined {
+): Map<string, Content> | undefined {
   const object = objects.findLast((one) => one.kind === kind && one.metadata?.name === name);
   if (object === undefined) return undefined;
-  const decode = (field: string, encoding: BufferEncoding) =>
+  const decode = (field: string, encoding: 'base64' | 'utf8') =>
     Object.entries(fields(object[field]) as StringMap).map(
-      ([key, value]) => [key, Buffer.from(String(value ?? ''), encoding).toString()] as const,
+      ([key, value]) => [key, contentOf(String(value ?? ''), encoding)] as const,
     );
   const data = decode('data', kind === 'Secret' ? 'base64' : 'utf8');
   return new Map([...data, ...decode('stringData', 'utf8')]);

@@ -341,6 +341,35 @@ test('the directory above a mount is reported, and works with --local-paths', as
   assert.equal((await run(app, script, { flags: '--local-paths' })).stdout, 'hunter2abc123');
 });
 
+const ENCRYPTED = 'ENC[AES256_GCM,data:hunter2=,iv:aXY=,tag:dGFn,type:str]';
+
+test('an encrypted value prevents the start, unless the command can do without it', async () => {
+  const data = { A: ENCRYPTED, B: ENCRYPTED, PLAIN: btoa('plain') };
+  const optional = { secretKeyRef: { name: 'db', key: 'A', optional: true } };
+  const manifest = [
+    webWith(
+      { env: 'B = ./db#password', templates: 'files' },
+      { envFrom: [{ secretRef: { name: 'db' } }], env: [{ name: 'C', valueFrom: optional }] },
+    ),
+    { kind: 'Secret', metadata: { name: 'db' }, data },
+    { kind: 'ConfigMap', metadata: { name: 'files' }, data: { conf: ENCRYPTED } },
+  ];
+  const refused = await run(manifest, 'echo started');
+  assert.deepEqual([refused.ending, refused.stdout], [2, '']);
+  assert.match(refused.stderr, /conf: its template is encrypted with SOPS/);
+  assert.match(refused.stderr, /\n {2}A: the value in the Secret db is encrypted with SOPS/);
+  const options = { flags: '--skip A --skip conf', variables: { A: 'mine' } };
+  const { stdout, stderr } = await run(manifest, 'echo $A $B $C $PLAIN', options);
+  assert.equal(stdout, 'mine hunter2 plain\n', stderr);
+  assert.match(stderr, /warning: C is left out: .*SOPS/);
+});
+
+test('an encrypted value that another variable refers to is needed, even if it is replaced', async () => {
+  const env = [ENCRYPTED, '$(A)!'].map((value) => ({ name: 'A', value }));
+  const { stderr } = await run(webWith({ secrets: 'a = ./db' }, { env }), 'true');
+  assert.match(stderr, /A: the value is encrypted/);
+});
+
 test("a pod's own init container delivers its VAULT_SECRETS", async () => {
   const app = webWith(
     { 'init-container': 'vault', approle: 'web' },

@@ -38,6 +38,9 @@ const LIST = /^\/api$|^\/(api|apis\/[^/]+)\/v[^/]+(\/namespaces\/[^/]+)?\/[^/]+$
 /** Helm's words for a call of `fail` or `required`. */
 const REFUSAL = /^Error: execution error at /m;
 
+/** The value of each key in a Secret that we make up. It is no ordinary word, so that `run` can recognize it in a variable. */
+export const STAND_IN = 'st4nd-in';
+
 export function secretAt(
   path: string,
 ): { name: string; namespace: string | undefined } | undefined {
@@ -92,6 +95,6 @@ function realSecret(path: string, objects: readonly ManifestObject[]): Fields | 
   const keys = placesIn(objects, (value) => value === metadata.name)
     .filter((place) => place.path.endsWith('secretKeyRef.name'))
     .map(({ parents }) => text(fields(parents.at(-1))['key']));
-  const data = Object.fromEntries(keys.map((key) => [key, btoa('stand-in')]));
+  const data = Object.fromEntries(keys.map((key) => [key, btoa(STAND_IN)]));
   return keys.length > 0 ? { apiVersion: 'v1', kind: 'Secret', metadata, data } : undefined;
 }
