@@ -17,7 +17,7 @@ export function addRun(program: Command, choose: (options: RunCommand) => void):
     .command('run')
     .description("run a local command with a workload's secrets")
     .usage('[options] [input...] -- <command...>')
-    .argument('[input...]', 'manifests, or a release and its chart, as for check')
+    .argument('[input...]', 'manifests, kustomizations, and at most one release and its chart')
     .option(
       '--workload <name>',
       'the workload, as NAME or KIND/NAME; required if several use secrets',

@@ -1,4 +1,5 @@
 /** Picks the container whose variables and files the command gets. */
+import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
 import { type CheckedWorkload, checkWorkloads } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
@@ -8,8 +9,9 @@ import type { Target } from '../common/model/target.ts';
 import { namesSecretFromVault } from '../common/model/workloads.ts';
 import { isTestHook } from '../common/references/mentions.ts';
 import { type App, appsOf } from './app.ts';
+import { sourceOf, warnOfCopies } from './copies.ts';
 import { realSecretsIn, usesRealSecret } from './real-secrets.ts';
-import { flagFor } from './refusal.ts';
+import { flagFor, type Invocation } from './refusal.ts';
 import { isCiphertext } from './unusable.ts';
 
 export interface Choice {
@@ -18,11 +20,46 @@ export interface Choice {
   readonly container?: string | undefined;
 }
 
+export interface ChosenApp extends App {
+  /** The file, kustomization or chart that has the workload. */
+  readonly source: string;
+  /** The lines of a warning, if the input has different copies of an object that the workload needs. */
+  readonly copies: readonly string[];
+}
+
 /** @throws InputError */
-export function chooseApp(all: readonly ManifestObject[], options: Choice & Target): App {
-  const workloads = checkWorkloads(all, options);
+export function chooseApp(
+  all: readonly ManifestObject[],
+  options: Choice & Target,
+  invocation?: Invocation,
+): ChosenApp {
+  // Identical copies are checked once, in the position of the first, but the last one must count.
+  const workloads = checkWorkloads(all, options).toSorted(
+    (a, b) => all.indexOf(a.original) - all.indexOf(b.original),
+  );
   const writers = lastOfEach(workloads.filter(({ entries }) => entries));
   const checked = chooseWorkload(workloads, writers, options.workload);
+  const source = sanitize(sourceOf(checked.original), [], Infinity);
+  const copies = warnOfCopies(
+    checked,
+    { all, workloads, namespace: options.namespace },
+    invocation,
+  );
+  try {
+    return { ...chooseContainer(checked, all, writers, options), source, copies };
+  } catch (error) {
+    if (!(error instanceof InputError)) throw error;
+    // Another copy may not have the problem.
+    throw new InputError([error.message, `The workload is from ${source}.`, ...copies].join('\n'));
+  }
+}
+
+function chooseContainer(
+  checked: CheckedWorkload,
+  all: readonly ManifestObject[],
+  writers: readonly CheckedWorkload[],
+  options: Choice & Target,
+): App {
   const { namespace, pod } = checked.workload;
   const objects = all.filter(
     ({ metadata }) =>
@@ -74,7 +111,7 @@ function chooseWorkload(
   });
 }
 
-/** A chart's workloads are there once for each rendering. As with kubectl apply, the last one counts. */
+/** A chart's workloads are there once for each rendering, and files can repeat one. As with kubectl apply, the last one counts. */
 function lastOfEach(workloads: readonly CheckedWorkload[]): CheckedWorkload[] {
   return [...new Map(workloads.map((one) => [one.title, one])).values()];
 }

@@ -47,6 +47,36 @@ function isQuotable(word: string): boolean {
   return !sanitize(word, [], Infinity).includes('\\');
 }
 
+/** Our own command line. */
+export interface Invocation {
+  /** From `repeatable`. */
+  readonly args: readonly string[] | undefined;
+  /** The files and directories that it specifies. Undefined if a chart or a pipe is among the inputs. */
+  readonly paths: readonly string[] | undefined;
+}
+
+const INPUT_FLAGS = ['-f', '--values', '-k', '--kustomize'];
+
+/** Returns the command line with other inputs. If it can't be repeated, `…` stands for its other arguments. */
+export function commandWithInputs(
+  inputs: readonly string[],
+  { args, paths = [] }: Invocation,
+): string {
+  const words = inputs
+    .map((path) => (isQuotable(path) ? path : 'PATH'))
+    .map((path) => (path.startsWith('-') ? `./${path}` : path));
+  const ours = args?.slice(0, args.indexOf('--')) ?? [];
+  // In `run shop -n shop`, only the parser knows which word is the input.
+  const isClear = paths.every((path) => ours.filter((word) => word === path).length === 1);
+  if (args === undefined || !isClear) return `kubernetes-vault run ${shellCommand(...words)} …`;
+  const first = ours.findIndex((word) => paths.includes(word));
+  const flags = (some: readonly string[]): string[] =>
+    some.filter((word) => !paths.includes(word) && !INPUT_FLAGS.includes(word));
+  const before = flags(ours.slice(0, first));
+  const after = [...flags(ours.slice(first)), ...args.slice(ours.length)];
+  return `kubernetes-vault ${shellCommand(...before, ...words, ...after)}`;
+}
+
 const SENSITIVE = /pass|[_.-]pwd|secret|token|key|credential|auth/i;
 /** Shorter values, such as `true`, occur in ordinary arguments. */
 const MIN_SECRET_LENGTH = 6;

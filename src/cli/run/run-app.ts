@@ -4,7 +4,10 @@ import type { Environment } from '../../shared/base/user-text.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
 import { type Caller, logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
 import { type Input, namespaceOf, readInput } from '../common/inputs/inputs.ts';
+import { type Operands, pathsOf, releaseOf, separateChart } from '../common/inputs/operands.ts';
+import { isFile, isFolder } from '../common/inputs/paths.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { DEFAULT_LAYOUT } from '../common/model/target.ts';
 import { type Choice, chooseApp } from './choose.ts';
 import { type EnvironmentOptions, environmentFor } from './environment.ts';
@@ -41,10 +44,21 @@ export async function runApp(command: RunCommand, deps: RunDeps): Promise<number
 async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending> {
   const say = (line: string) => deps.complain(`kubernetes-vault: ${printable(line)}\n`);
   const namespace = namespaceOf(command, deps.variables);
-  const { objects, failure } = await readInput({ ...command, namespace }, deps.variables);
-  if (failure) throw new InputError(failure);
-  const app = chooseApp(objects, { ...command, namespace });
-  say(`${app.title}, container ${app.container.name}`);
+  const parts = separateChart({ ...command, namespace });
+  let objects: readonly ManifestObject[] = [];
+  for (const part of parts) {
+    const rendering = await readInput(part, deps.variables);
+    if (rendering.failure) throw new InputError(rendering.failure);
+    objects = objects.concat(rendering.objects);
+  }
+  const args = repeatable(deps.args, deps.variables);
+  const app = chooseApp(objects, { ...command, namespace }, { args, paths: pathsIn(parts) });
+  say(`${app.title}, container ${app.container.name}, from ${app.source}`);
+  // An indented line is a command to copy, so it gets no prefix.
+  for (const line of app.copies) {
+    if (line.startsWith(' ')) deps.complain(`${line}\n`);
+    else say(line);
+  }
   for (const warning of app.warnings) say(`warning: ${warning}`);
   if (app.namespace !== namespace)
     say(
@@ -61,7 +75,6 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
     ? withToken(deps.variables, caller)
     : withoutTokens(deps.variables);
   const values = new Values(caller, reader, app);
-  const args = repeatable(deps.args, deps.variables);
   const rendered = await Promise.race([
     renderApp(app, command, { values, args, namespace, shell, say }),
     supervisor.interrupted,
@@ -76,6 +89,15 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   );
   const variables = environmentFor(rendered, command, { shell, directory, forTemplates, say });
   return await supervisor.run(command.words, variables, say);
+}
+
+/** Undefined if a chart or a pipe is among the inputs, because no path can stand for those. */
+function pathsIn(parts: readonly Operands[]): string[] | undefined {
+  if (parts.some(releaseOf)) return undefined;
+  const paths = parts.flatMap((part) => [...(part.kustomize ?? []), ...pathsOf(part)]);
+  const isLasting = (path: string): boolean =>
+    !path.startsWith('/dev/') && (isFile(path) || isFolder(path));
+  return paths.every(isLasting) ? paths : undefined;
 }
 
 /** The address goes with the token, because the shell's VAULT_ADDR may name another server. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, readdirSync, readFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
@@ -325,22 +325,6 @@ test("a writer's Secrets have the restrictions of the app's namespace", async ()
   assert.equal(ending, 2);
 });
 
-test('the directory above a mount is reported, and works with --local-paths', async () => {
-  const app = webWith(
-    { secrets: 'key = ./api#key', folder: '/bindings/api' },
-    {
-      env: [{ name: 'SERVICE_BINDING_ROOT', value: '/bindings' }],
-      volumeMounts: [{ name: 'db', mountPath: '/bindings/db' }],
-    },
-  );
-  Object.assign(app.spec.template.spec, {
-    volumes: [{ name: 'db', secret: { secretName: 'from-vault.db' } }],
-  });
-  assert.match((await run(app, 'true')).stderr, /SERVICE_BINDING_ROOT names.*--local-paths/);
-  const script = 'cd "$SERVICE_BINDING_ROOT" && cat db/password api/key';
-  assert.equal((await run(app, script, { flags: '--local-paths' })).stdout, 'hunter2abc123');
-});
-
 const ENCRYPTED = 'ENC[AES256_GCM,data:hunter2=,iv:aXY=,tag:dGFn,type:str]';
 
 test('an encrypted value prevents the start, unless the command can do without it', async () => {
@@ -368,6 +352,39 @@ test('an encrypted value that another variable refers to is needed, even if it i
   const env = [ENCRYPTED, '$(A)!'].map((value) => ({ name: 'A', value }));
   const { stderr } = await run(webWith({ secrets: 'a = ./db' }, { env }), 'true');
   assert.match(stderr, /A: the value is encrypted/);
+});
+
+test('the directory above a mount is reported, and works with --local-paths', async () => {
+  const app = webWith(
+    { secrets: 'key = ./api#key', folder: '/bindings/api' },
+    {
+      env: [{ name: 'SERVICE_BINDING_ROOT', value: '/bindings' }],
+      volumeMounts: [{ name: 'db', mountPath: '/bindings/db' }],
+    },
+  );
+  Object.assign(app.spec.template.spec, {
+    volumes: [{ name: 'db', secret: { secretName: 'from-vault.db' } }],
+  });
+  assert.match((await run(app, 'true')).stderr, /SERVICE_BINDING_ROOT names.*--local-paths/);
+  const script = 'cd "$SERVICE_BINDING_ROOT" && cat db/password api/key';
+  assert.equal((await run(app, script, { flags: '--local-paths' })).stdout, 'hunter2abc123');
+});
+
+test('of several copies, it names the one that it uses, and a command for each', async () => {
+  const repository = new ScratchFolder('copies');
+  for (const stage of ['dev', 'prod']) {
+    mkdirSync(`${repository.path}/${stage}`);
+    const app = webWith({ env: `STAGE = {{ "${stage}" }}` });
+    repository.write(`${stage}/web.yaml`, JSON.stringify(app));
+  }
+  const words = ['printenv', 'STAGE'];
+  const both = await start(web, words, { input: `-R ${repository.path} -n shop` }).ended;
+  assert.equal(both.stdout, 'prod\n');
+  assert.match(both.stderr, /container web, from .*prod\/web.yaml\n.*differs from .*dev\/web.yaml/);
+  const input = /^ {2}kubernetes-vault run (.*) -- printenv STAGE$/m.exec(both.stderr)?.[1] ?? '';
+  const dev = await start(web, words, { input }).ended;
+  assert.equal(dev.stdout, 'dev\n');
+  assert.doesNotMatch(dev.stderr, /warning/);
 });
 
 test("a pod's own init container delivers its VAULT_SECRETS", async () => {
@@ -470,6 +487,19 @@ test('a lease that has ended with the token is not said to live on', async () =>
 test('without -n, a failure says which namespace was assumed', async () => {
   const { stderr } = await run(block('yaml'), 'true', { input: 'web.yaml' });
   assert.match(stderr, /Your namespace is default. For another one, add -n/);
+});
+
+test("it reads a chart together with a writer's manifests", async () => {
+  const tools = new ScratchFolder('helm');
+  const secrets = { db: { namespaces: ['shop'], keys: { A: 'secret/apps/shop/db#password' } } };
+  const manifest = withWriter(secrets, { env: [keyOf('db', 'A')] }, []);
+  tools.write('helm', `#!/bin/sh\necho '${JSON.stringify(manifest.pop())}'`);
+  chmodSync(`${tools.path}/helm`, 0o755);
+  const variables = { PATH: `${tools.path}:${process.env['PATH']}` };
+  const input = 'web repo/chart web.yaml --set a=b -n shop';
+  const { stdout, stderr } = await run(manifest, 'echo $A', { input, variables });
+  assert.equal(stdout, 'hunter2\n', stderr);
+  assert.match(stderr, /from the chart repo\/chart\n/);
 });
 
 test('a signal while Helm renders leaves no copy of piped values', async () => {

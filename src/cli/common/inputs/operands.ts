@@ -19,6 +19,7 @@ export interface Operands extends Pick<Release, 'chartFlags' | 'valueFlags'> {
 
 /** A URL, or REPOSITORY/CHART. */
 const REMOTE_CHART = /^\w+:\/\/|^[^./][^/]*\/./;
+const ARCHIVE = /\.t(ar\.)?gz$/;
 const RELEASE_NAME = /^[a-z]([a-z0-9-]{0,51}[a-z0-9])?$/;
 
 /** For a chart that is given without a release's name. */
@@ -44,7 +45,39 @@ export function releaseOf(input: Operands): Pick<Release, 'name' | 'chart'> | un
   if (hasChart(chart)) return isManifestName(first) && isFile(first) ? undefined : release;
   if (isManifestName(first) || isManifestName(chart) || isFolder(chart)) return undefined;
   if (!existsSync(chart)) return REMOTE_CHART.test(chart) ? release : undefined;
-  return isFile(first) && !/\.t(ar\.)?gz$/.test(chart) ? undefined : release;
+  return isFile(first) && !ARCHIVE.test(chart) ? undefined : release;
+}
+
+/**
+ * Separates a chart from the manifests and kustomizations around it, as in `web ./chart writer.yaml`. The parts keep their
+ * order, and only the chart gets Helm's flags.
+ * @throws InputError
+ */
+export function separateChart<T extends Operands>(input: T): T[] {
+  const { operands, kustomize = [] } = input;
+  if (kustomize.length === 0 && releaseOf(input)) return [input];
+  const alone = { ...input, kustomize: [], recursive: false };
+  const isChart = (path: string): boolean =>
+    existsSync(path) ? isChartFolder(path) || ARCHIVE.test(path) : !isStandardInput(path);
+  const chart = [2, 1]
+    .flatMap((length) =>
+      operands
+        .slice(length - 1)
+        .map((_, start) => ({ start, words: operands.slice(start, start + length) })),
+    )
+    .find(({ words }) => isChart(words.at(-1) ?? '') && releaseOf({ ...alone, operands: words }));
+  if (chart === undefined) return [input];
+  const plain = { ...input, kustomize: [], chartFlags: [], valueFlags: [] };
+  const partFor = (path: string): T => {
+    if (!isChartFolder(path)) return { ...plain, operands: [path] };
+    throw new InputError(`specify only one chart. For ${path}, pass the output of helm template`);
+  };
+  return [
+    ...(kustomize.length > 0 ? [{ ...plain, operands: [], kustomize }] : []),
+    ...operands.slice(0, chart.start).map(partFor),
+    { ...alone, operands: chart.words },
+    ...operands.slice(chart.start + chart.words.length).map(partFor),
+  ];
 }
 
 /** A release's name may come before standard input. A bare word is one, even if a directory has the same name. */
@@ -68,10 +101,11 @@ export function pathsOf(input: Operands): readonly string[] {
   const missing = paths.findLast((path) => !(isStandardInput(path) || existsSync(path)));
   if (missing !== undefined) {
     const [name, chart = ''] = operands;
-    const hint =
-      missing === name && operands.length === 2 && isFolder(chart)
-        ? `. If it is a release's name, ${chart} requires a Chart.yaml`
-        : '';
+    const remedy = hasChart(chart)
+      ? 'specify only the release and its chart'
+      : `${chart} requires a Chart.yaml`;
+    const isRelease = missing === name && !isManifestName(name) && isFolder(chart);
+    const hint = isRelease ? `. If it is a release's name, ${remedy}` : '';
     throw new InputError(
       `cannot read ${missing}: no such ${isManifestName(missing) ? 'file' : 'directory'}${hint}`,
     );
