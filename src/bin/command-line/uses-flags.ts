@@ -6,7 +6,7 @@ import { outputOption, parseFolder, parseNamespace, withKubeconfigFlags } from '
 export function addUses(program: Command, choose: (options: UsesCommand) => void): void {
   withKubeconfigFlags(program.command('uses'))
     .description('list the workloads that use a secret, and how they are updated')
-    .argument('<path>', 'a secret or a folder in Vault', parsePath)
+    .argument('<path>', 'a secret or a folder in Vault, or from-vault.NAME', parsePath)
     .option(
       '-n, --namespace <name>',
       'the namespace to search (default: from the kubeconfig context)',

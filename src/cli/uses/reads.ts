@@ -40,6 +40,8 @@ export interface Read {
   readonly as: NamedSecret['as'] | 'writer';
   /** The real Secret that is written or used, as `NAMESPACE/NAME`. */
   readonly secret?: string;
+  /** The name by which the pod refers to the Secret, which may be real or virtual. */
+  readonly secretName?: string | undefined;
   readonly change: 'in-place' | 'rollout' | 'restart' | 'new-pod' | 'release' | 'never';
 }
 
@@ -141,7 +143,11 @@ function readsOf(
   for (const { variable, problem } of problems) unresolved(app, `${variable} ${problem}`);
   const direct = files.flatMap((file) => {
     const as = formOf(file, pod, named);
-    return requestsIn(file).map((request) => readOf({ request }, as, changeOf(app, as, false)));
+    const { source } = file;
+    const secretName = source.kind === 'volume' ? named[Number(source.name)]?.secret : undefined;
+    return requestsIn(file).map((request) =>
+      readOf({ request, secretName }, as, changeOf(app, as, false)),
+    );
   });
   if (problems.length === 0 && mayReadMore(pod, direct))
     unresolved(
@@ -151,7 +157,7 @@ function readsOf(
   const throughSecrets = named.flatMap(({ secret: name, keys, as }) =>
     (realSecrets.get(`${owner.namespace}/${name}`) ?? [])
       .filter(({ key }) => key === undefined || keys.length === 0 || keys.includes(key))
-      .map((source) => readOf(source, as, changeOf(app, as, true))),
+      .map((source) => readOf({ ...source, secretName: name }, as, changeOf(app, as, true))),
   );
   return [...direct, ...throughSecrets];
 }
@@ -179,12 +185,19 @@ function requestsIn({ source }: PlannedFile): Read['request'][] {
 }
 
 function readOf(
-  { request, problem, secret }: Omit<Read, 'as' | 'change'>,
+  { request, problem, secret, secretName }: Omit<Read, 'as' | 'change'>,
   as: Read['as'],
   change: Read['change'],
 ): Read {
   const isPinned = request !== undefined && namesVersion(request);
-  return { request, problem, as, ...(secret && { secret }), change: isPinned ? 'never' : change };
+  return {
+    request,
+    problem,
+    secretName,
+    as,
+    ...(secret && { secret }),
+    change: isPinned ? 'never' : change,
+  };
 }
 
 function formOf(

@@ -45,7 +45,7 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
     return 1;
   }
   const { forbidden, secretsError } = cluster;
-  const { users, unresolved } = findUsers(cluster, path, folder);
+  const { users, unresolved, pathsOfSecret } = findUsers(cluster, path, folder);
   if (output === 'json') {
     deps.print(`${JSON.stringify({ path, namespace, users, unresolved, forbidden }, null, 2)}\n`);
   } else {
@@ -60,6 +60,10 @@ export async function runUses(command: UsesCommand, deps: UsesDeps): Promise<num
         "Not searched: other namespaces, and paths that their writers' templates compute or read conditionally. Use -A for those, or ask your platform team to.\n",
       );
   }
+  if (users.length === 0 && pathsOfSecret.length > 0)
+    deps.complain(
+      `warning: ${sanitize(path)} was searched as a path in Vault, but pods use a Secret with that name. To list them, search for a path that the Secret comes from: ${sanitize(pathsOfSecret.join(', '))}\n`,
+    );
   if (secretsError) deps.complain(secretsWarning(secretsError, namespace));
   if (forbidden.length === 0) return 0;
   deps.complain(

@@ -2,6 +2,7 @@
 import { withoutDataSegment } from '../../pod/secrets/read/denial.ts';
 import { isRelative, namesVersion, type SecretRequest } from '../../pod/secrets/read/request.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
+import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder, parseLayout } from '../../shared/wire/namespace-folder.ts';
 import { parseVersions } from '../../shared/wire/versions.ts';
@@ -11,7 +12,7 @@ import { referencesOf, settingOf, UNKNOWN_VALUE } from './plan-app.ts';
 import { findReads, type Read, type Reader } from './reads.ts';
 
 /** The pods of one workload that use one version of a secret in the same way. */
-export interface User extends Owner, Omit<Read, 'request' | 'problem'> {
+export interface User extends Owner, Omit<Read, 'request' | 'problem' | 'secretName'> {
   readonly path: string;
   readonly version: number | undefined;
   readonly pods: readonly string[];
@@ -23,6 +24,8 @@ export interface Found {
   readonly users: readonly User[];
   /** The workloads that may use the path too. */
   readonly unresolved: readonly (Owner & { readonly why: string })[];
+  /** If pods use a Secret whose name is the wanted path, the paths in Vault that it comes from. */
+  readonly pathsOfSecret: readonly string[];
 }
 
 interface Match {
@@ -34,7 +37,10 @@ const UNKNOWN_FOLDER = 'UNKNOWN-FOLDER';
 const NO_FOLDER =
   "no pod shows the namespace's folder in Vault: name it, as in --folder secret/apps";
 
-/** @param layout of the namespaces' folders, for apps that don't show theirs */
+/**
+ * @param wanted a path in Vault, or `from-vault.NAME`
+ * @param layout of the namespaces' folders, for apps that don't show theirs
+ */
 export function findUsers(cluster: Cluster, wanted: string, layout: string | undefined): Found {
   const gaps = new Map<string, Found['unresolved'][number]>();
   const unresolved = ({ owner }: Reader, why: string): never[] => {
@@ -42,12 +48,14 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
     return [];
   };
   const layoutOf = layoutsOf(cluster.apps, layout);
-  const match = (app: Reader, { request, problem, ...how }: Read): Match[] => {
+  const isName = wanted.startsWith(FROM_VAULT_PREFIX) && !wanted.includes('/');
+  const asPath = isName ? wanted.replace(FROM_VAULT_PREFIX, './') : wanted;
+  const match = (app: Reader, { request, problem, secretName, ...how }: Read): Match[] => {
     if (request === undefined) return unresolved(app, problem ?? 'a template computes a path');
     const { path } = request;
-    const target = isRelative(wanted)
-      ? namespaceFolder(layoutOf(app), app.owner.namespace) + wanted.slice(1)
-      : wanted;
+    const target = isRelative(asPath)
+      ? namespaceFolder(layoutOf(app), app.owner.namespace) + asPath.slice(1)
+      : asPath;
     if ([path, target].some((one) => one.startsWith(UNKNOWN_FOLDER)))
       return unresolved(app, NO_FOLDER);
     if (path.includes(UNKNOWN_VALUE))
@@ -55,7 +63,11 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
         app,
         `the path ${path.replaceAll(UNKNOWN_VALUE, '*')} depends on a variable`,
       );
-    if (!isWithin(path, target)) return [];
+    // A name stands for one secret, never for a folder. A pod's vault-as-secret can give the name another path.
+    const isWanted = isName
+      ? secretName === wanted || isSame(path, target)
+      : isWithin(path, target);
+    if (!isWanted) return [];
     if (problem !== undefined) return unresolved(app, problem);
     return [
       {
@@ -64,10 +76,17 @@ export function findUsers(cluster: Cluster, wanted: string, layout: string | und
       },
     ];
   };
-  const matches = findReads({ cluster, layoutOf, unresolved }).flatMap(([app, reads]) =>
-    reads.flatMap((read) => match(app, read)),
-  );
-  return { users: grouped(matches).sort(byOwner), unresolved: [...gaps.values()].sort(byOwner) };
+  const all = findReads({ cluster, layoutOf, unresolved });
+  const matches = all.flatMap(([app, reads]) => reads.flatMap((read) => match(app, read)));
+  const pathsOfSecret = all
+    .flatMap(([, reads]) => reads.filter(({ secretName }) => secretName === wanted))
+    .flatMap(({ request }) => request?.path ?? [])
+    .filter((path) => !(path.startsWith(UNKNOWN_FOLDER) || path.includes(UNKNOWN_VALUE)));
+  return {
+    users: grouped(matches).sort(byOwner),
+    unresolved: [...gaps.values()].sort(byOwner),
+    pathsOfSecret: [...new Set(pathsOfSecret)].sort(),
+  };
 }
 
 /** Without a layout of its own or from the caller, an app takes the one on which its namespace, or else all pods, agree. */
@@ -94,6 +113,10 @@ function spellings(path: string): string[] {
     bare.replace(/\/metadata\//, '/'),
     withoutDataSegment(bare).replace(/^([^/]+)\/data$/, '$1'),
   ];
+}
+
+function isSame(path: string, other: string): boolean {
+  return spellings(path).some((one) => spellings(other).includes(one));
 }
 
 function isWithin(path: string, folder: string): boolean {
