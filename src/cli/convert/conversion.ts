@@ -10,6 +10,7 @@ import { fromExternalSecret } from './external-secret.ts';
 import { FOR_LEASES, requirePlainlyKv, type Vault } from './kv-secret.ts';
 import { bytesInList, LIST_START_BYTES, MAX_LIST_BYTES } from './list-size.ts';
 import {
+  exportOf,
   type InputObject,
   nameOf,
   type Objects,
@@ -32,6 +33,8 @@ export interface Conversion {
   readonly vaults: readonly string[];
   /** The kinds of the input's objects. */
   readonly kinds: ReadonlySet<string>;
+  /** The converted or skipped objects whose namespace comes from the command line. */
+  readonly assumed: readonly InputObject[];
 }
 
 const SECRET_NAME = /^(?!from-vault\.)(?=.{1,253}$)[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
@@ -86,11 +89,10 @@ export function convertAll(
   };
   const isExpanded = (one: InputObject) =>
     one.kind === 'ClusterExternalSecret' && objects.hasChildrenOf(one);
-  const candidates = objects.all
-    .filter((object) => !SUPPORTING.test(object.kind) && !isExpanded(object))
-    .flatMap((object) =>
-      attempt(object, () => ({ object, entry: convert(object, objects, layout, isShared) })),
-    );
+  const wanted = objects.all.filter((one) => !SUPPORTING.test(one.kind) && !isExpanded(one));
+  const candidates = wanted.flatMap((object) =>
+    attempt(object, () => ({ object, entry: convert(object, objects, layout, isShared) })),
+  );
 
   const vaultsOf = vaultNamer(candidates);
   const vaults = givenVaults?.map(withoutFinalSlash) ?? mostUsed(candidates.flatMap(vaultsOf));
@@ -138,7 +140,8 @@ export function convertAll(
   const foreign = candidates.filter((one) => !vaultsOf(one).some((it) => vaults.includes(it)));
   for (const { object } of foreign) leftObjects.delete(object);
   const skippedUses = [...leftObjects].flatMap((object) => usesOf(object, objects));
-  return { converted, skipped, skippedUses, differences, vaults, kinds };
+  const assumed = wanted.filter(({ isNamespaceAssumed }) => isNamespaceAssumed);
+  return { converted, skipped, skippedUses, differences, vaults, kinds, assumed };
 }
 
 /** @throws UnconvertibleError if the namespace's release is full */
@@ -177,7 +180,7 @@ function convert(
       new UnconvertibleError('has no counterpart', 'keep the operator for it')
     );
   requireNoVariable(namespace + object.name);
-  requireValidNamespace(namespace);
+  requireValidNamespace(object);
   if (!isShared) requireWriterIn(namespace, layout);
   const entry = (kind === 'ExternalSecret' ? fromExternalSecret : fromVaultStaticSecret)(
     object,
@@ -203,13 +206,15 @@ function convert(
   return entry;
 }
 
-function requireValidNamespace(namespace: string): void {
-  if (!FORMS.label.test(namespace)) {
-    throw new UnconvertibleError(
-      'has no valid namespace',
-      'pass --namespace, or convert the objects as `kubectl get` or `kustomize build` prints them',
-    );
-  }
+function requireValidNamespace(object: InputObject): void {
+  if (FORMS.label.test(object.namespace)) return;
+  // --namespace has no effect on an object that has one.
+  if (object.json.metadata?.namespace !== undefined && object.json.metadata.namespace !== null)
+    throw new UnconvertibleError('has no valid namespace', 'correct metadata.namespace');
+  throw new UnconvertibleError(
+    'specifies no namespace, so Argo CD, Flux or kustomize may set one',
+    `convert the output of ${exportOf(object)}. Pass --namespace only if all of these objects belong in the same namespace`,
+  );
 }
 
 function requireWriterIn(namespace: string, layout: SetupOptions): void {

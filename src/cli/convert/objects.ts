@@ -12,6 +12,8 @@ export interface InputObject {
   readonly kind: string;
   /** Empty for a cluster-wide object, and if neither the object nor the command line names one. */
   readonly namespace: string;
+  /** Whether `namespace` comes from the command line. */
+  readonly isNamespaceAssumed: boolean;
   readonly name: string;
   readonly json: ManifestObject;
 }
@@ -65,7 +67,8 @@ export class Objects {
       isNamespace || kind.startsWith('Cluster')
         ? ''
         : (text(metadata?.namespace) ?? defaultNamespace);
-    const object = { apiVersion, kind, namespace, name, json };
+    const isNamespaceAssumed = namespace !== '' && namespace !== metadata?.namespace;
+    const object = { apiVersion, kind, namespace, isNamespaceAssumed, name, json };
     if (isOperators) this.all.push(object);
     this.#index(object);
     for (const owner of elements(metadata?.ownerReferences).map(fields))
@@ -122,7 +125,7 @@ export function nameOf({
   kind,
   namespace,
   name,
-}: Omit<InputObject, 'apiVersion' | 'json'>): string {
+}: Pick<InputObject, 'kind' | 'namespace' | 'name'>): string {
   return `${kind} ${namespace && `${namespace}/`}${name}`;
 }
 

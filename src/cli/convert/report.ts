@@ -48,7 +48,7 @@ const EASILY_MISSED = [
 ] as const;
 
 export function report(
-  { converted, skipped, differences, vaults, kinds }: Conversion,
+  { converted, skipped, differences, vaults, kinds, assumed }: Conversion,
   { grants, widened }: MissingAccess,
   folder: string,
   shared: Release | undefined,
@@ -59,6 +59,7 @@ export function report(
   const writer = shared ? 'a shared writer for ' : '';
   const written = [
     `Converted ${converted.length} of ${total}, into the values of ${writer}${count(namespaces, 'namespace')} in ${folder}.`,
+    ...assumedNamespace(assumed),
     ...(shared
       ? [
           `Its entries take ${listBytesOf(shared)} of the ${MAX_LIST_BYTES} bytes that the chart accepts.`,
@@ -99,7 +100,12 @@ export function report(
   const steps = shared ? sharedSteps(shared, folder, paths > 0) : [];
   const lines =
     converted.length === 0
-      ? [`Converted none of ${total}, and wrote no entry.`, '', ...whatIsSkipped]
+      ? [
+          `Converted none of ${total}, and wrote no entry.`,
+          ...assumedNamespace(assumed),
+          '',
+          ...whatIsSkipped,
+        ]
       : [...written, '', ...different, '', ...whatIsSkipped, caution, ...steps, ''];
   return lines.map((line) => sanitize(line, [], MAX_LINE_LENGTH)).join('\n');
 }
@@ -120,6 +126,16 @@ function sharedSteps(
     `  helm upgrade --install ${name} deploy/helm/vault-secrets -n ${namespace} --create-namespace -f ${path(`${namespace}.yaml`)}${registry}`,
     `  kubectl wait -f ${path('_secrets')} --for='jsonpath={.metadata.annotations.secret\\.boostport\\.com/written-by}=${namespace}/${name}' --timeout=30m &&`,
     `    kubectl delete -f ${path('_objects')} --cascade=orphan --ignore-not-found`,
+  ];
+}
+
+/** The grants and the remedies rest on the namespace, so this comes before them. */
+function assumedNamespace(objects: Conversion['assumed']): string[] {
+  const [first] = objects;
+  if (first === undefined) return [];
+  const commands = [...new Set(objects.map(exportOf))].join(' and ');
+  return [
+    `The namespace ${first.namespace} is assumed for ${count(objects.length, 'object')} without one. If Argo CD, Flux or kustomize sets another namespace, don't use this result, which could give ${first.namespace} another team's secrets. Convert the output of ${commands} instead.`,
   ];
 }
 

@@ -129,3 +129,17 @@ test('a namespace gets no more entries than the chart takes', async () => {
   const { code, valuesIn } = await converted([store(), ...objects]);
   assert.deepEqual([code, Object.keys(valuesIn('shop.yaml').secrets).length], [1, 208]);
 });
+
+test('for objects without a namespace, the first remedy is an export', async () => {
+  const { printed } = await converted([store(), externalSecret(DB, { namespace: undefined })]);
+  assert.match(printed, /Argo CD.*\n +→ convert the output of `kubectl get .*--namespace only if/);
+});
+
+test('the report says what --namespace was assumed for, before any grant or remedy', async () => {
+  const flags = { namespace: 'bank' };
+  const bare = externalSecret(DB, { namespace: undefined });
+  const assumed = /^Converted .*\nThe namespace bank is assumed for 1 object /;
+  assert.match((await converted([...GOOD, bare], flags)).printed, assumed);
+  assert.match((await converted([bare], flags)).printed, assumed);
+  assert.doesNotMatch((await converted(GOOD, flags)).printed, /assumed/);
+});
