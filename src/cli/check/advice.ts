@@ -3,7 +3,12 @@ import { stringify } from 'yaml';
 import { A_REAL_SECRET, FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
 import { namespaceFolder } from '../../shared/wire/namespace-folder.ts';
-import { DEFAULT_LAYOUT, isLeftAlone, type Target } from '../common/model/target.ts';
+import {
+  DEFAULT_LAYOUT,
+  isLeftAlone,
+  namespaceAssumption,
+  type Target,
+} from '../common/model/target.ts';
 import { namesSecret, placesIn } from '../common/references/places.ts';
 import type { Verdict } from './verdicts.ts';
 
@@ -49,7 +54,8 @@ export function adviceFor(
     };
     return [realName, entry];
   });
-  return `Use ${A_REAL_SECRET}. Give your chart each name below instead, and add
+  const assumption = target.isNamespaceAssumed ? `Note: ${namespaceAssumption(target)}.\n` : '';
+  return `${assumption}Use ${A_REAL_SECRET}. Give your chart each name below instead, and add
 this to the values of the chart vault-secrets, in ${home === namespace ? 'the namespace' : 'a namespace such as'} ${home}:
 
 ${stringify({ secrets: Object.fromEntries(entries) }, { version: '1.1' }).trimEnd()}`;

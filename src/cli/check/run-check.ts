@@ -8,6 +8,7 @@ import { readInputs } from '../common/inputs/all-inputs.ts';
 import { type Input, namespaceOf } from '../common/inputs/inputs.ts';
 import { releaseOf } from '../common/inputs/operands.ts';
 import { formatInputError, InputError } from '../common/manifests/input-error.ts';
+import { hasAssumedNamespace, namespaceAssumption } from '../common/model/target.ts';
 import { formatReport } from './format.ts';
 import { printable } from './model.ts';
 import { type ReportOptions, report } from './report.ts';
@@ -34,7 +35,11 @@ const ERASE_TO_END_OF_LINE = '\u001b[K';
 const EXIT = { served: 0, notServed: 1, badInput: 2 } as const;
 
 export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<number> {
-  const command = { ...given, namespace: namespaceFor(given, deps) };
+  const command = {
+    ...given,
+    namespace: namespaceFor(given, deps),
+    isNamespaceAssumed: !given.namespace,
+  };
   const supervision = {
     clock: deps.clock,
     onProgress: (done: number, total: number) => showProgress(done, total, deps),
@@ -42,6 +47,11 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   try {
     const inputs = await readInputs(command, deps.variables, supervision);
     const workloads = workloadsOf(inputs.renderings, command);
+    if (
+      command.vault &&
+      workloads.some((one) => one.isServed && hasAssumedNamespace(one.original, command))
+    )
+      deps.complain(`Note: ${namespaceAssumption(command)}.\n`);
     const tried = command.vault ? await tryVault(workloads, command.show ?? [], deps) : undefined;
     const onInputs = report(inputs, command, tried?.workloads ?? workloads);
     const result = await withUnreadSubfolders(onInputs, command, deps.variables, supervision);

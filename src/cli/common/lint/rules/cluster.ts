@@ -11,7 +11,7 @@ import { formatGrant, isGrantable, mergeGrants } from '../../../../shared/wire/g
 import type { KubeObject } from '../../../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../../admission/admit.ts';
 import { byName } from '../../model/scope.ts';
-import { isLeftAlone } from '../../model/target.ts';
+import { hasAssumedNamespace, isLeftAlone, namespaceAssumption } from '../../model/target.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { NEARLY_PREFIX } from '../../references/places.ts';
 import { type Finding, warning } from '../finding.ts';
@@ -20,13 +20,15 @@ import { asInGrant, isInFolder } from '../own-folder.ts';
 import { renamedConfigMaps } from '../template-configmap.ts';
 import { configMapOf, type PlannedPod } from './rule.ts';
 
-export function missingConfigMap({
-  inputs,
-  configMaps,
-  namespace,
-  scope,
-  locate,
-}: PlannedPod): Finding[] {
+/** For a message that may be wrong in another namespace. A grant for the wrong one would open a team's secret to another team. */
+function inNamespaceOf({ original, target }: PlannedPod, message: string): string {
+  return hasAssumedNamespace(original, target)
+    ? `${namespaceAssumption(target)}. Otherwise, ${message}`
+    : message;
+}
+
+export function missingConfigMap(pod: PlannedPod): Finding[] {
+  const { inputs, configMaps, namespace, scope, locate } = pod;
   const name = inputs.templates;
   if (!name || configMaps.has(name) || PLACEHOLDER.test(name)) return [];
   const renamed = [
@@ -39,7 +41,10 @@ export function missingConfigMap({
   return [
     warning(
       'missing-configmap',
-      `the ConfigMap ${name} is not in the input, so its templates were not checked. ${advice}`,
+      inNamespaceOf(
+        pod,
+        `the ConfigMap ${name} is not in the input, so its templates were not checked. ${advice}`,
+      ),
       locate.annotation(ANNOTATION.templates),
     ),
   ];
@@ -107,7 +112,10 @@ export function unservedNamespace(pod: PlannedPod): Finding[] {
   return [
     warning(
       'unserved-namespace',
-      `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`,
+      inNamespaceOf(
+        pod,
+        `pods in ${namespace} are not served: use another namespace, or a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)`,
+      ),
     ),
   ];
 }
@@ -118,21 +126,18 @@ export function blockedConnections(planned: PlannedPod): Finding[] {
   return lackedConnections(pod, namespace, scope, target).map(({ connection, isCertain }) =>
     warning(
       'network-policy',
-      isCertain
-        ? `the NetworkPolicies in the input allow no ${connection} (docs/how-to/network-policies.md#what-a-pod-needs)`
-        : `the pod needs ${connection}. Make sure that the NetworkPolicies allow it in your cluster`,
+      inNamespaceOf(
+        planned,
+        isCertain
+          ? `the NetworkPolicies in the input allow no ${connection} (docs/how-to/network-policies.md#what-a-pod-needs)`
+          : `the pod needs ${connection}. Make sure that the NetworkPolicies allow it in your cluster`,
+      ),
     ),
   );
 }
 
-export function neededGrant({
-  policy,
-  files,
-  namespace,
-  folder,
-  layout,
-  locate,
-}: PlannedPod): Finding[] {
+export function neededGrant(pod: PlannedPod): Finding[] {
+  const { policy, files, namespace, folder, layout, locate } = pod;
   if (policy.loginMethod !== 'namespace') return [];
   const outside = files
     .flatMap((file) => (file.source.kind === 'variables' ? file.source.variables : file))
@@ -154,7 +159,10 @@ export function neededGrant({
   return [
     warning(
       'needs-grant',
-      `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
+      inNamespaceOf(
+        pod,
+        `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
+      ),
       outside[0] && locate.output(outside[0].file.path),
     ),
   ];
