@@ -10,7 +10,13 @@ import { faultyProxy } from '../support/servers/faulty-proxy.ts';
 const vault = await shared(startOpenBao());
 const proxy = await shared(faultyProxy(vault.addr));
 const grants = [{ namespaces: ['future'], read: ['secret/shared/mail'], write: [] }];
-const { write, startPod, cleanup, changesNothing } = await cleanupRig(vault, proxy.url, grants);
+const {
+  token: ownToken,
+  write,
+  startPod,
+  cleanup,
+  changesNothing,
+} = await cleanupRig(vault, proxy.url, grants);
 
 // All of this has to survive.
 for (const name of ['busy', 'idle']) await startPod(name);
@@ -32,6 +38,14 @@ test("it doesn't report success while a role, token or entity is left, and a sec
   proxy.insteadOf(undefined);
   assert.match(await cleanup('shop --yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
   assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test('with two servers, its advice is for the one that it uses', async () => {
+  const variables = { VAULT_ADDR: `${proxy.url}/other`, BAO_ADDR: proxy.url, BAO_TOKEN: ownToken };
+  assert.match(
+    await changesNothing('--cluster other', { variables }),
+    /uses BAO_ADDR.*\n.*BAO_ADDR and BAO_NAMESPACE.*run: bao auth list/,
+  );
 });
 
 test('it continues if a token is being revoked by someone else', async () => {

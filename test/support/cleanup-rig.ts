@@ -14,6 +14,7 @@ export const POLICY = blocksIn(PAGE, 'hcl').join('');
 export type Cluster = Awaited<ReturnType<typeof clusterFor>>;
 
 interface RunOptions {
+  readonly variables?: NodeJS.ProcessEnv;
   readonly input?: string;
   readonly arrange?: (cluster: Cluster) => unknown;
 }
@@ -40,8 +41,11 @@ export async function cleanupRig(
   }
 
   /** Returns both outputs, and then the exit code. */
-  async function cleanup(args: string, { input = '', arrange }: RunOptions = {}): Promise<string> {
-    const login = { VAULT_ADDR: address, VAULT_TOKEN: token };
+  async function cleanup(
+    args: string,
+    { input = '', arrange, variables }: RunOptions = {},
+  ): Promise<string> {
+    const login = { VAULT_ADDR: address, VAULT_TOKEN: token, ...variables };
     const administrator = new Administrator(vault, 'vault', login);
     using cluster = await clusterFor(administrator);
     cluster.namespaces.push('busy', 'idle');

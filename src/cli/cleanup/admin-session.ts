@@ -22,11 +22,13 @@ interface List {
 }
 
 export class AdminSession implements AsyncDisposable {
+  readonly server: Caller['server'];
   readonly #caller: Caller;
   readonly #progress: (line: string) => void;
   #client: Promise<VaultClient & AsyncDisposable> | undefined;
 
   constructor(caller: Caller, progress: (line: string) => void) {
+    this.server = caller.server;
     this.#caller = caller;
     this.#progress = progress;
   }

@@ -36,13 +36,13 @@ export function table(leftovers: Leftovers): string {
 const MAX_LEASES_SHOWN = 20;
 
 /** The latest come first, because a run's own leases are among them. */
-export function leaseWarning(leases: readonly ExpiredLease[]): string {
+export function leaseWarning(leases: readonly ExpiredLease[], program: string): string {
   const shown = leases.toSorted((a, b) => b.expiredBy - a.expiredBy).slice(0, MAX_LEASES_SHOWN);
   return [
     "Vault has not revoked these expired leases, so their database users or other credentials may still work. They can also be another client's:",
     ...shown.map(({ id }) => `  ${sanitize(id)}`),
     ...(leases.length > shown.length ? [`  and ${leases.length - shown.length} more`] : []),
-    'To revoke one, or to see why that fails, run: vault lease revoke -sync LEASE',
+    `To revoke one, or to see why that fails, run: ${program} lease revoke -sync LEASE`,
   ].join('\n');
 }
 

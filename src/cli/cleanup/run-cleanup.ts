@@ -44,15 +44,15 @@ interface CleanupDeps extends VaultDeps {
 const WARNING =
   'Revoking a token also revokes its leases, which drops its database users. No secret is deleted.';
 
-const USE_ACTIVE_NODE = 'set VAULT_ADDR or BAO_ADDR to the address of the active node';
-
 /** Returns the exit code. */
 export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Promise<number> {
   const { print, complain } = deps;
   const say = (line: string) => complain(`kubernetes-vault: ${line}\n`);
   let afterFailure = 'Nothing was changed.';
+  let addressVariable = '';
   try {
     using caller = await logInAsCaller(deps);
+    addressVariable = caller.server.nameOf('ADDR');
     await using vault = new AdminSession(caller, say);
     const cleanup = await prepare(command, vault, deps.connect());
     const { found, expected } = await findLeftovers(command, cleanup);
@@ -61,7 +61,7 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
       afterFailure =
         'The leases were not checked. Correct the cause, and run the same command again.';
       const leases = await unrevokedLeases(vault, caller.clock);
-      if (leases.length > 0) say(leaseWarning(leases));
+      if (leases.length > 0) say(leaseWarning(leases, caller.server.program));
       return leases;
     };
     const scope = `${command.namespaces.length > 0 ? 'the specified' : 'deleted'} namespaces of the cluster ${cleanup.installation.name}`;
@@ -97,7 +97,9 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
     return kept.length > 0 || leavesLeases || skipped.length > 0 ? 1 : 0;
   } catch (error) {
-    const remedy = isLagError(error) ? `, or ${USE_ACTIVE_NODE}` : '';
+    const remedy = isLagError(error)
+      ? `, or set ${addressVariable} to the address of the active node`
+      : '';
     say(`${messageOf(error)}${remedy}\n${afterFailure}`);
     return 1;
   }

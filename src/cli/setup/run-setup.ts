@@ -23,6 +23,7 @@ import {
 } from '../common/access/options/options.ts';
 import { optionWarnings } from '../common/access/options/rules.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
+import { findServer } from '../common/caller/server.ts';
 import { invocationOf } from './invocation.ts';
 import { clusterLimits } from './next-steps.ts';
 import { policySizeWarnings } from './policy-size.ts';
@@ -46,7 +47,9 @@ export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<
   const say = (line: string) => complain(`kubernetes-vault: ${line}\n`);
   try {
     const options = loadOptions(command, readFile);
-    const vault = findVault(options, variables, readFile);
+    const server = findServer(variables, { needsToken: false });
+    if (server.warning) say(`warning: ${server.warning}`);
+    const vault = findVault(options, server, readFile);
     const { version, ...cluster } = options.remove
       ? await clusterToRemove(options, deps, say)
       : await readCluster(deps.connect());

@@ -22,21 +22,20 @@ import {
 import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
 import { PUBLIC_CAS } from '../common/access/options/table.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
+import type { Server } from '../common/caller/server.ts';
 
 const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
 
 /** Each flag for the pods defaults to the administrator's own variable. */
 export function findVault(
   options: SetupOptions,
-  variables: Environment,
+  server: Server,
   readFile: ReadFile,
 ): SetupPlan['vault'] {
-  const variable = (name: string) => variables[`VAULT_${name}`] || variables[`BAO_${name}`];
-  const written = variable('ADDR');
+  const written = server.get('ADDR');
   if (!written) throw new SetupError("set VAULT_ADDR to Vault's address");
-  const address = addressIn('VAULT_ADDR', written);
-  const namespace = variable('NAMESPACE');
-  const own = { address: address.text, namespace: namespace ? namespaceIn(namespace) : undefined };
+  const address = addressIn(server.nameOf('ADDR'), written);
+  const own = { address: address.text, namespace: namespaceOf(server) };
   // The removal writes no values, so it needs nothing of what follows.
   if (options.remove) return { ...own, addressForPods: address.text };
 
@@ -50,9 +49,9 @@ export function findVault(
   }
   if (url.protocol === 'http:') return { ...own, addressForPods };
 
-  const caFile = podVaultCacert ?? variable('CACERT');
-  const caSource = podVaultCacert === undefined ? 'VAULT_CACERT' : '--pod-vault-cacert';
-  const serverName = podVaultServerName ?? serverNameIn(variable('TLS_SERVER_NAME'));
+  const caFile = podVaultCacert ?? server.get('CACERT');
+  const caSource = podVaultCacert === undefined ? server.nameOf('CACERT') : '--pod-vault-cacert';
+  const serverName = podVaultServerName ?? serverNameOf(server);
   return {
     ...own,
     addressForPods,
@@ -70,17 +69,22 @@ function addressIn(source: string, written: string): VaultAddress {
   return address;
 }
 
-function namespaceIn(written: string): string {
+function namespaceOf(server: Server): string | undefined {
+  const written = server.get('NAMESPACE');
+  if (!written) return undefined;
   const namespace = parseMountPath(written);
   if (namespace !== undefined) return namespace;
-  throw new SetupError('VAULT_NAMESPACE is not a path like admin/team');
+  throw new SetupError(`${server.nameOf('NAMESPACE')} is not a path like admin/team`);
 }
 
-function serverNameIn(written: string | undefined): string | undefined {
+function serverNameOf(server: Server): string | undefined {
+  const written = server.get('TLS_SERVER_NAME');
   if (!written) return undefined;
   const name = parseServerName(written);
   if (name !== undefined) return name;
-  throw new SetupError('VAULT_TLS_SERVER_NAME is not a host name without a scheme and a port');
+  throw new SetupError(
+    `${server.nameOf('TLS_SERVER_NAME')} is not a host name without a scheme and a port`,
+  );
 }
 
 /** Only the certificates: the file may hold a private key too. */

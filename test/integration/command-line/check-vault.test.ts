@@ -197,7 +197,10 @@ test('BAO_TOKEN goes to BAO_ADDR, without the settings of the other server', asy
     BAO_ADDR: secrets.vault.addr,
     BAO_TOKEN: developer.reader.access.login.token.reveal(),
   };
-  assert.match(await check([web], '--show=a', variables), /^0 hunter2/);
+  assert.match(
+    await check([web], '--show=a', variables),
+    /^0 hunter2\|.*differ.* uses BAO_ADDR.*unset BAO_ADDR, BAO_TOKEN\n/,
+  );
 });
 
 test('a pod with a KV secret that the caller may not read gets a warning', async () => {

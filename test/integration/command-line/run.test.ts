@@ -161,6 +161,16 @@ test('the flags allow each of those', async () => {
   assert.match(stdout, /^hunter3 hunter2 -----BEGIN CERT/, stderr);
 });
 
+test('--pass-token leaves out the variables of another server', async () => {
+  const variables = { BAO_ADDR: `${vault.addr}/other`, BAO_NAMESPACE: 'other', BAO_MINE: 'kept' };
+  const app = webWith({ env: 'A = ./db#password' });
+  const { stdout, stderr } = await run(app, 'env | grep ^BAO_', {
+    flags: '--pass-token',
+    variables,
+  });
+  assert.equal(stdout, 'BAO_MINE=kept\n', stderr);
+});
+
 test("a manifest can't choose the namespace whose folder is allowed", async () => {
   const app = { ...web, metadata: { name: 'web', namespace: 'bank' } };
   const { stderr } = await run(app, 'true', { variables: root });

@@ -16,6 +16,7 @@ import {
 } from '../../../shared/vault/client/vault-error.ts';
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
+import { findServer, type Server } from './server.ts';
 import { storedTokens, tokenIn } from './token-sources.ts';
 
 export interface VaultDeps {
@@ -27,21 +28,22 @@ export interface VaultDeps {
 
 export interface Caller extends Disposable {
   readonly access: SecretReader['access'];
+  readonly server: Server;
   readonly clock: Clock;
   /** The mounts in which the token has any right, such as `secret/`. */
   readonly visibleMounts: readonly string[];
 }
 
-type Prefix = 'VAULT' | 'BAO';
 type Connection = Omit<Caller['access'], 'login'>;
 
 /** @throws InputError */
 export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
-  const prefixes = prefixesOf(deps.variables);
-  const connection = connect(deps, prefixes);
+  const server = findServer(deps.variables, { needsToken: true });
+  if (server.warning) deps.complain(`kubernetes-vault: warning: ${server.warning}\n`);
+  const connection = connect(deps, server);
   const close = () => connection.vault.close();
   try {
-    const { token, visibleMounts } = await findToken(connection, deps, prefixes);
+    const { token, visibleMounts } = await findToken(connection, deps, server);
     // For a token with limited uses, the reader doesn't search for Vault namespaces below a mount that is denied.
     const login = {
       token,
@@ -51,7 +53,7 @@ export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
       uses: Infinity,
     };
     const access = { ...connection, login };
-    return { access, clock: deps.clock, visibleMounts, [Symbol.dispose]: close };
+    return { access, server, clock: deps.clock, visibleMounts, [Symbol.dispose]: close };
   } catch (error) {
     close();
     throw error;
@@ -61,13 +63,13 @@ export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
 /** Returns the first token that Vault accepts. A token in an environment variable is the only one that is tried. */
 async function findToken(
   connection: Connection,
-  { variables, readFile, complain }: VaultDeps,
-  prefixes: readonly [Prefix, ...Prefix[]],
+  { readFile, complain }: VaultDeps,
+  server: Server,
 ): Promise<{ token: Secret; visibleMounts: string[] }> {
-  const variable = prefixes.map((prefix) => `${prefix}_TOKEN`).find((name) => variables[name]);
-  const sources = variable
-    ? [{ name: variable, read: async () => tokenIn(variables[variable] ?? '') }]
-    : storedTokens(variables, readFile);
+  const [variable, given] = [server.nameOf('TOKEN'), server.get('TOKEN')];
+  const sources = given
+    ? [{ name: variable, read: async () => tokenIn(given) }]
+    : storedTokens(server, readFile);
   const problems: string[] = [];
   for (const source of sources) {
     const token = await source.read();
@@ -75,7 +77,7 @@ async function findToken(
       problems.push(`${source.name} ${token}`);
       continue;
     }
-    const visibleMounts = await listVisibleMounts(connection, token, prefixes[0]);
+    const visibleMounts = await listVisibleMounts(connection, token, server);
     if (visibleMounts) {
       for (const problem of problems)
         complain(`kubernetes-vault: using ${source.name}, because ${problem}\n`);
@@ -83,48 +85,32 @@ async function findToken(
     }
     problems.push(`Vault rejects the token from ${source.name}`);
   }
-  const remedy = variable
+  const remedy = given
     ? `log in to Vault again, and unset or replace ${variable}`
-    : 'log in with `vault login` or `bao login`, or set VAULT_TOKEN';
+    : `log in with \`vault login\` or \`bao login\`, or set ${variable}`;
   throw new InputError([...problems, remedy].join('\n'));
 }
 
-/** Says which variables count, in order. With two servers, neither may get the token or the settings of the other. */
-function prefixesOf({
-  VAULT_ADDR,
-  BAO_ADDR,
-  BAO_TOKEN,
-}: Environment): readonly [Prefix, ...Prefix[]] {
-  const hasTwoServers = VAULT_ADDR && BAO_ADDR && VAULT_ADDR !== BAO_ADDR;
-  if (BAO_ADDR && BAO_TOKEN) return hasTwoServers ? ['BAO'] : ['BAO', 'VAULT'];
-  return hasTwoServers ? ['VAULT'] : ['VAULT', 'BAO'];
-}
-
-function connect(
-  { variables, readFile, clock }: VaultDeps,
-  prefixes: readonly Prefix[],
-): Connection {
-  const variable = (name: string) =>
-    prefixes.map((prefix) => variables[`${prefix}_${name}`]).find(Boolean);
+function connect({ variables, readFile, clock }: VaultDeps, server: Server): Connection {
   try {
-    const address = readVaultAddress(variable('ADDR') ?? '');
-    if ('message' in address) throw new Error(`${prefixes[0]}_ADDR ${address.message}`);
-    const [ca, chain, key] = ['CACERT', 'CLIENT_CERT', 'CLIENT_KEY']
-      .map(variable)
+    const address = readVaultAddress(server.get('ADDR') ?? '');
+    if ('message' in address) throw new Error(`${server.nameOf('ADDR')} ${address.message}`);
+    const [ca, chain, key] = (['CACERT', 'CLIENT_CERT', 'CLIENT_KEY'] as const)
+      .map(server.get)
       .map((file) => file && readFile(file));
     const options = {
       address: address.text,
-      namespace: variable('NAMESPACE'),
-      ca: ca ?? variable('CACERT_BYTES'),
+      namespace: server.get('NAMESPACE'),
+      ca: ca ?? server.get('CACERT_BYTES'),
       clientCertificate: chain && key ? { chain, key: new Secret(key) } : undefined,
-      serverName: variable('TLS_SERVER_NAME'),
+      serverName: server.get('TLS_SERVER_NAME'),
       routes: routesOf(variables),
     };
     const issuer = { address: address.text, ca: () => options.ca };
     return { vault: createVaultClient(options, clock), role: 'you', issuer };
   } catch (error) {
     throw new InputError(
-      `${messageOf(error)}\nreading from Vault needs VAULT_ADDR, and VAULT_TOKEN or a \`vault login\``,
+      `${messageOf(error)}\nreading from Vault needs ${server.nameOf('ADDR')}, and ${server.nameOf('TOKEN')} or a \`vault login\``,
     );
   }
 }
@@ -148,7 +134,7 @@ export async function isLoggedOut({ vault, login: { token } }: Caller['access'])
 async function listVisibleMounts(
   { vault }: Connection,
   token: Secret,
-  prefix: Prefix,
+  server: Server,
 ): Promise<string[] | undefined> {
   try {
     const { values } = await ask(vault, { ...LIST_ENGINES, token });
@@ -156,16 +142,16 @@ async function listVisibleMounts(
   } catch (error) {
     if (!isVaultError(error)) throw error;
     if (error.kind === 'denied') return undefined;
-    throw new InputError(`${error.detail}\n${remedyFor(error, prefix)}`);
+    throw new InputError(`${error.detail}\n${remedyFor(error, server)}`);
   }
 }
 
-function remedyFor(error: VaultError, prefix: Prefix): string {
+function remedyFor(error: VaultError, { nameOf }: Server): string {
   const { kind, detail } = error;
   if (saysSealed(detail)) return 'have a Vault administrator unseal it';
-  if (detail.includes('namespace not found')) return `correct ${prefix}_NAMESPACE`;
+  if (detail.includes('namespace not found')) return `correct ${nameOf('NAMESPACE')}`;
   // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.
   return isTemporary(error) && kind !== 'unreachable'
     ? 'try again later'
-    : `check ${prefix}_ADDR, ${prefix}_CACERT and the other variables in docs/reference/check.md`;
+    : `check ${nameOf('ADDR')}, ${nameOf('CACERT')} and the other variables in docs/reference/check.md`;
 }

@@ -152,7 +152,7 @@ export class CallerRenderer {
     const meant = this.isPublic(request) && nearestPath(request.path, this.#caller.visibleMounts);
     const hint = meant
       ? ` (did you mean ${meant}?)`
-      : ' (if you use a Vault namespace, check VAULT_NAMESPACE)';
+      : ` (if you use a Vault namespace, check ${this.#caller.server.nameOf('NAMESPACE')})`;
     return (await this.#lacksEngine(request.path))
       ? new NoEngineError('secret-missing', `${name}: Vault has no such engine${hint}`)
       : new DeniedError(

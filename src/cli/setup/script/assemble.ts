@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { quoted } from '../../../shared/base/shell-quote.ts';
 import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
+import { CLIENT_SETTINGS } from '../../common/caller/server.ts';
 
 /** The texts of the .sh files, by their names. tools/build.ts defines it in the bundle. */
 declare const SHELL_FILES: string | undefined;
@@ -44,6 +45,7 @@ export function assemble(
     `#!/bin/sh\n${parts.about}\n#\n${shellFile('line-ends.sh').trimEnd()}`,
     '# ======== THE DATA',
     `# The Vault that the script changes.\n${variables({ ADDRESS: vault.address, NAMESPACE_IN_VAULT: vault.namespace ?? '' })}`,
+    `# If VAULT_ADDR and BAO_ADDR differ, the script ignores these settings of the other server.\n${variables({ CLIENT_SETTINGS: CLIENT_SETTINGS.join(' ') })}`,
     ...parts.data,
     `# The names and marks by which the script knows its own mounts and policies.\n${common}`,
     '# ======== THE CODE, which is the same for every cluster',

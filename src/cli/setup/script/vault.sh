@@ -19,10 +19,22 @@ start() {
 set_vault_variables() {
   # Each of these would override the address or the namespace in the data, or change the form of Vault's answers.
   set -- VAULT_AGENT_ADDR BAO_AGENT_ADDR BAO_ADDR BAO_NAMESPACE VAULT_FORMAT BAO_FORMAT VAULT_WRAP_TTL BAO_WRAP_TTL
+  if names_two_servers; then
+    other_prefix=BAO
+    if [ "${BAO_ADDR%/}" = "$ADDRESS" ]; then
+      other_prefix=VAULT
+      # Only OpenBao's CLI reads the variables that remain.
+      PROGRAM=$(command -v bao || lines "$PROGRAM")
+    fi
+    lines "Warning: VAULT_ADDR and BAO_ADDR differ. This script uses $ADDRESS, and ignores ${other_prefix}_TOKEN and the ${other_prefix}_ variables for TLS." >&2
+    for name in $CLIENT_SETTINGS; do set -- "$@" "${other_prefix}_$name"; done
+  fi
   YOUR_VAULT=$(vault_in_your_shell "$@")
   unset "$@"
   export YOUR_VAULT VAULT_ADDR="$ADDRESS" VAULT_NAMESPACE="$NAMESPACE_IN_VAULT"
 }
+
+names_two_servers() { [ -n "${VAULT_ADDR:-}" ] && [ -n "${BAO_ADDR:-}" ] && [ "${VAULT_ADDR%/}" != "${BAO_ADDR%/}" ]; }
 
 # Vault's address may lead to a sealed node among others. Only a new process opens a new connection.
 vault() (

@@ -91,6 +91,30 @@ test('the variables of OpenBao count too', async () => {
   assert.match(script, /NAMESPACE_IN_VAULT='a\/b'/);
 });
 
+test("with two servers, nothing of OpenBao's goes with Vault's address", async () => {
+  const ofBao = {
+    BAO_ADDR: 'https://me:hunter2@bao',
+    BAO_TOKEN: 'hunter3',
+    BAO_NAMESPACE: 'team',
+    BAO_CACERT: 'other.crt',
+  };
+  const alone = await setUp([FOR_PODS], FORWARDED);
+  const { script, said } = await setUp([FOR_PODS], { ...FORWARDED, ...ofBao });
+  assert.equal(script, alone.script);
+  assert.match(said, /warning: VAULT_ADDR and BAO_ADDR differ.* uses VAULT_ADDR.*BAO_NAMESPACE/);
+  assert.doesNotMatch(said, /hunter/);
+});
+
+test('two spellings of an address are one server', async () => {
+  const variables = { ...FORWARDED, BAO_ADDR: `${FORWARDED.VAULT_ADDR}/`, BAO_CACERT: 'ca.crt' };
+  assert.equal((await setUp([FOR_PODS], variables)).said, '');
+});
+
+test('the prefix of the address takes precedence, and an error names the variable that is set', async () => {
+  const variables = { BAO_ADDR: FORWARDED.VAULT_ADDR, BAO_NAMESPACE: 'a b', VAULT_NAMESPACE: 'a' };
+  assert.match((await setUp([FOR_PODS], variables)).said, /BAO_NAMESPACE is not a path/);
+});
+
 test('a grant of 9,999 database roles is accepted, with a warning about its policy', async () => {
   const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
   const { code, said } = await setUp([FOR_PODS, '-f', 'roles.yaml'], variables);
