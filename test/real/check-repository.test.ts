@@ -1,17 +1,8 @@
 /** `check` in a whole repository and as a pre-commit hook, with the real kubectl and Helm. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Command } from 'commander';
-import { addCheck } from '../../src/bin/command-line/check-flags.ts';
-import { type CheckCommand, runCheck } from '../../src/cli/check/run-check.ts';
-import { systemClock } from '../../src/shared/base/clock.ts';
-import {
-  chartFile,
-  configMap,
-  type Files,
-  RENDERERS_PATH,
-  repositoryWith,
-} from '../support/real/repository.ts';
+import { check } from '../support/real/check-command.ts';
+import { chartFile, configMap, type Files } from '../support/real/repository.ts';
 
 const [RIGHT, WRONG] = ['DB = ./db#password', 'DB = ./db'];
 const patch = (name: string, line: string) => `apiVersion: v1
@@ -54,34 +45,6 @@ const PLANTED: Files = {
   'chart/values.yaml': `env: ${WRONG}`,
 };
 const BROKEN = `${configMap('broken')} data: [`;
-
-/** Returns the exit code, followed by the output. */
-async function check(
-  files: Files,
-  words: string,
-  showsProgress = false,
-  PATH = RENDERERS_PATH,
-): Promise<string> {
-  process.chdir(repositoryWith(files));
-  const program = new Command();
-  const { promise, resolve } = Promise.withResolvers<CheckCommand>();
-  addCheck(program, resolve);
-  program.parse(['check', '-n', 'shop', ...words.split(' ')], { from: 'user' });
-  let output = '';
-  const print = (text: string | Buffer) => {
-    output += text.toString();
-  };
-  const variables = { PATH, HOME: `${process.cwd()}/..` };
-  const code = await runCheck(await promise, {
-    variables,
-    print,
-    complain: print,
-    clock: systemClock,
-    readFile: () => '',
-    showsProgress,
-  });
-  return `${code} ${output}`;
-}
 
 const podsIn = (output: string) =>
   output
@@ -145,7 +108,7 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
   [
     'a Jinja template is listed',
     { 'a.yaml': `{% if a %}\n${configMap('a')}` },
-    '-R .',
+    '-R . -o json',
     /^0 .*a.yaml.*template/s,
   ],
   [
@@ -181,13 +144,13 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
       ),
     },
     '-R .',
-    /^1 from-vault.db: needs a real Secret/,
+    /^1 .*\n\nfrom-vault.db: needs a real Secret/,
   ],
   [
     'excluded paths are skipped',
     { ...PLANTED, 'a/testdata/.b.yaml': BROKEN },
     '-R . --exclude ./chart/ --exclude overlays/dev --exclude **/testdata',
-    /^1 Pod prod\/web(?!.*Pod )/s,
+    /^1 Checked 1 workload in full\.\n\nPod prod\/web(?!.*Pod )/s,
   ],
   ['an empty file fails', { 'out.yaml': '' }, 'out.yaml', /^2 .*has no objects/s],
   [
@@ -206,18 +169,18 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
       [K8S]: pod('web', RIGHT),
     },
     '-R .',
-    /^0 Pod shop\/web[^\n]*\n$/,
+    /^0 Checked 1 workload in full\.\n\nPod shop\/web[^\n]*\n$/,
   ],
   [
     'a chart that requires values is listed',
     { 'Chart.yaml': chartFile('a'), 'templates/a.yaml': '{{ required "set host" .Values.host }}' },
-    '-R . --strict',
+    '-R . --strict -o json',
     /^0 .*set host/s,
   ],
   [
     'a library chart is listed',
     { 'a/Chart.yaml': `${chartFile('a')}type: library` },
-    '-R . --strict',
+    '-R . --strict -o json',
     /^0 .*library chart/s,
   ],
   [
@@ -232,7 +195,7 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
   [
     'a cycle is listed',
     { 'a/kustomization.yaml': 'resources: [../b]', 'b/kustomization.yaml': 'resources: [../a]' },
-    '-R .',
+    '-R . -o json',
     /^0 .*kustomize a failed/s,
   ],
   [
@@ -275,5 +238,8 @@ for (const [what, files, words, expected] of CASES)
   test(what, async () => assert.match(await check(files, words), expected));
 
 test('a terminal shows the progress, which is erased before the report', async () => {
-  assert.match(await check(OVERLAYS, '-R .', true), /^0 \rRendering.* 0 of 2.* 1 of 2.*\r.\[KPod/s);
+  assert.match(
+    await check(OVERLAYS, '-R .', true),
+    /^0 \rRendering.* 0 of 2.* 1 of 2.*\r.\[KChecked/s,
+  );
 });

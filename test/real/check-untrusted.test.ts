@@ -134,7 +134,7 @@ test("Helm's flags enable neither downloads nor DNS for a discovered chart", asy
 test("neither the name nor the keys of a values file become a URL in Helm's flags", async () => {
   const values = JSON.stringify({ a: 'from-vault.db', [`b=${REMOTE},c`]: 'from-vault.db' });
   const path = repositoryWith({ ...CHART, 'values-a.yaml': values, 'values,b.yaml': values });
-  assert.match(await read(path, true), /^rendered\nit asks for secrets, but has no[^\n]*$/);
+  assert.match(await read(path, true), /^rendered\nit has no Kubernetes object[^\n]*$/);
   assert.equal(requests, 0);
 });
 
@@ -179,6 +179,14 @@ const CASES: readonly (readonly [string, Files, RegExp])[] = [
     kustomization('configMapGenerator: [{ name: leaked, files: [.git/config] }]'),
     /leads outside/,
   ],
+  [
+    'a file outside, beside one that is only outside its kustomization',
+    {
+      'a/kustomization.yaml': 'resources: [../b.yaml, ../../out/a.yaml]',
+      'b.yaml': configMap('b'),
+    },
+    /leads outside/,
+  ],
   ['a link to a manifest outside', { 'a.yaml': { link: '../out/a.yaml' } }, /leads outside/],
   [
     'a link to a template outside',
@@ -201,6 +209,16 @@ for (const [what, files, expected] of CASES) {
     assert.equal(requests, 0);
   });
 }
+
+test('a named overlay gets files from outside its directory, but not from outside the repository', async () => {
+  const named = (resources: string) =>
+    read(
+      `${repositoryWith({ ...OUTSIDE, 'a/kustomization.yaml': `resources: [${resources}]`, 'b.yaml': configMap('b') })}/a`,
+      false,
+    );
+  assert.equal(await named('../b.yaml'), 'b');
+  await assert.rejects(named('../b.yaml, ../../out/a.yaml'), /kustomize .* failed/);
+});
 
 test('links within the repository, built-in plugins and URLs in values are rendered', async () => {
   const path = repositoryWith({

@@ -35,7 +35,7 @@ for (const [what, command] of [
   test(`${what} passes the manifest, and fails it without the field`, async () => {
     assert.match(
       await runOn(manifest, command),
-      /^Pod shop\/web: no errors found \(.+\)\nexit 0\n$/,
+      /^(Checked 1 workload in full\.\n\n)?Pod shop\/web: no errors found \(.+\)\nexit 0\n$/,
     );
     assert.match(await runOn(manifest.replace('#password', ''), command), /PATH#FIELD.*exit 1\n$/s);
   });

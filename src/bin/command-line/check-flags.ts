@@ -33,6 +33,10 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     )
     .option('--strict', 'also fail on warnings')
     .option(
+      '--require-rendered',
+      'also fail if something that requests secrets could not be rendered',
+    )
+    .option(
       '--accept <name>',
       'accept this finding or Secret as a false positive; can be repeated',
       collect,
@@ -53,11 +57,12 @@ export function addCheck(program: Command, choose: (options: CheckCommand) => vo
     )
     .addHelpText('after', NOTES)
     .action((operands: string[], options: CheckCommand) => {
-      const { strict, accept, controllerNamespace, vault, show, output } = options;
+      const { strict, requireRendered, accept, controllerNamespace, vault, show, output } = options;
       choose({
         ...inputOf(operands),
         exclude: options.exclude,
         strict,
+        requireRendered,
         accept,
         controllerNamespace,
         vault,
@@ -73,9 +78,9 @@ Other flags of helm install, such as --wait and --username, are also accepted.
 
 Examples:
   kubernetes-vault check web.yaml
-  kubernetes-vault check -R . -n shop --strict
+  kubernetes-vault check -R . -n shop --strict --require-rendered
   kubernetes-vault check overlays/prod -n shop --strict --vault
   kubernetes-vault check db ./chart -n shop -f db-values.yaml
   kubernetes-vault check db example/db --version 2.1.0 -n shop --set auth.existingSecret=from-vault.db
 
-Exit codes: 0 the check passed; 1 an error or an alarm was reported, or a warning with --strict; 2 the command line is invalid, or the input or Vault cannot be read`;
+Exit codes: 0 the check passed; 1 an error or an alarm was reported, or a warning with --strict, or an unrendered input with --require-rendered; 2 the command line is invalid, or the input or Vault cannot be read`;

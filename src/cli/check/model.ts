@@ -6,10 +6,27 @@ import type { Origin } from '../common/manifests/origins.ts';
 
 export interface Report {
   readonly ok: boolean;
+  readonly coverage: Coverage;
   readonly secrets: readonly SecretResult[];
   readonly workloads: readonly WorkloadResult[];
-  readonly skipped: readonly Skipped[];
+  readonly skipped: readonly Omit<Skipped, 'files'>[];
   readonly notes: readonly string[];
+}
+
+export interface Coverage {
+  /** The number of workloads that were checked in full. */
+  readonly full: number;
+  /** The number of other workloads, such as those with a placeholder. */
+  readonly partial: number;
+  readonly unrendered: readonly Unrendered[];
+}
+
+/** Something that requests secrets, but whose pods the check hasn't seen. */
+export interface Unrendered {
+  readonly path: string;
+  readonly reason: string;
+  /** Its files that were checked only for syntax. */
+  readonly files: readonly string[];
 }
 
 export interface Result {

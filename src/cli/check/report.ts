@@ -9,13 +9,18 @@ import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { Target } from '../common/model/target.ts';
 import { adviceFor } from './advice.ts';
+import { coverageOf } from './coverage.ts';
 import { distinct, locationOf, printable, type Report, type SecretResult } from './model.ts';
 import { withScopes, workloadsOf } from './scoped-inputs.ts';
-import { sectionsFor } from './sections.ts';
+import { sectionsFor, sectionsOfFile } from './sections.ts';
+import { examineSkipped } from './unrendered-files.ts';
+import { unrenderedObjects } from './unrendered-values.ts';
 import { callsForRealSecret, judgeNames, type Verdict } from './verdicts.ts';
 
 export interface ReportOptions extends Target {
   readonly strict?: boolean | undefined;
+  readonly requireRendered?: boolean | undefined;
+  readonly exclude?: readonly string[] | undefined;
   /** The Secrets whose alarms the user knows to be false, and likewise the findings. */
   readonly accept?: readonly string[] | undefined;
 }
@@ -24,6 +29,9 @@ interface Inputs {
   readonly renderings: readonly Rendering[];
   readonly skipped: readonly Skipped[];
 }
+
+const NOT_ALL_RENDERED =
+  '--require-rendered fails the check, because of the inputs at the beginning of this report. Correct the cause for each one, or check it in a separate step and skip it here with --exclude PATH (docs/how-to/check-in-ci.md#if-an-input-isnt-rendered).';
 
 /** @throws InputError */
 export function report(
@@ -50,10 +58,27 @@ export function report(
   // A Secret may have the name of a finding. Accepting it must not accept more.
   const acceptedFindings = accept.filter((one) => !secrets.some(({ name }) => name === one));
   const byObject = Map.groupBy(checked, ({ original }) => original);
-  const sections = inputs.flatMap((input) => {
+  const sectionOptions = { ...options, accept: acceptedFindings };
+  const byInput = inputs.map((input) => {
     const own = input.objects.flatMap((object) => byObject.get(object) ?? []);
-    return sectionsFor(input, own, { ...options, accept: acceptedFindings });
+    return { input, own, withoutPods: unrenderedObjects(input, own, options.namespace) };
   });
+  const examined = examineSkipped(skipped, inputs, options.exclude);
+  const sections = [
+    ...byInput.flatMap(({ input, own, withoutPods }) =>
+      sectionsFor(input, own, withoutPods, sectionOptions),
+    ),
+    ...examined
+      .flatMap((one) => one.checked)
+      .flatMap((file) => sectionsOfFile(file, sectionOptions)),
+  ];
+  const coverage = coverageOf(
+    checked,
+    byInput.flatMap(({ withoutPods }) => withoutPods),
+    examined,
+  );
+  const lacksRendering = Boolean(options.requireRendered) && coverage.unrendered.length > 0;
+  if (lacksRendering) notes.push(NOT_ALL_RENDERED);
   const workloads = distinct(sections.map(({ workload }) => workload));
 
   const usedAccepts = new Set([
@@ -66,13 +91,15 @@ export function report(
   const objects = inputs.flatMap((input) => input.objects);
   if (real.length > 0) notes.push(adviceFor(real, objects, options));
   return {
-    ok: [...secrets, ...workloads].every(({ ok }) => ok),
+    ok: !lacksRendering && [...secrets, ...workloads].every(({ ok }) => ok),
+    coverage,
     secrets,
     workloads,
-    skipped: skipped.map(({ path, kind, reason }) => ({
+    skipped: examined.map(({ path, kind, reason, requestsSecrets }) => ({
       path: printable(path),
       kind,
       reason: printable(reason),
+      requestsSecrets,
     })),
     notes: distinct(notes),
   };

@@ -4,13 +4,14 @@ import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { excused } from '../common/lint/excuses.ts';
 import type { Finding } from '../common/lint/finding.ts';
-import { annotationsWithoutPod, unusedValues } from '../common/lint/rules/annotations.ts';
+import { unusedValues } from '../common/lint/rules/annotations.ts';
 import { lossesInYaml } from '../common/lint/rules/yaml.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { fileOf, type Origin, originOf } from '../common/manifests/origins.ts';
-import { titleOf } from '../common/model/workloads.ts';
 import { distinct, locationOf, printable, type WorkloadResult } from './model.ts';
 import type { ScopedInput } from './scoped-inputs.ts';
+import type { CheckedFile } from './unrendered-files.ts';
+import type { UnrenderedObject } from './unrendered-values.ts';
 
 interface SectionOptions {
   readonly namespace: string;
@@ -33,18 +34,12 @@ interface Subject
 export function sectionsFor(
   { values, objects, sources = [], origin }: ScopedInput,
   workloads: readonly CheckedWorkload[],
+  withoutPods: readonly UnrenderedObject[],
   options: SectionOptions,
 ): Section[] {
   const { namespace } = options;
   // Plain files can each have an object with the same title.
   const keyOf = (title: string, file?: string) => (origin.input ? title : `${title}\n${file}`);
-  // The title of one of a custom resource's several pods ends with its path.
-  const withPods = new Set(workloads.map(({ title }) => title.replace(/ \(.*\)$/, '')));
-  const withoutPods = objects.flatMap((object) => {
-    const title = titleOf(object, namespace);
-    const findings = withPods.has(title) ? [] : annotationsWithoutPod(object);
-    return findings.length > 0 ? { title, origin: originOf(object), findings } : [];
-  });
   const losses = sources.flatMap((source) => lossesInYaml(source, namespace));
   const inValues = { title: 'The release', origin, findings: unusedValues(values, objects) };
   const further = Map.groupBy([...losses, ...withoutPods, inValues], (one) =>
@@ -71,6 +66,17 @@ export function sectionsFor(
     if (findings.length === 0 && !subject.isListed) return [];
     return sectionFor({ ...subject, findings: excused(findings, subject.excuses) }, options);
   });
+}
+
+/** The beginning of the report lists every such file, so it gets a section only if there is more to say. */
+export function sectionsOfFile(
+  { file, findings }: CheckedFile,
+  options: SectionOptions,
+): Section[] {
+  const remarks = findings.filter(({ isUnchecked }) => !isUnchecked);
+  if (remarks.length === 0) return [];
+  const subject = { title: printable(file), origin: { file }, excuses: [], isListed: false };
+  return [sectionFor({ ...subject, findings: remarks, isServed: true }, options)];
 }
 
 /** A pod that rolls out for a real Secret gets values from Vault, although it has no init container. */

@@ -16,6 +16,7 @@ import {
   namesSecret,
   vaultPlacesIn,
 } from '../common/references/places.ts';
+import { isChartValue } from '../common/references/releases.ts';
 import { findUses, isDefinedIn, type Use } from '../common/references/uses.ts';
 import type { ScopedInput } from './scoped-inputs.ts';
 
@@ -84,20 +85,30 @@ function namesOf(input: ScopedInput, target: Target): Named[] {
     vaultPlacesIn(object).map((place) => ({ ...place, object })),
   );
   const defined = new Map(
-    places.flatMap((place) => definedIn(place).map((name) => [name, place] as const)),
+    places
+      .filter(({ object, steps }) => !isChartValue(object, steps, scope))
+      .flatMap((place) => definedIn(place).map((name) => [name, place] as const)),
   );
   const typos = new Map(
     places
       .filter((place) => namesSecret(place) && NEARLY_PREFIX.test(place.value))
       .filter(({ value }) => !scope.has(byName, `Secret/${value}`))
+      .filter(
+        ({ value, object, steps }) =>
+          !(value.startsWith(FROM_VAULT_PREFIX) && isChartValue(object, steps, scope)),
+      )
       .map((place) => [place.value, place]),
   );
+  const inObjects = findUses(objects, target, scope);
   const found = [
     ...usesByLookup(input, new Set(defined.keys()), target),
-    ...findUses(objects, target, scope),
+    ...inObjects.filter((use) => !use.isChartValue),
   ];
+  const passedOn = new Set(inObjects.flatMap((use) => (use.isChartValue ? use.secret : [])));
   const declared = new Set([
-    ...vaultPlacesIn(values).flatMap(({ value }) => namesIn(value)),
+    ...vaultPlacesIn(values)
+      .flatMap(({ value }) => namesIn(value))
+      .filter((name) => !passedOn.has(name)),
     ...defined.keys(),
   ]);
   const meant = new Set([

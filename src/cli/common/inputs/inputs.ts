@@ -1,4 +1,5 @@
 /** Reads what the command line names: files, folders and kustomizations as kubectl does, or a chart as Helm does. */
+import { realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
@@ -8,6 +9,8 @@ import { filesIn, readManifest } from '../manifests/manifest-files.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { Source } from '../manifests/origins.ts';
 import type { Target } from '../model/target.ts';
+import { Kustomizations } from './discovery/kustomizations.ts';
+import { rootOf } from './discovery/tree.ts';
 import { buildKustomization } from './kustomize.ts';
 import type { Limits } from './limits.ts';
 import { type Operands, pathsOf, releaseOf } from './operands.ts';
@@ -71,9 +74,17 @@ export async function readInput(input: Input & Target, variables: Environment): 
 export async function readKustomization(
   folder: string,
   variables: Environment,
-  limits?: Limits,
+  discovery?: { readonly limits: Limits; readonly kustomizations: Kustomizations },
 ): Promise<Rendering> {
-  const source = await buildKustomization(folder, variables, limits);
+  // A kustomization that the user has named can be a URL.
+  const local = isFolder(folder) ? realpathSync.native(folder) : undefined;
+  const loadsOuterFiles =
+    local !== undefined &&
+    (discovery?.kustomizations ?? new Kustomizations(rootOf(local))).mayLoadOuterFiles(local);
+  const source = await buildKustomization(folder, variables, {
+    limits: discovery?.limits,
+    loadsOuterFiles,
+  });
   const sources = [source, ...filesOfKustomization(folder)];
   return { ...renderingOf([withObjects(folder, source)]), sources };
 }

@@ -18,14 +18,15 @@ const BUILDERS = [
 export async function buildKustomization(
   folder: string,
   env: Environment,
-  limits?: Limits,
+  { limits, loadsOuterFiles }: { limits: Limits | undefined; loadsOuterFiles: boolean },
 ): Promise<Source> {
   // kustomize would clone a discovered directory with a name such as github.com/a/b.
   const path = limits ? resolve(folder) : folder;
   const options = { env, ...optionsFor(limits) };
+  const flags = loadsOuterFiles ? ['--load-restrictor=LoadRestrictionsNone'] : [];
   for (const [program, verb] of BUILDERS) {
     try {
-      const { stdout } = await promisify(execFile)(program, [verb, '--', path], options);
+      const { stdout } = await promisify(execFile)(program, [verb, ...flags, '--', path], options);
       const input = { kind: 'kustomization', path: folder } as const;
       return { file: `kustomize's output for ${folder}`, text: stdout, input };
     } catch (error) {
@@ -33,7 +34,7 @@ export async function buildKustomization(
       throw (
         exceededLimit(error) ??
         new InputError(
-          `${program} ${verb} ${folder} failed. Run it to see why, because its message may quote a Secret. If it needs flags, pipe its output in, and name - as the input`,
+          `${[program, verb, ...flags, folder].join(' ')} failed. Run it to see why, because its message may quote a Secret. If it needs flags, pipe its output in, and name - as the input`,
         )
       );
     }

@@ -24,6 +24,8 @@ export interface Broken {
 
 export const MAX_FILE_BYTES = 64 * 2 ** 20;
 
+export const FOREIGN_TEMPLATE = "it is another tool's template. Check that tool's output";
+
 const REQUEST = /boostport\.com|\/vault-(env|secrets|templates)\b|from[-_.]?vault[-_.:/]/i;
 const TYPE_KEYS = [/(^|[\s{,])(["']?)apiVersion\2\s*:/, /(^|[\s{,])(["']?)kind\2\s*:/];
 const TOP_LEVEL_TYPE_KEY = /^(apiVersion\s*:|kind\s*:\s*[A-Z])/m;
@@ -50,7 +52,7 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
   }
   // A kustomization may omit its kind.
   const typeKeys = TYPE_KEYS.filter((key) => isKustomizationFile(file) || key.test(text)).length;
-  const notRead = (reason: string): Skipped => ({ path: file, kind: 'not-read', reason });
+  const notRead = (reason: string): Skipped => skippedFile(file, 'not-read', reason);
   try {
     // Lock files and dashboards are large, so only what may be a manifest is parsed.
     const objects = typeKeys > 0 ? parseManifest(text, file).objects : [];
@@ -58,17 +60,20 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (typeKeys === TYPE_KEYS.length || TOP_LEVEL_TYPE_KEY.test(text)) {
-      if (isForeignTemplate(text))
-        return notRead("it is another tool's template. Check that tool's output");
+      if (isForeignTemplate(text)) return notRead(FOREIGN_TEMPLATE);
       if (!isManifestName(file)) return notRead(error.message);
       return { error: error.message, breaksSecrets: asksForSecrets(text) };
     }
   }
   return isManifestName(file) && asksForSecrets(text)
     ? notRead(
-        "it asks for secrets, but has no Kubernetes object. If it has a chart's values, run kubernetes-vault check RELEASE CHART -f with this file",
+        "it has no Kubernetes object. If it has a chart's values, run kubernetes-vault check RELEASE CHART -f with this file",
       )
-    : { path: file, kind: 'not-a-manifest', reason: 'it is not a Kubernetes manifest' };
+    : skippedFile(file, 'not-a-manifest', 'it is not a Kubernetes manifest');
+}
+
+export function skippedFile(file: string, kind: Skipped['kind'], reason: string): Skipped {
+  return { path: file, kind, reason, files: [file] };
 }
 
 /** Our own templates have braces too, and a manifest with them must still be valid YAML. */

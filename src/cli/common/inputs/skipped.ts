@@ -1,4 +1,4 @@
-/** A file or directory that was not checked. It never fails the check. */
+/** A file or directory that was not rendered. Only the syntax of its files can fail the check. */
 export interface Skipped {
   readonly path: string;
   /**
@@ -9,4 +9,8 @@ export interface Skipped {
   readonly kind: 'not-a-manifest' | 'not-rendered' | 'not-read';
   /** Continues "PATH was not checked: ", and includes the remedy. It is not sanitized. */
   readonly reason: string;
+  /** The files that it consists of, if they are safe to read. */
+  readonly files?: readonly string[];
+  /** Undefined until its files have been examined, or if they can't be. */
+  readonly requestsSecrets?: boolean | undefined;
 }

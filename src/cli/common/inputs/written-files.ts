@@ -1,12 +1,15 @@
 /** The local files from which Helm or kustomize has rendered. Their output no longer shows what YAML has dropped. */
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { elements, fields, text } from '../../../shared/base/json.ts';
+import { elements, fields, listOf, text } from '../../../shared/base/json.ts';
 import { readTextSync } from '../../../shared/base/user-text.ts';
+import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Source } from '../manifests/origins.ts';
 import { parseDocuments } from '../manifests/yaml/kubectl-values.ts';
 import { KUSTOMIZATION_FILES } from './kustomize.ts';
 import { shown } from './paths.ts';
+
+const LISTS = ['resources', 'bases', 'components', 'patchesStrategicMerge', 'patches'];
 
 /** The paths that `-f` names. */
 export function valuesFilesIn(flags: readonly string[]): string[] {
@@ -17,7 +20,7 @@ export function valuesOf(chart: string, flags: readonly string[]): Source[] {
   return [join(chart, 'values.yaml'), ...valuesFilesIn(flags)].flatMap(readIfFile);
 }
 
-/** Follows the resources, components and patches. A base that several overlays share is read once. */
+/** Follows the resources, components and patches, and the generators' YAML files. A base that several overlays share is read once. */
 export function filesOfKustomization(given: string, seen: Set<string> = new Set()): Source[] {
   // kustomize resolves a symlink before it follows `..`.
   const folder = existsSync(given) ? realpathSync.native(given) : undefined;
@@ -25,10 +28,12 @@ export function filesOfKustomization(given: string, seen: Set<string> = new Set(
   seen.add(folder);
   const [own] = KUSTOMIZATION_FILES.flatMap((name) => readIfFile(shown(join(folder, name))));
   if (own === undefined) return [];
-  const { resources, bases, components, patchesStrategicMerge, patches } = fields(
-    parseDocuments(own.text)[0]?.toJS({ maxAliasCount: -1 }),
-  );
-  const entries = [resources, bases, components, patchesStrategicMerge, patches].flatMap(elements);
+  const all = fields(parseDocuments(own.text)[0]?.toJS({ maxAliasCount: -1 }));
+  const generated = [...listOf(all, 'configMapGenerator'), ...listOf(all, 'secretGenerator')]
+    .flatMap(({ files }) => elements(files))
+    .map((entry) => String(entry).replace(/^.*?=/, ''))
+    .filter(isManifestName);
+  const entries = [...LISTS.flatMap((field) => elements(all[field])), ...generated];
   const named = entries.flatMap((entry): Source[] => {
     const { path = entry, patch } = fields(entry);
     const name = text(path);

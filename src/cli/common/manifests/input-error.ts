@@ -16,6 +16,9 @@ export function formatInputError(outcome: string, { message }: InputError): stri
 /** The program that renders an input is not installed. */
 export class MissingProgramError extends InputError {}
 
+/** YAML that breaks a rule which kubectl and Helm don't enforce, or that has an unclosed quote or bracket. */
+export class StrictYamlError extends InputError {}
+
 /** A file that would fill Node's heap. */
 export class TooLargeError extends InputError {
   readonly bytes: number;

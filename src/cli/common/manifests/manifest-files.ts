@@ -31,6 +31,12 @@ export function isManifestName(path: string): boolean {
   return /\.(ya?ml|json)$/.test(path);
 }
 
+/** Such as `values.yaml`, `prod.yaml.gotmpl` or `_helpers.tpl`, but not `README.md.gotmpl`. */
+export function isYamlOrTemplateName(path: string): boolean {
+  const template = /(\.ya?ml|(^|\/)[^./]+)\.(gotmpl|tmpl|tpl|tftpl|j2|jinja2?|template)$/;
+  return isManifestName(path) || template.test(path);
+}
+
 /** @throws Error */
 export async function readManifest(file: string): Promise<string> {
   const { stdin } = process;

@@ -15,6 +15,8 @@ import { jsonAsYaml } from './yaml/write.ts';
 export interface Manifest {
   /** The file's objects, with each List replaced by its items. Callers change their nested fields in place. */
   readonly objects: readonly ManifestObject[];
+  /** The value of each document, whatever its type. A path for `originOf` begins with the document's index. */
+  readonly documents: readonly unknown[];
   /**
    * Returns the file's original text with the changes applied. It begins with `---`, so that files can be concatenated.
    */
@@ -42,8 +44,11 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
   const lines = linesOnDemand(written, file);
   for (const { object, steps } of found)
     recordOrigin(object, input ? { input } : { file, lines, steps });
+  const roots = documents.map(({ root }) => root);
+  recordOrigin(roots, input ? { input } : { file, lines });
   return {
     objects: found.map(({ object }) => object),
+    documents: roots,
     print() {
       let printed = /^(---\s|%|$)/.test(source) ? '' : '---\n';
       let copiedUpTo = 0;

@@ -20,6 +20,7 @@ import { exceededLimit } from './limits.ts';
 import { isMention, isTestHook } from './mentions.ts';
 import { doubtsAboutOwner } from './owners.ts';
 import { definedIn, namesIn, namesSecret, type Place, placesIn, vaultPlacesIn } from './places.ts';
+import { isChartValue } from './releases.ts';
 
 export interface Use {
   readonly secret: string;
@@ -39,6 +40,8 @@ export interface Use {
   readonly pod?: PodTemplate;
   /** The app works the same whether or not the Secret is found here. */
   readonly isMention?: boolean;
+  /** It is in the values of a chart that wasn't rendered, so nothing is known about the use. */
+  readonly isChartValue?: boolean;
 }
 
 const VARIABLE = /\.env\[\]\.valueFrom\.secretKeyRef\.name$/;
@@ -97,6 +100,8 @@ export function findUses(
         const { path, steps, parents } = place;
         const use = { secret, namespace, user, path, origin: originOf(object, steps) };
         const pod = pods.find((one) => parents.includes(one));
+        if (pod === undefined && isChartValue(object, steps, scope))
+          return [{ ...use, obstacle: undefined, isChartValue: true }];
         if (pod === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
           return [
             isMention(object, place, secret) ? asMention(use) : { ...use, obstacle: explain(path) },

@@ -212,12 +212,12 @@ expectHeading('has warnings', [
   ['a misspelt setting', webWith({ env, foldr: '/etc/a' }), /unknown-annotation/],
   ['a setting without a request', webWith({ renew: 'true' }), /ignored-annotation/],
   [
-    "Flux's HelmRelease",
+    "an operator's resource",
     {
-      apiVersion: 'helm.toolkit.fluxcd.io/v2',
-      kind: 'HelmRelease',
+      apiVersion: 'monitoring.coreos.com/v1',
+      kind: 'Prometheus',
       metadata: { name: 'web' },
-      spec: { values: { podAnnotations: annotations } },
+      spec: { podMetadata: { annotations } },
     },
     /not-checked/,
   ],

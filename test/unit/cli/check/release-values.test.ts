@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
-import { annotationsWithoutPod } from '../../../../src/cli/common/lint/rules/annotations.ts';
-import { parseManifest } from '../../../../src/cli/common/manifests/manifests.ts';
+import schema from '../../../../deploy/helm/vault-secrets/values.schema.json' with { type: 'json' };
+import { report } from '../../../../src/cli/check/report.ts';
+import { ENTRY_FIELDS } from '../../../../src/cli/common/lint/unrendered/writer-values.ts';
+import { renderingFrom } from '../../../support/check-report.ts';
 
 const valuesWith = (lines: string, name = 'vault-env') => ({
   podAnnotations: { [`pod.boostport.com/${name}`]: lines },
@@ -11,9 +13,17 @@ const parametersWith = (value: string) => [
   { name: String.raw`podAnnotations.pod\.boostport\.com/vault-env`, value },
 ];
 
+const objectOf = (kind: string, spec: object) =>
+  stringify({ apiVersion: 'example.io/v1', kind, metadata: { name: 'web' }, spec });
+const reportOn = (text: string) =>
+  report(
+    { renderings: [renderingFrom({ file: 'web.yaml', text })], skipped: [] },
+    { namespace: 'shop', strict: true },
+  );
+const findingsIn = (text: string) => reportOn(text).workloads.flatMap((one) => one.findings);
+
 function findings(kind: string, spec: object, severity = 'mistake'): string {
-  const object = { apiVersion: 'example.io/v1', kind, metadata: { name: 'web' }, spec };
-  return annotationsWithoutPod(object)
+  return findingsIn(objectOf(kind, spec))
     .filter((one) => one.severity === severity)
     .map(({ name, message }) => `${name}: ${message}`)
     .join('\n');
@@ -39,7 +49,7 @@ test('a broken line is found in each form of inline values', () => {
     findings('ApplicationSet', { template: { spec: { source } } }),
     findings('HelmChart', { valuesContent: stringify(broken) }),
   ])
-    assert.match(found, /^invalid-line: .*vault-env in the value podAnnotations, line 2: .*$/);
+    assert.match(found, /^invalid-line: .*vault-env in podAnnotations, line 2: .*$/);
 });
 
 test('each annotation is parsed with its own syntax', () => {
@@ -56,6 +66,7 @@ for (const lines of [
   'A = $(FOLDER)#a',
   'A = <path:kv/data/a#source>',
   '__LINES__',
+  'ENC[AES256_GCM,data:AAAA,type:str]',
   '{{ .Values.name }} = ./{{ .Release.Name }}#a',
   '{{ include "lines" (dict\n  "a" 1\n) }}',
   'A =\n  {{- .Values.source }}',
@@ -85,14 +96,90 @@ test('values in a string cause no warning, so --strict passes without --accept',
       assert.equal(inApplication({ values }, severity), '');
 });
 
-test('a finding points to the broken line, or to the string that contains the values', () => {
-  for (const [spec, expected] of [
-    [{ values: valuesWith(`\n${BROKEN}`) }, 'B ./db#b'],
-    [{ sources: [{}, { helm: { parameters: parametersWith(BROKEN) } }] }, 'B ./db#b'],
-    [{ source: { helm: { values: stringify(broken) } } }, 'values: |'],
-  ] as const) {
-    const yaml = stringify({ apiVersion: 'example.io/v1', kind: 'Application', spec });
-    const [found] = parseManifest(yaml, 'web.yaml').objects.flatMap(annotationsWithoutPod);
-    assert.equal(yaml.split('\n')[(found?.origin?.line ?? 0) - 1]?.trim(), expected);
+test('a finding points to the broken line', () => {
+  for (const spec of [
+    { values: valuesWith(`\n${BROKEN}`) },
+    { sources: [{}, { helm: { parameters: parametersWith(BROKEN) } }] },
+    { source: { helm: { values: stringify(broken) } } },
+  ]) {
+    const yaml = objectOf('Application', spec);
+    const [found] = findingsIn(yaml);
+    assert.equal(yaml.split('\n')[(found?.location.line ?? 0) - 1]?.trim(), 'B ./db#b');
   }
+});
+
+test('a correct annotation passes --strict in the values, but not beside them', () => {
+  const { ok, workloads } = reportOn(objectOf('HelmRelease', { values: valuesWith(VALID) }));
+  assert.deepEqual([ok, workloads[0]?.result], [true, 'not fully checked']);
+  assert.match(findings('HelmRelease', valuesWith(VALID), 'warning'), /^not-checked/);
+});
+
+for (const [key, value] of [
+  ['pod.boostport.com/vault-envs', VALID],
+  ['pod.bootsport.com/vault-env', VALID],
+  ['pod.boostport.com/vault-rol', 'web'],
+  ['pod.boostport.com/vault-refesh', '1m'],
+  ['pod.boostport.com/owner', 'shop'],
+  ['pod.boostport.com/vault-env', { A: './db#a' }],
+] as const) {
+  test(`${key}: ${JSON.stringify(value)} has the severity that it has in a pod`, () => {
+    const annotations = { [key]: value };
+    const pod = { kind: 'Pod', metadata: { annotations }, spec: { containers: [{ name: 'a' }] } };
+    const said = (yaml: string) => findingsIn(yaml).map((one) => [one.severity, one.message]);
+    const inPod = said(stringify(pod));
+    assert.equal(inPod.length, 1);
+    assert.deepEqual(said(objectOf('HelmRelease', { values: { annotations } })), inPod);
+  });
+}
+
+test("a setting's format is checked", () => {
+  assert.match(inRelease('rolout', 'vault-on-change'), /^invalid-annotation: .* must be "restart"/);
+  for (const value of ['rollout', 'ON_CHANGE'])
+    assert.equal(inRelease(value, 'vault-on-change'), '');
+});
+
+test("a chart's own values, labels and embedded policies are left alone", () => {
+  const values = {
+    vaultEnv: 'A = ./db',
+    podLabels: { 'pod.boostport.com/vault-envs': 'a' },
+    extraObjects: [{ apiVersion: 'kyverno.io/v1', kind: 'ClusterPolicy', ...valuesWith('?*') }],
+  };
+  assert.deepEqual(findingsIn(objectOf('HelmRelease', { values })), []);
+});
+
+test("a virtual Secret in a chart's values gets no verdict, unless its name is wrong", () => {
+  const on = (values: object) => reportOn(objectOf('HelmRelease', { values }));
+  for (const values of [
+    { auth: { existingSecret: 'from-vault.db' } },
+    { auth: { existingSecret: 'db' }, ...valuesWith('db/ = ./db', 'vault-as-secret') },
+  ]) {
+    const { ok, secrets, coverage } = on(values);
+    assert.deepEqual([ok, secrets, coverage.unrendered.length], [true, [], 1]);
+  }
+  for (const existingSecret of ['from-vault.DB', 'from-vault/db', 'fromvault.db'])
+    assert.equal(on({ existingSecret }).ok, false, existingSecret);
+});
+
+test('a virtual Secret in valuesFrom still needs a real Secret', () => {
+  const valuesFrom = [{ kind: 'Secret', name: 'from-vault.db' }];
+  const { secrets } = reportOn(objectOf('HelmRelease', { valuesFrom }));
+  assert.equal(secrets[0]?.result, 'needs a real Secret');
+});
+
+test("a writer's entries are checked, but not those of another chart", () => {
+  const on = (chart: string, settings: object) =>
+    findings('HelmRelease', { chart: { spec: { chart } }, values: { secrets: { settings } } });
+  assert.match(on('vault-secrets', { form: './a' }), /form is unknown: the nearest name is from$/);
+  assert.match(
+    on('vault-secrets', { keys: { A: './a#b#c d' } }),
+    /^invalid-entry: .* settings, A:/,
+  );
+  assert.equal(on('vault-secrets', { from: ['./a', '__PATH__'], keys: { A: './a#b' } }), '');
+  assert.equal(on('vault-secrets', { path: 'secret/a', keys: ['a'] }), '');
+  assert.equal(on('web', { form: './a' }), '');
+});
+
+test("the fields of a writer's entry are those of the chart's schema", () => {
+  const { properties } = schema.properties.secrets.additionalProperties;
+  assert.deepEqual(ENTRY_FIELDS.toSorted(), Object.keys(properties).sort());
 });

@@ -7,10 +7,16 @@ import { InputError } from '../../manifests/input-error.ts';
 import type { Limits } from '../limits.ts';
 import { releaseNameFor } from '../operands.ts';
 import { hasChart, isFile, isFolder, isWithin, shown } from '../paths.ts';
-import { asksForSecrets, type Broken, fileAsksForSecrets, fileMatches } from '../plain-files.ts';
+import {
+  asksForSecrets,
+  type Broken,
+  fileAsksForSecrets,
+  fileMatches,
+  skippedFile,
+} from '../plain-files.ts';
 import { type Rendering, render, renderOnce } from '../render.ts';
 import type { Skipped } from '../skipped.ts';
-import { parentsOf, targetIn } from './tree.ts';
+import { filesUnder, parentsOf, targetIn } from './tree.ts';
 
 export interface FoundChart {
   readonly root: string;
@@ -67,11 +73,11 @@ export async function renderChart(
   };
   const asks = files.some(fileAsksForSecrets);
   if (values && !asks)
-    return {
-      path: shown(values),
-      kind: 'not-a-manifest',
-      reason: 'neither these values nor their chart ask for secrets',
-    };
+    return skippedFile(
+      shown(values),
+      'not-a-manifest',
+      'neither these values nor their chart ask for secrets',
+    );
   // Tracing values, lookups and upgrades takes at least five runs of Helm. Most charts need only one.
   const mayVary = files.some((file) => file.endsWith('.tgz') || fileMatches(file, STATEFUL));
   const isTraced = asks && (mayVary || values !== undefined);
@@ -84,6 +90,14 @@ export async function renderChart(
   if (asks && SYNTAX_ERROR.test(failure))
     return { error: `${shown(chart)}: ${failure}`, breaksSecrets: true };
   throw new InputError(reasonFor(failure));
+}
+
+/** The files that Helm would interpret, as far as they are inside the tree. */
+export function filesOfChart({ root, chart, values }: FoundChart): string[] {
+  const own = filesUnder(chart).filter((file) => isPartOf(chart, file));
+  return [...own, ...(values ? [values] : [])].filter(
+    (file) => targetIn(root, file) && isFile(file),
+  );
 }
 
 function ignoresGit(root: string, chart: string): boolean {
@@ -104,7 +118,7 @@ function reasonFor(failure: string): string {
  * Visits all that Helm may load. Helm follows every symlink, even in `node_modules`.
  * @throws InputError
  */
-export function inspectChart(
+function inspectChart(
   root: string,
   chart: string,
 ): { files: string[]; mayHaveSchema: boolean; isLibrary: boolean } {

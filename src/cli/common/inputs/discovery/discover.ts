@@ -1,8 +1,9 @@
 /** Decides how each file is checked: through its chart, through the overlays that use it, by itself, or not at all. */
 import { realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isManifestName } from '../../manifests/manifest-files.ts';
+import { isManifestName, isYamlOrTemplateName } from '../../manifests/manifest-files.ts';
 import {
+  has,
   isFile,
   isFolder,
   isKustomization,
@@ -12,10 +13,12 @@ import {
 } from '../paths.ts';
 import {
   type Broken,
+  FOREIGN_TEMPLATE,
   fileAsksForSecrets,
   MAX_FILE_BYTES,
   type PlainFile,
   readPlainFile,
+  skippedFile,
 } from '../plain-files.ts';
 import type { Skipped } from '../skipped.ts';
 import { chartAround, type FoundChart, isPartOf, isValuesFile } from './charts.ts';
@@ -54,12 +57,15 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
   const named = new Set(paths.filter(isFile));
   const listed = paths.filter(isFolder).flatMap((folder) =>
     filesUnder(folder, (one) => unreadable.push(one))
-      .filter((file) => isManifestName(file) || isKustomizationFile(file) || isFolder(file))
+      .filter((file) => isYamlOrTemplateName(file) || isKustomizationFile(file) || isFolder(file))
       .filter((file) => !(options.skipsHidden && file.includes('/.', folder.length))),
   );
   const kustomizations = new Kustomizations(root);
-  // An overlay can be anywhere in the tree, but kustomize loads a file only from under a kustomization.
-  const needsAll = [...named].some((file) => parentsOf(file).some(isKustomization));
+  // An overlay can be anywhere in the tree. Without a repository, that tree may be the whole home directory.
+  const mayBeUsed = (file: string): boolean =>
+    parentsOf(file).some(isKustomization) ||
+    (options.isRecursive && isManifestName(file) && has(root, '.git'));
+  const needsAll = [...named].some(mayBeUsed);
   const folders = (needsAll ? filesUnder(root) : listed)
     .filter(isKustomizationFile)
     .filter(isIncluded)
@@ -93,6 +99,11 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
     if (!isNamed && statSync(target).size > MAX_FILE_BYTES)
       return [notRead(file, 'it is too large')];
 
+    if (!(isNamed || isManifestName(file) || isKustomizationFile(file)))
+      return fileAsksForSecrets(file)
+        ? [skippedFile(shown(file), 'not-read', FOREIGN_TEMPLATE)]
+        : [];
+
     const plain = readPlainFile(shown(file));
     if ('reason' in plain) {
       if (chart !== undefined && hasValuesToCheck(root, chart, file))
@@ -103,7 +114,9 @@ function discoverIn(root: string, paths: readonly string[], options: Options): F
     // It may be a patch that is no longer used.
     const isLeftOver = 'source' in plain && !isNamed && isKustomization(dirname(file));
     if (!isLeftOver) return [plain];
-    return [notRead(file, "the kustomization in its directory doesn't use it")];
+    return [
+      skippedFile(shown(file), 'not-read', "the kustomization in its directory doesn't use it"),
+    ];
   };
   return [...new Set([...named, ...listed])]
     .filter(isIncluded)
@@ -150,7 +163,7 @@ export function subfoldersWithRequests(path: string): string[] {
     (file) => dirname(file) !== folder && !file.includes('/.', folder.length),
   );
   const asks = (file: string): boolean =>
-    /\.(ya?ml|json|tpl)$/.test(file) &&
+    isYamlOrTemplateName(file) &&
     targetIn(root, file) !== undefined &&
     isFile(file) &&
     fileAsksForSecrets(file);

@@ -12,7 +12,7 @@ import { InputError } from '../../manifests/input-error.ts';
 import { parseManifest } from '../../manifests/manifests.ts';
 import { DocumentValues, isMerge, parseDocuments } from '../../manifests/yaml/kubectl-values.ts';
 import { KUSTOMIZATION_FILES } from '../kustomize.ts';
-import { isFile, isFolder, shown } from '../paths.ts';
+import { isFile, isFolder, isWithin, shown } from '../paths.ts';
 import { targetIn } from './tree.ts';
 
 export interface Kustomization {
@@ -76,6 +76,17 @@ export class Kustomizations {
     const all = new Set([this.at(folder)]);
     for (const { bases } of all) for (const base of bases) all.add(this.at(base));
     return [...all];
+  }
+
+  /**
+   * Whether kustomize must be allowed to load files from outside a kustomization's directory, as Flux allows it. That is safe
+   * only if every path is known to stay in the tree.
+   */
+  mayLoadOuterFiles(folder: string): boolean {
+    const all = this.withBases(folder);
+    const hasOuterFile = (one: Kustomization): boolean =>
+      [...one.resources, ...one.otherFiles].some((file) => !isWithin(one.folder, file));
+    return all.some(hasOuterFile) && all.every(({ obstacles }) => obstacles.length === 0);
   }
 
   #read(folder: string): Kustomization {

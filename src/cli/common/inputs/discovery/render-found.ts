@@ -1,14 +1,14 @@
-/** Renders the discovered overlays and charts, several at a time. One that can't be rendered becomes a note. */
+/** Renders the discovered overlays and charts, several at a time. One that can't be rendered is skipped. */
 import { availableParallelism } from 'node:os';
 import type { Clock } from '../../../../shared/base/clock.ts';
 import { InputError, MissingProgramError } from '../../manifests/input-error.ts';
 import { readKustomization } from '../inputs.ts';
 import type { Limits } from '../limits.ts';
-import { isKustomizationFile, shown } from '../paths.ts';
+import { isFile, isKustomizationFile, shown } from '../paths.ts';
 import { type Broken, fileAsksForSecrets, type PlainFile, readPlainFile } from '../plain-files.ts';
 import type { Rendering } from '../render.ts';
 import type { Skipped } from '../skipped.ts';
-import { type FoundChart, inspectChart, type RenderOptions, renderChart } from './charts.ts';
+import { type FoundChart, filesOfChart, type RenderOptions, renderChart } from './charts.ts';
 import type { Found, FoundOverlay } from './discover.ts';
 
 export type Result = Rendering | PlainFile | Skipped | Broken;
@@ -80,7 +80,14 @@ async function renderJob(
     // With only a note, a pipeline without Helm would pass forever, and check nothing.
     if (error instanceof MissingProgramError && filesOf(job).some(fileAsksForSecrets))
       return [{ error: error.message, breaksSecrets: false }];
-    const note = { kind: 'not-rendered', reason: error.message } as const;
+    const values = 'chart' in job ? job.values : undefined;
+    if (values && fileAsksForSecrets(values) && /^Error: failed to parse /m.test(error.message))
+      return [{ error: error.message, breaksSecrets: true }];
+    const note = {
+      kind: 'not-rendered',
+      reason: error.message,
+      files: filesOf(job).filter(isFile).map(shown),
+    } as const;
     if ('chart' in job) return [{ path: shown(job.values ?? job.chart), ...note }];
     return [{ path: shown(job.overlay), ...note }, ...checkableParts(job)];
   }
@@ -108,7 +115,7 @@ function renderOverlay(
   return readKustomization(
     shown(overlay),
     { ...Object.fromEntries(env), GIT_ALLOW_PROTOCOL: 'none' },
-    limits,
+    { limits, kustomizations },
   );
 }
 
@@ -127,7 +134,7 @@ function checkableParts({ overlay, kustomizations }: FoundOverlay): Found[] {
 }
 
 function filesOf(job: Job): string[] {
-  if ('chart' in job) return inspectChart(job.root, job.chart).files;
+  if ('chart' in job) return filesOfChart(job);
   return job.kustomizations
     .withBases(job.overlay)
     .flatMap((one) => [...one.resources, ...one.otherFiles]);

@@ -6,13 +6,14 @@ import {
   ANNOTATION_PREFIX,
   annotationsAskingFor,
 } from '../../../../shared/wire/annotations.ts';
+import type { StringMap } from '../../../../shared/wire/kubernetes.ts';
 import { originOf } from '../../manifests/origins.ts';
 import { isMapping, type ManifestObject } from '../../manifests/shapes.ts';
 import { APP_KINDS, isCustomResource, podPathOf } from '../../model/kinds.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { type Place, placesIn } from '../../references/places.ts';
+import { isRelease, VALUES_FIELDS } from '../../references/releases.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
-import { linesInValues } from './release-values.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
@@ -25,12 +26,15 @@ export function notStrings({ pod }: WrittenPod): Finding[] {
     // Another tool may still turn a number or a boolean into a string.
     if (!(isMapping(value) || Array.isArray(value)))
       return warning('not-a-string', `${key} must be a string: put its value in quotes`);
-    const shape = Array.isArray(value) ? 'list' : 'map';
-    return mistake(
-      'not-a-string',
-      `${key} is a ${shape}, but must be a string: write | after the colon, and below it lines such as NAME = ./db#password`,
-    );
+    return notAString(key, value);
   });
+}
+
+export function notAString(key: string, collection: object): Finding {
+  return mistake(
+    'not-a-string',
+    `${key} is a ${Array.isArray(collection) ? 'list' : 'map'}, but must be a string: write | after the colon, and below it lines such as NAME = ./db#password`,
+  );
 }
 
 /** Finds the annotations that ask for something, wherever they are in the object. A selector asks for nothing. */
@@ -76,22 +80,23 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
   });
 }
 
-/** For an object in which no pod was found, such as Flux's HelmRelease. */
+/** For an object in which no pod was found. In a release's values, an annotation is where it belongs. */
 export function annotationsWithoutPod(object: ManifestObject): Finding[] {
   const isApp = APP_KINDS.includes(text(object.kind) ?? '');
   if (!(isApp || isCustomResource(object))) return [];
   // kustomize's commonAnnotations end up on every object.
-  const requests = requestsIn(object).filter(
-    ({ path }) => isApp || path !== 'metadata.annotations',
-  );
-  const warnings = requests.map(({ key, path, steps }) =>
+  const requests = requestsIn(object)
+    .filter(({ path }) => isApp || path !== 'metadata.annotations')
+    .filter(
+      ({ steps }) => !(isRelease(object) && VALUES_FIELDS.some((one) => steps.includes(one))),
+    );
+  return requests.map(({ key, path, steps }) =>
     warning(
       'not-checked',
       `${key} is ${path ? `in ${path}` : 'beside metadata'}, and not in the annotations of a pod with containers: move it there, or check the chart or kustomization that makes the pod`,
       originOf(object, steps),
     ),
   );
-  return [...linesInValues(object), ...warnings];
 }
 
 /** Helm silently ignores a value that the chart doesn't have. */
@@ -120,15 +125,24 @@ const FOREIGN_KEY = /^(?!.*b[ost]{2,5}p).*\//i;
 const SIMILAR_KEY = /v[aul]+t|\/(env|secrets?|templates?|(app)?role)$/i;
 
 export function unknownAnnotations(planned: PlannedPod): Finding[] {
-  return planned.warnings.unknownAnnotations.map((message) => {
-    const [key = ''] = message.split(' ', 1);
-    if (FOREIGN_KEY.test(key)) return note(message);
-    const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
-    const hasLines = /=.*[/{]/.test(text(annotationsOf(planned.pod)[key]) ?? '');
-    const losesRequest = nearest && REQUESTS.includes(nearest) && !isServed(planned);
-    if (hasLines || losesRequest) return mistake('unknown-annotation', message);
-    return nearest ? warning('unknown-annotation', message) : note(message);
-  });
+  return planned.warnings.unknownAnnotations.map((message) =>
+    unknownAnnotation(message, annotationsOf(planned.pod), isServed(planned)),
+  );
+}
+
+/** @param message the policy's warning, which begins with the key */
+export function unknownAnnotation(
+  message: string,
+  annotations: StringMap,
+  hasRequest: boolean,
+): Finding {
+  const [key = ''] = message.split(' ', 1);
+  if (FOREIGN_KEY.test(key)) return note(message);
+  const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
+  const hasLines = /=.*[/{]/.test(text(annotations[key]) ?? '');
+  const losesRequest = nearest && REQUESTS.includes(nearest) && !hasRequest;
+  if (hasLines || losesRequest) return mistake('unknown-annotation', message);
+  return nearest ? warning('unknown-annotation', message) : note(message);
 }
 
 export function invalidAnnotations({ policy, folder }: PlannedPod): Finding[] {

@@ -18,7 +18,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
-import { InputError } from '../input-error.ts';
+import { InputError, StrictYamlError } from '../input-error.ts';
 
 /**
  * Parses only the structure, and leaves every scalar as a string. `DocumentValues` then gives the scalars their types.
@@ -44,8 +44,11 @@ export class DocumentValues {
   /** @throws InputError */
   constructor(document: Document.Parsed, file: string) {
     const [error] = document.errors;
-    if (error !== undefined)
-      throw new InputError(`${file} is not valid YAML ${describeError(error)}`);
+    if (error !== undefined) {
+      const isStrict = STRICT_RULES.some(([cause]) => cause.test(error.message));
+      const message = `${file} is not valid YAML ${describeError(error)}`;
+      throw isStrict ? new StrictYamlError(message) : new InputError(message);
+    }
     this.#file = file;
     const anchors = new Map<string, Node>();
     visit(document, {
@@ -118,18 +121,21 @@ export class DocumentValues {
   }
 }
 
-/**
- * Advice for some of the parser's errors. kubectl tolerates the last three, so the user would not know what to change.
- */
-const REMEDIES: readonly (readonly [RegExp, string])[] = [
+type Remedies = readonly (readonly [RegExp, string])[];
+
+/** kubectl tolerates these errors of the parser, so the user would not know what to change. */
+const STRICT_RULES: Remedies = [
+  [/^Missing closing .quote/, ': close the quote, and indent its further lines more than its key'],
+  [/^Flow .* sufficiently indented/, ': close the bracket, and indent its lines more than its key'],
+  [/^Comments must be separated/, ': put a space before the #'],
+];
+const REMEDIES: Remedies = [
   [/^Maximum call stack/, ': it is nested too deeply'],
   // The parser's message quotes the line.
   [/^```/m, ': remove the Markdown fence around it'],
   [/[:-]\u00a0|^ *\u00a0/m, ': replace its non-breaking spaces with ordinary ones'],
   [/^Tabs are not allowed/, ': indent with spaces, not tabs'],
-  [/^Missing closing .quote/, ': close the quote, and indent its further lines more than its key'],
-  [/^Flow .* sufficiently indented/, ': close the bracket, and indent its lines more than its key'],
-  [/^Comments must be separated/, ': put a space before the #'],
+  ...STRICT_RULES,
 ];
 
 /** Describes the error without the parser's own message, because that quotes the source, which may be a Secret. */

@@ -1,0 +1,87 @@
+/** Finds the objects that request secrets outside a pod, as a HelmRelease does in its values, and checks their syntax. */
+import { fields, text } from '../../shared/base/json.ts';
+import type { Finding } from '../common/lint/finding.ts';
+import { annotationsWithoutPod } from '../common/lint/rules/annotations.ts';
+import { type Node, nodeOf, nodesUnder, parseNodes } from '../common/lint/unrendered/nodes.ts';
+import { checkSyntax } from '../common/lint/unrendered/syntax.ts';
+import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { type Origin, originOf, type Source } from '../common/manifests/origins.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { APP_KINDS, podPathOf } from '../common/model/kinds.ts';
+import { titleOf } from '../common/model/workloads.ts';
+import { NEARLY_PREFIX } from '../common/references/places.ts';
+import { installsWriter, isRelease, releasesReading } from '../common/references/releases.ts';
+import type { ScopedInput } from './scoped-inputs.ts';
+
+/** An object that requests secrets for pods that a chart or an operator creates. */
+export interface UnrenderedObject {
+  readonly title: string;
+  readonly origin: Origin;
+  readonly findings: readonly Finding[];
+  /** The files whose lines were checked for syntax. */
+  readonly files: readonly string[];
+}
+
+export function unrenderedObjects(
+  input: ScopedInput,
+  workloads: readonly CheckedWorkload[],
+  namespace: string,
+): UnrenderedObject[] {
+  const checkValues = valuesChecker(input);
+  // The title of one of a custom resource's several pods ends with its path.
+  const podsByTitle = Map.groupBy(workloads, ({ title }) => title.replace(/ \(.*\)$/, ''));
+  return input.objects.flatMap((object) => {
+    const title = titleOf(object, namespace);
+    const pods = podsByTitle.get(title) ?? [];
+    const inValues = checkValues(object, pods);
+    const findings = [...inValues, ...(pods.length > 0 ? [] : annotationsWithoutPod(object))];
+    const files = inValues.flatMap(({ origin }) => origin?.file ?? []);
+    return findings.length > 0 ? { title, origin: originOf(object), findings, files } : [];
+  });
+}
+
+function valuesChecker({
+  scope,
+  sources = [],
+}: ScopedInput): (object: ManifestObject, pods: readonly CheckedWorkload[]) => Finding[] {
+  let written: ReadonlyMap<string, Node> | undefined;
+  // The output of kustomize or Helm has no lines, but a field is usually the same as in one of their files.
+  const withLines = (node: Node): Node => ({
+    ...node,
+    originAt(steps, line) {
+      const own = node.originAt(steps, line);
+      if (own.file) return own;
+      written ??= nodesByContent(sources);
+      return { ...own, ...written.get(contentOf(node))?.originAt(steps, line) };
+    },
+  });
+  return (object, pods) => {
+    const isApp = APP_KINDS.includes(text(object.kind) ?? '');
+    if ((isApp || podPathOf(object)) && pods.length > 0) return [];
+    const releases = isRelease(object) ? [object] : releasesReading(object, scope);
+    const checked = pods.map(({ workload }) =>
+      workload.podPath.reduce<unknown>((outer, step) => Reflect.get(Object(outer), step), object),
+    );
+    // kustomize's commonAnnotations end up on every object.
+    const nodes = [...nodesUnder(nodeOf(object), isApp ? checked : [...checked, object.metadata])];
+    // Outside a chart's values, a virtual Secret's name gets a verdict.
+    const relevant = nodes.filter(
+      ({ value }) => releases.length > 0 || !NEARLY_PREFIX.test(text(value) ?? ''),
+    );
+    return checkSyntax(relevant.map(withLines), releases.some(installsWriter));
+  };
+}
+
+function nodesByContent(sources: readonly Source[]): Map<string, Node> {
+  const nodes = sources
+    .filter(({ input, isExcerpt }) => !(input || isExcerpt))
+    .flatMap(({ file, text: content }) => parseNodes(content, file).nodes)
+    .flatMap((document) => [...nodesUnder(document)]);
+  return new Map(nodes.map((node) => [contentOf(node), node]));
+}
+
+/** A mapping is known by its keys alone, because each level would otherwise repeat all that it contains. */
+function contentOf({ path, value }: Node): string {
+  const own = typeof value === 'object' ? Object.keys(fields(value)) : value;
+  return JSON.stringify([path.slice(-2), own]);
+}
