@@ -184,6 +184,57 @@ const CASES: readonly (readonly [what: string, files: Files, words: string, expe
     /^2 .*prod.yaml is not valid YAML on line/s,
   ],
   [
+    'invalid YAML in the values of a generated ConfigMap fails',
+    {
+      ...generated('configMapGenerator', 'ConfigMap', ''),
+      'web/prod.yaml': `${values(RIGHT)}a: "b\n`,
+    },
+    '-R .',
+    /^1 .*web\/prod.yaml:5: .*\[invalid-yaml\]/s,
+  ],
+  [
+    'the same error in two files is reported for each',
+    {
+      'kustomization.yaml': '{ namePrefix: x-, resources: [a.yaml, b.yaml] }',
+      'a.yaml': release(WRONG),
+      'b.yaml': release(WRONG).replace('web', 'api'),
+    },
+    '-R .',
+    /^1 .*x-api.*b.yaml:9: .*x-web.*a.yaml:9: /s,
+  ],
+  [
+    "a template's comment is not checked",
+    { ...REQUIRING, 'web/templates/_a.tpl': `{{/*\nUsage:\n${values(WRONG)}*/}}` },
+    '-R . --require-rendered',
+    /^0 /,
+  ],
+  [
+    'values with a kind are no manifest',
+    { 'a.yaml': `kind: DaemonSet\n${values(RIGHT)}` },
+    '-R . --strict',
+    /^0 /,
+  ],
+  [
+    "a chart may pass an annotation on to an Application's values",
+    {
+      'Chart.yaml': chartFile('apps'),
+      'templates/a.yaml': object(
+        'Application',
+        'source:\n  helm:\n    values: {{ toYaml .Values | quote }}',
+      ),
+      'values-prod.yaml': values(RIGHT),
+    },
+    '-R . --strict',
+    /^0 /,
+  ],
+  ['all manifests may be excluded', RENDERED, '-R . --require-rendered --exclude base', /^0 /],
+  [
+    'advice on a grant begins with the namespace, although -n is given',
+    { 'a.yaml': `${patch('a', 'B = secret/other#b')}spec: { containers: [{ name: a }] }` },
+    '-R .',
+    /warning: the check assumes the namespace shop/,
+  ],
+  [
     'YAML that only Helm accepts is still checked',
     { 'prod.yaml': `a: [\nb]\n${values(WRONG)}` },
     '-R .',

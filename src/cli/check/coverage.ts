@@ -18,9 +18,17 @@ export function coverageOf(
     JSON.stringify([title, inputOf(original), fileOf(original)]),
   );
   const full = [...copies.values()].filter((some) => some.every(isCheckedInFull)).length;
+  const inFolders = new Set(
+    skipped.flatMap(({ path, checked }) =>
+      checked.map(({ file }) => file).filter((file) => file !== path),
+    ),
+  );
   const unrendered = [
     ...skipped
-      .filter(({ requestsSecrets }) => requestsSecrets)
+      .filter(
+        ({ path, kind, requestsSecrets }) =>
+          requestsSecrets && (kind === 'not-rendered' || !inFolders.has(path)),
+      )
       .map(({ path, reason, checked }) => ({
         path,
         reason,

@@ -38,7 +38,8 @@ export async function runCheck(given: CheckCommand, deps: CheckDeps): Promise<nu
   const command = {
     ...given,
     namespace: namespaceFor(given, deps),
-    isNamespaceAssumed: !given.namespace,
+    // The apps of a whole repository rarely share one namespace.
+    isNamespaceAssumed: !given.namespace || given.recursive,
   };
   const supervision = {
     clock: deps.clock,

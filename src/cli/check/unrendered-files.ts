@@ -14,7 +14,8 @@ import {
   parseNodes,
 } from '../common/lint/unrendered/nodes.ts';
 import { checkSyntax } from '../common/lint/unrendered/syntax.ts';
-import { InputError, StrictYamlError } from '../common/manifests/input-error.ts';
+import { isBeyondRepair, seemsToRequest } from '../common/lint/unrendered/templates.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 import { isYamlOrTemplateName } from '../common/manifests/manifest-files.ts';
 import { installsWriter, valueFilesOf } from '../common/references/releases.ts';
 import type { ScopedInput } from './scoped-inputs.ts';
@@ -29,9 +30,6 @@ export interface ExaminedInput extends Skipped {
   /** Its files that request secrets, except for those that a rendered input covers. */
   readonly checked: readonly CheckedFile[];
 }
-
-/** For what a template builds in a way that no excerpt shows. Comments don't count. */
-const REQUEST_IN_TEMPLATE = /^[^#\n]*(pod\.boostport\.com\/|from-vault\.)/m;
 
 /** @throws InputError with all files that request secrets and are not valid YAML */
 export function examineSkipped(
@@ -91,20 +89,10 @@ function parseFile(file: string): ParsedFile {
   const content = readTextSync(file);
   const { nodes: documents, error } = parseNodes(content, file);
   const nodes = documents.flatMap((document) => [...nodesUnder(document)]);
-  const mayRequest = error !== undefined && REQUEST_IN_TEMPLATE.test(content);
-  const isBroken = error && /\.ya?ml$/.test(file) && !mayStillWork(content, error);
+  const mayRequest = error !== undefined && seemsToRequest(content);
+  const isBroken = error && /\.ya?ml$/.test(file) && isBeyondRepair(content);
   const hasWriter = nodes.some(({ value }) => installsWriter(fields(value)));
   return { file, nodes, hasWriter, mayRequest, error: isBroken ? error.message : undefined };
-}
-
-/** Whether this is another tool's template, or YAML that Helm accepts although our parser doesn't. */
-function mayStillWork(content: string, error: InputError): boolean {
-  const isOurTemplate = (line: string): boolean => /\b(secret|pkiCert) |\.Data\b/.test(line);
-  if (content.split('\n').some((line) => /\{[{%]|\$\{/.test(line) && !isOurTemplate(line)))
-    return true;
-  const code = content.replace(/(?<=^|\s)#.*/gm, '');
-  const isPaired = (marks: RegExp): boolean => (code.match(marks)?.length ?? 0) % 2 === 0;
-  return error instanceof StrictYamlError && [/[[\]]/g, /[{}]/g, /"/g, /'/g].every(isPaired);
 }
 
 function findingsIn({ nodes, mayRequest, hasWriter }: ParsedFile, isForWriter: boolean): Finding[] {

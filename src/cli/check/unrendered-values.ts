@@ -1,11 +1,12 @@
 /** Finds the objects that request secrets outside a pod, as a HelmRelease does in its values, and checks their syntax. */
-import { fields, text } from '../../shared/base/json.ts';
+import { text } from '../../shared/base/json.ts';
 import type { Finding } from '../common/lint/finding.ts';
 import { annotationsWithoutPod } from '../common/lint/rules/annotations.ts';
-import { type Node, nodeOf, nodesUnder, parseNodes } from '../common/lint/unrendered/nodes.ts';
+import { nodeOf, nodesUnder } from '../common/lint/unrendered/nodes.ts';
 import { checkSyntax } from '../common/lint/unrendered/syntax.ts';
+import { lineFinderFor } from '../common/lint/unrendered/written-lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
-import { type Origin, originOf, type Source } from '../common/manifests/origins.ts';
+import { type Origin, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { APP_KINDS, podPathOf } from '../common/model/kinds.ts';
 import { titleOf } from '../common/model/workloads.ts';
@@ -44,17 +45,7 @@ function valuesChecker({
   scope,
   sources = [],
 }: ScopedInput): (object: ManifestObject, pods: readonly CheckedWorkload[]) => Finding[] {
-  let written: ReadonlyMap<string, Node> | undefined;
-  // The output of kustomize or Helm has no lines, but a field is usually the same as in one of their files.
-  const withLines = (node: Node): Node => ({
-    ...node,
-    originAt(steps, line) {
-      const own = node.originAt(steps, line);
-      if (own.file) return own;
-      written ??= nodesByContent(sources);
-      return { ...own, ...written.get(contentOf(node))?.originAt(steps, line) };
-    },
-  });
+  const withLines = lineFinderFor(sources);
   return (object, pods) => {
     const isApp = APP_KINDS.includes(text(object.kind) ?? '');
     if ((isApp || podPathOf(object)) && pods.length > 0) return [];
@@ -68,20 +59,9 @@ function valuesChecker({
     const relevant = nodes.filter(
       ({ value }) => releases.length > 0 || !NEARLY_PREFIX.test(text(value) ?? ''),
     );
-    return checkSyntax(relevant.map(withLines), releases.some(installsWriter));
+    return checkSyntax(
+      relevant.map((node) => withLines(node, object)),
+      releases.some(installsWriter),
+    );
   };
-}
-
-function nodesByContent(sources: readonly Source[]): Map<string, Node> {
-  const nodes = sources
-    .filter(({ input, isExcerpt }) => !(input || isExcerpt))
-    .flatMap(({ file, text: content }) => parseNodes(content, file).nodes)
-    .flatMap((document) => [...nodesUnder(document)]);
-  return new Map(nodes.map((node) => [contentOf(node), node]));
-}
-
-/** A mapping is known by its keys alone, because each level would otherwise repeat all that it contains. */
-function contentOf({ path, value }: Node): string {
-  const own = typeof value === 'object' ? Object.keys(fields(value)) : value;
-  return JSON.stringify([path.slice(-2), own]);
 }

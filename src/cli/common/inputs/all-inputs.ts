@@ -5,7 +5,7 @@ import type { Environment } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
 import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Target } from '../model/target.ts';
-import { discover, isComponent, subfoldersWithRequests } from './discovery/discover.ts';
+import { discover, type Found, isComponent, subfoldersWithRequests } from './discovery/discover.ts';
 import { type Result, renderFound, type Supervision } from './discovery/render-found.ts';
 import { isExcluded } from './discovery/tree.ts';
 import {
@@ -66,7 +66,10 @@ export async function readInputs(
     options,
   );
   const folder = searched.find(isFolder);
-  if (folder !== undefined && found.every(isOtherFile)) throw noObjectsIn(folder);
+  // If all manifests are excluded, other steps of the pipeline check them.
+  const isEmpty = () => discover(searched, { isRecursive, exclude: [] }).every(isOtherFile);
+  if (folder !== undefined && found.every(isOtherFile) && (!input.exclude || isEmpty()))
+    throw noObjectsIn(folder);
   return inputsOf(
     [...named.flat(), ...found, ...(isNamedPipe(input) ? takenForRelease(input) : [])],
     isRecursive ? ["To skip a file or directory that you don't deploy, add --exclude PATH."] : [],
@@ -150,7 +153,8 @@ function inputsOf(results: readonly Result[], advice: readonly string[] = []): I
   };
 }
 
-const isOtherFile = (one: Result): boolean => 'kind' in one && one.kind === 'not-a-manifest';
+const isOtherFile = (one: Result | Found): boolean =>
+  'kind' in one && one.kind === 'not-a-manifest';
 const isEmptyManifest = (path: string): boolean =>
   isManifestName(path) && isFile(path) && statSync(path).size === 0;
 /** Here, `-f` names manifests. */

@@ -125,7 +125,7 @@ function readFolder(folder: string, isRecursive: boolean): PlainFile[] {
     // Its patches or templates would be taken for whole objects.
     if (isKustomizationFile(file) || basename(file) === 'Chart.yaml')
       throw new InputError(
-        `${dirname(file)} has a ${basename(file)}, so name that folder by itself`,
+        `${dirname(file)} has a ${basename(file)}, so it can't be read with the other files. Name the overlay or chart that you deploy by itself`,
       );
     const read = readPlainFile(file);
     if ('error' in read) throw new InputError(read.error);

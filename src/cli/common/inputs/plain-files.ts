@@ -56,7 +56,13 @@ export function readPlainFile(file: string): PlainFile | Skipped | Broken {
   try {
     // Lock files and dashboards are large, so only what may be a manifest is parsed.
     const objects = typeKeys > 0 ? parseManifest(text, file).objects : [];
-    if (objects.some((object) => 'kind' in object)) return { source: { file, text }, objects };
+    // A chart's values can have a kind too.
+    const isValues = (object: ManifestObject) =>
+      !(
+        isKustomizationFile(file) || ['apiVersion', 'metadata', 'spec'].some((key) => key in object)
+      );
+    if (objects.some((object) => 'kind' in object && !isValues(object)))
+      return { source: { file, text }, objects };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (typeKeys === TYPE_KEYS.length || TOP_LEVEL_TYPE_KEY.test(text)) {

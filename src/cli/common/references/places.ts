@@ -95,7 +95,7 @@ export function definedIn({ path, value }: Place): string[] {
 }
 
 /** Whether a field is one that names a Secret, such as `secretName`, `secretRef.name` or `existingSecret`. */
-export function namesSecret({ path }: Place): boolean {
+export function namesSecret({ path }: Pick<Place, 'path'>): boolean {
   return /secret(name|\w*(\[\])?\.name)?$/i.test(path);
 }
 

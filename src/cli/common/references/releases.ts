@@ -4,7 +4,13 @@ import type { ManifestObject } from '../manifests/shapes.ts';
 import type { Step } from '../manifests/yaml/lines.ts';
 import type { Index, Scope } from '../model/scope.ts';
 
-export const RELEASE_KINDS = ['HelmRelease', 'Application', 'ApplicationSet', 'HelmChart'];
+export const RELEASE_KINDS = [
+  'HelmRelease',
+  'Application',
+  'ApplicationSet',
+  'HelmChart',
+  'HelmChartConfig',
+];
 /** The fields of a release that hold a chart's values. */
 export const VALUES_FIELDS = ['values', 'valuesObject', 'valuesContent'];
 

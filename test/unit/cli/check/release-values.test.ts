@@ -108,6 +108,27 @@ test('a finding points to the broken line', () => {
   }
 });
 
+test('an error in a disabled component is a warning', () => {
+  const valuesObject = { worker: { enabled: false, ...broken } };
+  assert.match(inApplication({ valuesObject }, 'warning'), /^invalid-line/);
+});
+
+test('invalid YAML in a string of values is an error, unless a template may repair it', () => {
+  const values = stringify(valuesWith(VALID));
+  assert.match(
+    inApplication({ values: `a: "{{ .a }}"\n b: c\n${values}` }),
+    /^invalid-yaml: .* line \d/,
+  );
+  for (const line of ['{{ if .a }}', 'a:{{ toYaml .a | nindent 2 }}', '%{ if a }', '<% if a %>'])
+    assert.equal(inApplication({ values: `${line}\n${values}` }), '', line);
+});
+
+test('an annotation that reaches no pod still fails --strict', () => {
+  const { podAnnotations: annotations } = valuesWith(VALID);
+  for (const values of [annotations, { podLabels: annotations }, { ingress: { annotations } }])
+    assert.equal(reportOn(objectOf('HelmRelease', { values })).ok, false);
+});
+
 test('a correct annotation passes --strict in the values, but not beside them', () => {
   const { ok, workloads } = reportOn(objectOf('HelmRelease', { values: valuesWith(VALID) }));
   assert.deepEqual([ok, workloads[0]?.result], [true, 'not fully checked']);
@@ -132,6 +153,10 @@ for (const [key, value] of [
   });
 }
 
+test('a value that another file replaces passes', () => {
+  for (const value of ['CHANGEME', 'set-by-overlay', '?*']) assert.equal(inRelease(value), '');
+});
+
 test("a setting's format is checked", () => {
   assert.match(inRelease('rolout', 'vault-on-change'), /^invalid-annotation: .* must be "restart"/);
   for (const value of ['rollout', 'ON_CHANGE'])
@@ -141,6 +166,9 @@ test("a setting's format is checked", () => {
 test("a chart's own values, labels and embedded policies are left alone", () => {
   const values = {
     vaultEnv: 'A = ./db',
+    rules: [{ pattern: valuesWith('rollout | restart', 'vault-on-change') }],
+    env: [{ name: 'FROM_VAULT_ADDR' }],
+    help: 'Add this:\npod.boostport.com/vault-env: NAME = PATH',
     podLabels: { 'pod.boostport.com/vault-envs': 'a' },
     extraObjects: [{ apiVersion: 'kyverno.io/v1', kind: 'ClusterPolicy', ...valuesWith('?*') }],
   };

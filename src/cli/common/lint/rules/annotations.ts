@@ -87,9 +87,7 @@ export function annotationsWithoutPod(object: ManifestObject): Finding[] {
   // kustomize's commonAnnotations end up on every object.
   const requests = requestsIn(object)
     .filter(({ path }) => isApp || path !== 'metadata.annotations')
-    .filter(
-      ({ steps }) => !(isRelease(object) && VALUES_FIELDS.some((one) => steps.includes(one))),
-    );
+    .filter((one) => !(isRelease(object) && mayReachPod(one)));
   return requests.map(({ key, path, steps }) =>
     warning(
       'not-checked',
@@ -99,15 +97,27 @@ export function annotationsWithoutPod(object: ManifestObject): Finding[] {
   );
 }
 
+function mayReachPod({ path, steps }: Pick<Place, 'path' | 'steps'>): boolean {
+  const isInValues = VALUES_FIELDS.some((field) => steps.includes(field));
+  return isInValues && /(?<!\b(ingress|service|serviceAccount)\.)annotations$/i.test(path);
+}
+
 /** Helm silently ignores a value that the chart doesn't have. */
 export function unusedValues(values: unknown, objects: readonly ManifestObject[]): Finding[] {
   const written = requestsIn(values);
   if (written.length === 0) return [];
   const rendered = requestsIn(objects);
+  // A chart can pass the annotation on in a string of YAML, such as an Application's values.
+  const texts = placesIn(objects, (one) => one.includes(ANNOTATION_PREFIX));
   // The chart may have evaluated a template, so only the text before it is compared.
   const isRendered = (key: string, value: string) => {
     const start = value.replace(/\{\{.*/s, '').trim();
-    return rendered.some((one) => one.key === key && one.value.includes(start));
+    const isIn = (yaml: string) =>
+      [key, ...start.split('\n')].every((part) => yaml.includes(part.trim()));
+    return (
+      rendered.some((one) => one.key === key && one.value.includes(start)) ||
+      texts.some((one) => isIn(one.value))
+    );
   };
   return written
     .filter(({ key, value }) => !isRendered(key, value))

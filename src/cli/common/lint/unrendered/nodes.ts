@@ -1,6 +1,5 @@
 /** Walks through YAML that hasn't been rendered, including the YAML in its strings, and keeps track of the lines. */
 import { fields, isObject, listOf, text } from '../../../../shared/base/json.ts';
-import { ANNOTATION_PREFIX } from '../../../../shared/wire/annotations.ts';
 import { InputError } from '../../manifests/input-error.ts';
 import { isYamlOrTemplateName } from '../../manifests/manifest-files.ts';
 import { parseManifest } from '../../manifests/manifests.ts';
@@ -8,12 +7,16 @@ import { type Origin, originOf } from '../../manifests/origins.ts';
 import type { Step } from '../../manifests/yaml/lines.ts';
 import { APP_KINDS } from '../../model/kinds.ts';
 import { RELEASE_KINDS, VALUES_FIELDS } from '../../references/releases.ts';
-import { excerptsOf } from './excerpts.ts';
+import { excerptsOf, isBeyondRepair, seemsToRequest } from './templates.ts';
 
 export interface Node {
   readonly value: unknown;
   /** It begins at the chart's values, or otherwise at the document. */
   readonly path: readonly Step[];
+  /** Whether it is part of a component with `enabled: false`. */
+  readonly isDisabled?: boolean | undefined;
+  /** Set instead of `value` for a string that should hold YAML, but is invalid. */
+  readonly invalidYaml?: { readonly content: string; readonly problem: string };
   /** @param line a line of the text at `steps`, from 1 */
   originAt(steps?: readonly Step[], line?: number): Origin;
 }
@@ -70,6 +73,7 @@ export function childOf(node: Node, step: Step): Node {
   return {
     value: Reflect.get(Object(node.value), step),
     path: VALUES_FIELDS.includes(String(step)) ? [] : [...node.path, step],
+    isDisabled: node.isDisabled || fields(node.value)['enabled'] === false,
     originAt: (steps = [], line) => node.originAt([step, ...steps], line),
   };
 }
@@ -85,8 +89,8 @@ export function* nodesUnder(
   overridden: readonly string[] = [],
 ): Generator<Node> {
   const { value } = node;
-  const { kind, apiVersion, enabled } = fields(value);
-  if (enabled === false || (apiVersion && text(kind) && !KINDS.includes(String(kind)))) return;
+  const { kind, apiVersion } = fields(value);
+  if (apiVersion && text(kind) && !KINDS.includes(String(kind))) return;
   if (except.includes(value) || (overridden.length > 0 && overridden.includes(node.path.join('.'))))
     return;
   yield node;
@@ -125,13 +129,16 @@ function decoded(data: Node): Node {
   return { ...data, value: Object.fromEntries(entries) };
 }
 
-/** A string can hold values or a patch. In a ConfigMap, the key's extension shows whether it is a file of another type. */
+/** A string can hold values or a patch. In a ConfigMap, only the key's extension shows whether it does. */
 function documentsInString(node: Node, content: string): Node[] {
   const key = String(node.path.at(-1) ?? '');
-  const isOtherFile = /^[\w.-]+\.\w+$/.test(key) && !isYamlOrTemplateName(key);
-  if (key.startsWith(ANNOTATION_PREFIX) || isOtherFile) return [];
-  if (!(/:\s|":/.test(content) && MAY_CONCERN_US.test(content))) return [];
-  return parseNodes(content, 'a string', (line) => node.originAt([], line)).nodes.filter(
-    ({ value }) => isObject(value) || Array.isArray(value),
-  );
+  const isYaml = /^(|patch|\d+|\w*values|\w*template)$/i.test(key) || isYamlOrTemplateName(key);
+  if (!(isYaml && MAY_CONCERN_US.test(content))) return [];
+  const { nodes, error } = parseNodes(content, 'the text', (line) => node.originAt([], line));
+  const mustBeValid = key === '' || key === 'patch' || /\.ya?ml$/.test(key);
+  if (error && mustBeValid && seemsToRequest(content) && isBeyondRepair(content))
+    return [{ ...node, value: undefined, invalidYaml: { content, problem: error.message } }];
+  return nodes
+    .filter(({ value }) => isObject(value) || Array.isArray(value))
+    .map((one) => ({ ...one, isDisabled: node.isDisabled }));
 }

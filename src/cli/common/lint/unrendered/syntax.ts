@@ -1,6 +1,6 @@
 /** Checks what can be checked without a pod: in values, in patches, and in templates that weren't rendered. */
 import { parseAnnotation } from '../../../../pod/secrets/plan/annotations.ts';
-import { isObject } from '../../../../shared/base/json.ts';
+import { isObject, text } from '../../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import {
   ALL_ANNOTATIONS,
@@ -13,8 +13,8 @@ import { FROM_VAULT_PREFIX } from '../../../../shared/wire/from-vault.ts';
 import { admit } from '../../admission/admit.ts';
 import { DEFAULT_LAYOUT } from '../../model/target.ts';
 import { workloadsIn } from '../../model/workloads.ts';
-import { NEARLY_PREFIX } from '../../references/places.ts';
-import { type Finding, mistake, unchecked } from '../finding.ts';
+import { NEARLY_PREFIX, namesSecret } from '../../references/places.ts';
+import { type Finding, mistake, note, unchecked } from '../finding.ts';
 import { notAString, unknownAnnotation } from '../rules/annotations.ts';
 import { withOwnExample } from '../rules/rule.ts';
 import type { Node } from './nodes.ts';
@@ -25,6 +25,9 @@ const WITH_LINES = ['vault-env', 'vault-secrets', 'vault-as-secret'] as const;
 const KNOWN = ALL_ANNOTATIONS.map(({ name }) => ANNOTATION_PREFIX + name);
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
 
+/** A value that an overlay or another values file replaces, such as CHANGEME, or a policy's pattern, such as `?*`. */
+const STAND_IN = /^\s*([A-Z_]*|[?*]+)\s*$/;
+
 const keyOf = ({ path }: Node): string => String(path.at(-1) ?? '');
 
 /**
@@ -34,10 +37,26 @@ const keyOf = ({ path }: Node): string => String(path.at(-1) ?? '');
 export function checkSyntax(nodes: readonly Node[], isForWriter: boolean): Finding[] {
   const isServed = nodes.some((node) => REQUESTS.includes(keyOf(node)));
   return nodes.flatMap((node) =>
-    [...annotationIn(node, isServed), ...referenceIn(node), ...entriesIn(node, isForWriter)].map(
-      (one) => ({ ...one, origin: one.origin ?? node.originAt() }),
-    ),
+    [
+      ...invalidYamlIn(node),
+      ...annotationIn(node, isServed),
+      ...referenceIn(node),
+      ...entriesIn(node, isForWriter),
+    ].map((one): Finding => {
+      // Another values file may enable the component.
+      const isDoubtful = node.isDisabled && one.severity === 'mistake';
+      const severity = isDoubtful ? 'warning' : one.severity;
+      return { ...one, severity, origin: one.origin ?? node.originAt() };
+    }),
   );
+}
+
+function invalidYamlIn(node: Node): Finding[] {
+  if (node.invalidYaml === undefined) return [];
+  const { problem } = node.invalidYaml;
+  const line = Number(/ on line (\d+)/.exec(problem)?.[1]) || undefined;
+  const message = problem.replace('the text', `the text in ${node.path.join('.') || 'the values'}`);
+  return [mistake('invalid-yaml', message, node.originAt([], line))];
 }
 
 function annotationIn(node: Node, isServed: boolean): Finding[] {
@@ -46,7 +65,15 @@ function annotationIn(node: Node, isServed: boolean): Finding[] {
   const parent = String(path.at(-2) ?? '');
   const isAnnotation = /annotations$/i.test(parent);
   if (!(key.startsWith(ANNOTATION_PREFIX) || (isAnnotation && /v[aul]+t/i.test(key)))) return [];
-  if (/labels$|selector/i.test(parent)) return [];
+  const name = key.slice(ANNOTATION_PREFIX.length);
+  const where = `the annotation ${name}${parent && ` in ${path.slice(0, -1).join('.')}`}`;
+  if (path.includes('pattern')) return [];
+  if (/labels$|selector/i.test(parent)) {
+    const hasLines = WITH_LINES.some((one) => one === name) && text(value)?.includes('=');
+    return hasLines
+      ? [mistake('misplaced-annotation', `${where} is a label: move it to the pod's annotations`)]
+      : [];
+  }
   // Without quotes, YAML takes a template's action for a mapping, whose values are null.
   const isCollection =
     (isObject(value) || Array.isArray(value)) &&
@@ -56,13 +83,17 @@ function annotationIn(node: Node, isServed: boolean): Finding[] {
   const written = typeof value === 'string' ? value : JSON.stringify(value);
   if (!KNOWN.includes(key)) return unknownKey(key, written, isServed);
 
-  const name = key.slice(ANNOTATION_PREFIX.length);
-  const where = `the annotation ${name}${parent && ` in ${path.slice(0, -1).join('.')}`}`;
-  const errors = [
-    ...invalidLines(node, name, written, where),
-    ...invalidFormat(name, written, where),
-  ];
-  return errors.length > 0 ? errors : [unchecked(`${where} was checked only for syntax`)];
+  const errors = STAND_IN.test(written)
+    ? []
+    : [...invalidLines(node, name, written, where), ...invalidFormat(name, written, where)];
+  if (errors.length > 0) return errors;
+  if (typeof value === 'boolean' || typeof value === 'number')
+    return [
+      note(
+        `${where} must reach the pod as a string: put its value in quotes, unless the chart does`,
+      ),
+    ];
+  return [unchecked(`${where} was checked only for syntax`)];
 }
 
 /** The policy decides which keys are meant for us, and suggests the nearest name. */
@@ -88,15 +119,16 @@ function invalidFormat(name: string, value: string, where: string): Finding[] {
     MAY_CHANGE.test(trimmed)
   )
     return [];
-  const { pattern, text } = FORMATS[format];
-  return pattern.test(trimmed) ? [] : [mistake('invalid-annotation', `${where} must be ${text}`)];
+  const { pattern, text: rule } = FORMATS[format];
+  return pattern.test(trimmed) ? [] : [mistake('invalid-annotation', `${where} must be ${rule}`)];
 }
 
 function invalidLines(node: Node, name: string, value: string, where: string): Finding[] {
   const syntax = WITH_LINES.find((one) => one === name);
   // The messages number the lines from the first one that isn't blank.
   const blankLines = value.split('\n').findIndex((line) => line.trim() !== '');
-  return (syntax ? problemsIn(syntax, value) : []).map((problem) =>
+  // A single word is no attempt at a line, but a stand-in such as set-by-overlay.
+  return (syntax && /[^\w-]/.test(value.trim()) ? problemsIn(syntax, value) : []).map((problem) =>
     mistake(
       'invalid-line',
       withOwnExample(`${where}, ${problem}`, '.'),
@@ -127,7 +159,7 @@ function referenceIn(node: Node): Finding[] {
   const { value, path } = node;
   if (typeof value !== 'string') return [];
   const isName = /^[a-z0-9.-]*[a-z0-9]$/.test(value);
-  if (!isName && NEARLY_PREFIX.test(value) && /secret|name$/i.test(keyOf(node)))
+  if (!isName && NEARLY_PREFIX.test(value) && namesSecret({ path: path.join('.') }))
     return [
       mistake(
         'invalid-reference',
