@@ -14,6 +14,9 @@
 secrets: {}
 # Enable this if the writer serves many teams. Its pod then becomes ready even if some entries fail, and gets more memory.
 shared: false
+# If an entry lists a namespace that is missing or terminating, fail before anything is changed, and name the entries to remove.
+# Requires permission to list namespaces. Has no effect in `helm template` or Argo CD, which render without the cluster.
+checkNamespaces: false
 # How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
 refresh: 1m
 # If any Secret is written to another namespace, install an admission policy that prevents the writer from creating a
