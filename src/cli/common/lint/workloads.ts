@@ -53,19 +53,20 @@ import {
   trailingComments,
 } from './rules/lines.ts';
 import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
+import { entriesOfSharedWriter } from './rules/shared-writer.ts';
 import { outageByWrongValue } from './rules/wrong-value.ts';
 import { templateConfigMap } from './template-configmap.ts';
 
-export interface CheckedWorkload extends OwnFolder, Pick<WrittenPod, 'original' | 'locate'> {
+export interface CheckedWorkload
+  extends OwnFolder,
+    Pick<WrittenPod, 'original' | 'locate'>,
+    Pick<Plan, 'files' | 'entries'> {
   readonly workload: Workload;
   readonly title: string;
   /** Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. */
   readonly admission?: Admission;
   /** The variables of our container. */
   readonly environment: Environment;
-  readonly files: readonly PlannedFile[];
-  /** Set only for a writer of real Secrets. */
-  readonly entries?: readonly PlannedEntry[] | undefined;
   /** As they were found. The report applies the excuses and `--accept`. */
   readonly findings: readonly Finding[];
   readonly excuses: readonly Excuse[];
@@ -93,6 +94,7 @@ const RULES: readonly Rule[] = [
   lateConfigMap,
   unservedNamespace,
   blockedConnections,
+  entriesOfSharedWriter,
   neededGrant,
   neededRole,
   misspeltSecrets,
@@ -190,11 +192,7 @@ function originOfProblem(setting: string, problem: string, locate: Locator): Ori
 }
 
 /** @param folder the namespace's folder in Vault */
-function checkPlan(
-  model: WrittenPod,
-  inputs: ContainerInputs,
-  folder: string,
-): Plan & Pick<CheckedWorkload, 'entries'> {
+function checkPlan(model: WrittenPod, inputs: ContainerInputs, folder: string): Plan {
   const { ANNOTATIONS_PATH, TEMPLATES_PATH } = inputs.environment;
   if (!ANNOTATIONS_PATH) return { files: [], mistakes: [] };
   const name = inputs.templates;
@@ -234,11 +232,7 @@ function checkPlan(
 }
 
 /** Each key of a real Secret is planned as the file `ENTRY/KEY`, because Secrets in different namespaces can share a name. */
-function checkWriter(
-  list: string,
-  folder: string,
-  namespace: string,
-): Plan & Pick<CheckedWorkload, 'entries'> {
+function checkWriter(list: string, folder: string, namespace: string): Plan {
   const entries: PlannedEntry[] = [];
   const files: PlannedFile[] = [];
   const mistakes: string[] = [];

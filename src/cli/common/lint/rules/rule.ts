@@ -17,6 +17,7 @@ import type { PodModel } from '../../model/pod-model.ts';
 import type { Scope } from '../../model/scope.ts';
 import type { Target } from '../../model/target.ts';
 import { annotationsOf, type Workload } from '../../model/workloads.ts';
+import type { PlannedEntry } from '../../model/writer-entries.ts';
 import type { Finding } from '../finding.ts';
 import { ANNOTATIONS_WITH_LINES, type Locator } from '../locator.ts';
 import type { OwnFolder } from '../own-folder.ts';
@@ -31,6 +32,8 @@ export interface WrittenPod extends Workload, PodModel, OwnFolder {
 
 export interface Plan {
   readonly files: readonly PlannedFile[];
+  /** Set only for a writer of real Secrets. */
+  readonly entries?: readonly PlannedEntry[] | undefined;
   /** What the init container would refuse. */
   readonly mistakes: readonly Finding[];
 }
