@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { type Answer, contentsOf } from '../support/cleanup.ts';
-import { cleanupRig, POLICY, refusing } from '../support/cleanup-rig.ts';
+import { cleanupRig, POLICY, type RunOptions, refusing } from '../support/cleanup-rig.ts';
 import { shared } from '../support/installation/shared.ts';
 import { startOpenBao } from '../support/real/openbao.ts';
 import { faultyProxy } from '../support/servers/faulty-proxy.ts';
@@ -37,6 +37,23 @@ test("it doesn't report success while a role, token or entity is left, and a sec
 
   proxy.insteadOf(undefined);
   assert.match(await cleanup('shop --yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
+  assert.deepEqual(await contentsOf(vault), kept);
+});
+
+test("it doesn't report success while a deleted namespace is stuck", async () => {
+  for (const name of ['stuck', 'forced']) await startPod(name);
+  const arrange: RunOptions['arrange'] = (cluster) => {
+    cluster.terminating.push('stuck', 'without-tokens');
+    cluster.withPods.push('forced');
+  };
+  assert.match(
+    await changesNothing('--yes', { arrange }),
+    /remain valid: forced, stuck\..*exit 1$/s,
+  );
+  assert.match(await changesNothing('forced --yes', { arrange }), /have pods.*exit 1$/s);
+  assert.match(await cleanup('stuck --yes', { arrange }), /Removed 1 role.*exit 0$/s);
+  assert.match(await cleanup('--yes'), /Removed 1 role.*exit 0$/s);
+  assert.match(await cleanup('stuk --yes'), /^Vault has no .* for stuk in /);
   assert.deepEqual(await contentsOf(vault), kept);
 });
 

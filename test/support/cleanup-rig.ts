@@ -13,7 +13,7 @@ export const POLICY = blocksIn(PAGE, 'hcl').join('');
 
 export type Cluster = Awaited<ReturnType<typeof clusterFor>>;
 
-interface RunOptions {
+export interface RunOptions {
   readonly variables?: NodeJS.ProcessEnv;
   readonly input?: string;
   readonly arrange?: (cluster: Cluster) => unknown;
@@ -49,7 +49,7 @@ export async function cleanupRig(
     const administrator = new Administrator(vault, 'vault', login);
     using cluster = await clusterFor(administrator);
     cluster.namespaces.push('busy', 'idle');
-    cluster.withPods.push('busy', 'deleted-by-force');
+    cluster.withPods.push('busy');
     arrange?.(cluster);
     return await administrator.types(
       `set +e; printf '${input}' | kubernetes-vault cleanup ${args} 2>&1; printf "exit $?"`,

@@ -14,6 +14,7 @@ export async function clusterFor({ folder, environment }: Administrator) {
   const state = {
     uid: `uid-of-${name}`,
     namespaces: ['kube-system'],
+    terminating: [] as string[],
     /** Each of these namespaces has a pod. */
     withPods: [] as string[],
     /** Returns a status to fail a request with. */
@@ -24,7 +25,12 @@ export async function clusterFor({ folder, environment }: Administrator) {
     const pods = state.withPods.filter((one) => ['pods', `namespaces/${one}/pods`].includes(path));
     const items =
       path === 'namespaces'
-        ? state.namespaces.map((name) => ({ metadata: { name } }))
+        ? [
+            ...state.namespaces.map((name) => ({ metadata: { name } })),
+            ...state.terminating.map((name) => ({
+              metadata: { name, deletionTimestamp: '2026-01-01T00:00:00Z' },
+            })),
+          ]
         : pods.map((namespace) => ({ metadata: { namespace, name: 'web' } }));
     return { metadata: { resourceVersion: '1' }, items };
   };

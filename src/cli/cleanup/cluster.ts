@@ -4,9 +4,24 @@ import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import { NOT_ENDED } from '../../shared/kube/pod-facts.ts';
 import type { KubeObject } from '../../shared/wire/kubernetes.ts';
 
-export async function existingNamespaces(client: KubeClient): Promise<Set<string>> {
-  const nameOf = ({ metadata }: KubeObject) => metadata?.name;
-  const names = new Set(await listAll(collectionAt(client, '/api/v1/namespaces', nameOf)));
+export interface Usage {
+  /** The namespaces that exist or have pods. */
+  readonly inUse: ReadonlySet<string>;
+  /** Those of them that have been deleted, but are still terminating or still have pods. */
+  readonly lingering: ReadonlySet<string>;
+}
+
+export async function usageOf(client: KubeClient): Promise<Usage> {
+  const withPods = await namespacesWithPods(client);
+  const existing = await isTerminatingByName(client);
+  const inUse = withPods.union(existing);
+  return { inUse, lingering: new Set([...inUse].filter((name) => existing.get(name) ?? true)) };
+}
+
+async function isTerminatingByName(client: KubeClient): Promise<Map<string, boolean>> {
+  const entryOf = ({ metadata }: KubeObject) =>
+    [metadata?.name ?? '', Boolean(metadata?.deletionTimestamp)] as const;
+  const names = new Map(await listAll(collectionAt(client, '/api/v1/namespaces', entryOf)));
   // A proxy for tenants may show only the caller's own namespaces.
   if (names.has('kube-system')) return names;
   throw new Error(

@@ -3,7 +3,7 @@ import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
 import { ENTITIES_PER_REQUEST } from '../common/access/plan.ts';
 import type { AdminSession } from './admin-session.ts';
-import { namespacesWithPods } from './cluster.ts';
+import { namespacesWithPods, type Usage } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { type Alias, type Inventory, ignoreMissingToken } from './inventory.ts';
 import type { Leftovers } from './report.ts';
@@ -14,7 +14,7 @@ export interface Cleanup {
   readonly installation: Installation;
   readonly inventory: Inventory;
   /** Queries the cluster for the namespaces that must not be touched. */
-  readonly findInUse: () => Promise<ReadonlySet<string>>;
+  readonly findUsage: () => Promise<Usage>;
 }
 
 interface Outcome {
@@ -25,11 +25,11 @@ interface Outcome {
 
 /** Removes the confirmed roles, and everything that belongs to them by now. */
 export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Outcome> {
-  const { vault, kube, installation, inventory, findInUse } = cleanup;
+  const { vault, kube, installation, inventory, findUsage } = cleanup;
   const names = new Set(Object.values(confirmed).flatMap((all) => all.map(({ role }) => role)));
   // The question may have waited for a long time.
   await vault.catchUp();
-  const inUse = new Set(await findInUse());
+  const inUse = new Set((await findUsage()).inUse);
   const isWanted = (role: string) => names.has(role) && !inUse.has(namespaceOfRole(role));
 
   // The roles go first, or a login could create another token and entity.
@@ -47,7 +47,7 @@ export async function remove(cleanup: Cleanup, confirmed: Leftovers): Promise<Ou
     tokens: await inventory.tokens(isWanted),
     aliases: await inventory.aliases(isWanted),
   };
-  for (const name of await findInUse()) inUse.add(name);
+  for (const name of (await findUsage()).inUse) inUse.add(name);
   const tokens = found.tokens.filter(({ role }) => isWanted(role));
   const aliases = found.aliases.filter(({ role }) => isWanted(role));
   await vault.forEach('revoking tokens', tokens, ({ accessor }) =>

@@ -55,8 +55,12 @@ export function customRoleList(roles: readonly Role[]): string {
 
 const REMOVAL_GUIDE = 'docs/how-to/access.md#remove-a-namespace';
 
+export function unfinishedDeletionAdvice(namespaces: readonly string[]): string {
+  return `these namespaces are still being deleted, or still have pods, so their tokens remain valid: ${namespaces.join(', ')}. Run this command again when they are gone. If one is stuck and has no pods, pass its name to this command`;
+}
+
 export function unusedGrantsNote(namespaces: readonly string[]): string {
-  return `These namespaces don't exist, and setup has prepared their roles for a grant in the access file: ${namespaces.join(', ')}. The roles are unused, and are kept for the namespaces' first pods. If a namespace will never be created, follow ${REMOVAL_GUIDE}`;
+  return `These namespaces don't exist, and setup once prepared their roles for a grant in the access file: ${namespaces.join(', ')}. The roles are unused, and are kept for the namespaces' first pods. If a namespace will never be created, follow ${REMOVAL_GUIDE}`;
 }
 
 /**

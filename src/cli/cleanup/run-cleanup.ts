@@ -8,7 +8,7 @@ import { readClusterId } from '../common/access/cluster-id.ts';
 import { readLabel } from '../common/access/options/names.ts';
 import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
 import { AdminSession } from './admin-session.ts';
-import { existingNamespaces, namespacesWithPods } from './cluster.ts';
+import { namespacesWithPods, type Usage, usageOf } from './cluster.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
 import { type Contents, Inventory, type Owned, type Role } from './inventory.ts';
 import { unrevokedLeases } from './leases.ts';
@@ -22,6 +22,7 @@ import {
   removedGrantsAdvice,
   summary,
   table,
+  unfinishedDeletionAdvice,
   unusedGrantsNote,
 } from './report.ts';
 
@@ -55,7 +56,8 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     addressVariable = caller.server.nameOf('ADDR');
     await using vault = new AdminSession(caller, say);
     const cleanup = await prepare(command, vault, deps.connect());
-    const { found, expected } = await findLeftovers(command, cleanup);
+    const { found, expected, unfinished } = await findLeftovers(command, cleanup);
+    if (unfinished.length > 0) say(unfinishedDeletionAdvice(unfinished));
     const printExpected = () => expected.length > 0 && print(`${unusedGrantsNote(expected)}\n`);
     const checkLeases = async () => {
       afterFailure =
@@ -64,13 +66,16 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
       if (leases.length > 0) say(leaseWarning(leases, caller.server.program));
       return leases;
     };
-    const scope = `${command.namespaces.length > 0 ? 'the specified' : 'deleted'} namespaces of the cluster ${cleanup.installation.name}`;
+    const deleted = unfinished.length > 0 ? 'other deleted namespaces' : 'deleted namespaces';
+    // The names show a typo, which would otherwise look like success.
+    const scope = `${command.namespaces.join(', ') || deleted} in the cluster ${cleanup.installation.name}`;
     if (namespacesOf(found).length === 0) {
       print(`Vault has no roles, tokens or entities for ${scope}.\n`);
       printExpected();
       // An earlier run may have left some.
-      if (!command.dryRun) await checkLeases();
-      return 0;
+      if (command.dryRun) return 0;
+      await checkLeases();
+      return unfinished.length > 0 ? 1 : 0;
     }
     const custom = await cleanup.inventory.customRoles(found.roles, found.aliases);
     print(`Vault has the following for ${scope}:\n\n${table(found)}\n\n`);
@@ -95,7 +100,7 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
       );
     // Older leases cause only a warning, or another team's broken database would fail every run.
     const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
-    return kept.length > 0 || leavesLeases || skipped.length > 0 ? 1 : 0;
+    return leavesLeases || [kept, skipped, unfinished].some(({ length }) => length > 0) ? 1 : 0;
   } catch (error) {
     const remedy = isLagError(error)
       ? `, or set ${addressVariable} to the address of the active node`
@@ -112,36 +117,49 @@ async function prepare(
 ): Promise<Cleanup> {
   const installation = await findInstallation(vault, await readClusterId(kube), cluster);
   await requirePermissions(vault, installation, dryRun);
-  const findInUse = async () => {
-    const withPods = await namespacesWithPods(kube);
-    return namespaces.length > 0 ? withPods : withPods.union(await existingNamespaces(kube));
-  };
-  return { vault, kube, installation, findInUse, inventory: new Inventory(vault, installation) };
+  const findUsage = async (): Promise<Usage> =>
+    namespaces.length > 0
+      ? { inUse: await namespacesWithPods(kube), lingering: new Set() }
+      : usageOf(kube);
+  return { vault, kube, installation, findUsage, inventory: new Inventory(vault, installation) };
 }
 
-/** `expected` has the namespaces that seem not to exist yet. They are selected only by name. */
+/**
+ * Two kinds of namespace are selected only by name. Those in `expected` seem not to exist yet, and those in `unfinished` are still
+ * being deleted.
+ */
 async function findLeftovers(
   { namespaces }: CleanupCommand,
-  { inventory, findInUse }: Cleanup,
-): Promise<{ found: Contents; expected: string[] }> {
+  { inventory, findUsage }: Cleanup,
+): Promise<{ found: Contents; expected: string[]; unfinished: string[] }> {
   const named = new Set(namespaces);
-  const inUse = await findInUse();
+  const { inUse, lingering } = await findUsage();
   const rejected = [...named.intersection(inUse)];
   if (rejected.length > 0) {
     throw new Error(
-      `these namespaces have pods, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces or stop their pods first`,
+      `these namespaces have pods, which would lose their access to Vault: ${rejected.join(', ')}. Delete the namespaces or stop their pods first. A pod that is stuck in deletion counts too: find it with kubectl get pods -n NAMESPACE`,
     );
   }
   const isWanted = (role: string) => {
     const name = namespaceOfRole(role);
-    return named.size > 0 ? named.has(name) : readLabel(name) === name && !inUse.has(name);
+    return named.size > 0
+      ? named.has(name)
+      : readLabel(name) === name && (!inUse.has(name) || lingering.has(name));
   };
-  const all = await inventory.contents(isWanted);
+  const searched = await inventory.contents(isWanted);
+  const unfinished = namespacesOf(searched).filter((name) => lingering.has(name));
+  const finished = <T extends Owned>(some: readonly T[]) =>
+    some.filter(({ role }) => !lingering.has(namespaceOfRole(role)));
+  const all = {
+    roles: finished(searched.roles),
+    tokens: finished(searched.tokens),
+    aliases: finished(searched.aliases),
+  };
   // Every login leaves an entity, which outlasts its token.
   const used = new Set(namespacesOf({ ...all, roles: [] }));
   const expected = withGrant(all, all.roles).filter((name) => !used.has(name) && !named.has(name));
   const roles = all.roles.filter(({ role }) => !expected.includes(namespaceOfRole(role)));
-  return { found: { ...all, roles }, expected };
+  return { found: { ...all, roles }, expected, unfinished };
 }
 
 /** Returns those of some roles that were set up for a grant. Such a role has the name of its namespace. */

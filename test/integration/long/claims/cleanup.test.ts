@@ -17,7 +17,7 @@ const renew = (token: string) => vault.requestAs(token, 'POST', 'auth/token/rene
 await new Administrator(vault).setsUp(planFor(vault, issuer, 'preprod'));
 
 // All of this has to survive every test.
-for (const name of ['busy', 'idle', 'deleted-by-force']) await startPod(name);
+for (const name of ['busy', 'idle']) await startPod(name);
 await startPod('shop', 'preprod');
 await logIn(vault, 'not_a_namespace');
 await write('auth/token/create', { meta: { role_name: 'shop' } });
