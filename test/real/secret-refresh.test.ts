@@ -74,14 +74,19 @@ async function valueIn(name: string): Promise<string> {
 const LEAK = ['how-to/leaked-secret.md', '2. Update the real Secrets'] as const;
 
 test('the guide on leaks finds the Secret, and returns once it has the new value', async () => {
-  await put('shop/api', { key: 'second' });
+  await put('shop/api', { key: 'new-value-2' });
   const output = await types(...LEAK);
-  assert.equal(await valueIn('api'), 'second');
-  assert.match(output, /\(Secret shop\/api\).*condition met/s);
-  assert.doesNotMatch(output, /leaked|second/);
+  assert.equal(await valueIn('api'), 'new-value-2');
+  assert.match(output, /\(Secret shop\/api\).*condition met\n1\n/s);
+  assert.doesNotMatch(output, /leaked|new-value/);
 });
 
-test('so does "Refresh now", also for a Secret that shows no paths', async () => {
+test('its last command fails if the writer has read another value', async () => {
+  await put('shop/api', { key: 'leaked' });
+  await assert.rejects(types(...LEAK), { stdout: /condition met\n0\n/ });
+});
+
+test('"Refresh now" waits too, also for a Secret that shows no paths', async () => {
   await put('shop/api', { key: 'third' });
   await types('reference/real-secrets.md', 'Refresh now');
   assert.equal(await valueIn('settings'), 'third');
@@ -90,7 +95,7 @@ test('so does "Refresh now", also for a Secret that shows no paths', async () =>
 test("the wait fails while the writer can't read the secret, and can be repeated", async () => {
   await vault.request('DELETE', 'secret/data/shop/api');
   await assert.rejects(types(...LEAK, '6s'), { stderr: /timed out/ });
-  await put('shop/api', { key: 'fourth' });
+  await put('shop/api', { key: 'new-value-4' });
   assert.match(await types(...LEAK), /Unresolved: Secret shop\/api/);
-  assert.equal(await valueIn('api'), 'fourth');
+  assert.equal(await valueIn('api'), 'new-value-4');
 });
