@@ -1,0 +1,156 @@
+/**
+ * The commands of leaked-secret.md, typed by a team that has only `edit`, for both kinds of writer. The value is replaced
+ * just after the writer's refresh, so the Secret would keep the leaked value for most of a minute.
+ */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, describe, test } from 'node:test';
+import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
+import { messageFor } from '../../../test/support/messages.ts';
+import type { OpenBao } from '../../../test/support/real/openbao.ts';
+import { admitDeveloper } from '../../support/developer.ts';
+import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { eventually } from '../../support/eventually.ts';
+import { applyObjects, kubectl } from '../../support/kubectl.ts';
+import { isOwnCluster } from '../../support/own-cluster.ts';
+import { isReady, podsOf, readyPods } from '../../support/pods.ts';
+import { Reader } from '../../support/reader.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  IDLE_APP,
+  installBySetup,
+  uninstall,
+} from '../../support/shop.ts';
+import { deleteNamespaces } from '../../support/users.ts';
+
+const TEAMS = [
+  { kind: 'its own writer', namespace: 'shop', writerIn: 'shop' },
+  { kind: 'a shared writer', namespace: 'billing', writerIn: 'vault-secrets' },
+] as const;
+const NAMESPACES = ['shop', 'billing', 'vault-secrets'];
+
+const platform = new Reader();
+afterEach(reportIfFailed);
+let vault: OpenBao;
+
+const store = (namespace: string, key: string) =>
+  vault.request('POST', `secret/data/apps/${namespace}/api`, { data: { key } });
+
+async function installWriter(namespace: string, writerIn: string): Promise<void> {
+  const secrets = { api: { namespaces: [namespace], from: `secret/apps/${namespace}/api` } };
+  platform.writes('writer.yaml', JSON.stringify({ shared: writerIn !== namespace, secrets }));
+  await platform.typed(`helm install secrets deploy/helm/vault-secrets -n ${writerIn} --wait \\
+    --set global.imageRegistry=$REGISTRY -f writer.yaml`);
+}
+
+async function deploy(namespace: string, name: string, annotations = {}): Promise<void> {
+  const containers = [{ ...IDLE_APP, envFrom: [{ secretRef: { name: 'api' } }] }];
+  const app = workload('Deployment', podAskingFor(annotations, { containers }));
+  app.metadata = { name, namespace };
+  app.spec.selector.matchLabels = { app: name };
+  app.spec.template.metadata.labels = { app: name };
+  await applyObjects(app);
+  await readyPods(namespace, `app=${name}`, 1);
+}
+
+async function developerIn(namespace: string): Promise<Reader> {
+  const developer = new Reader(platform);
+  await admitDeveloper(developer, namespace);
+  developer.substitutes(/\bshop\b/g, namespace);
+  return developer;
+}
+
+/** The value in the app's only pod, once that pod is ready. */
+async function valueIn(namespace: string, name: string): Promise<string> {
+  const only = async () => {
+    const [pod, other] = await podsOf(namespace, `app=${name}`);
+    return pod && !other && isReady(pod) && pod;
+  };
+  return (await environmentOf(await eventually(`${name} has one pod`, only, 120_000))).key;
+}
+
+async function valueInSecret(namespace: string): Promise<string> {
+  return atob(await kubectl('get', 'secret/api', '-n', namespace, '-o=jsonpath={.data.key}'));
+}
+
+/** Returns just after a regular refresh, which has put the value `leaked` into the Secret. */
+async function leak(namespace: string): Promise<void> {
+  await store(namespace, 'leaked');
+  const hasArrived = async () => (await valueInSecret(namespace)) === 'leaked';
+  await eventually('the writer refreshes', hasArrived, 90_000);
+}
+
+describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
+  before(
+    diagnosed(async () => {
+      vault = await existingVault(platform);
+      const grants = [{ namespaces: ['vault-secrets'], read: ['secret/apps/billing/api'] }];
+      platform.writes('access.yaml', JSON.stringify({ grants }));
+      await installBySetup(platform, '-f access.yaml');
+      await applyObjects(
+        ...NAMESPACES.map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+      );
+      for (const { namespace, writerIn } of TEAMS) {
+        await store(namespace, 'first');
+        await installWriter(namespace, writerIn);
+        await deploy(namespace, 'rolling', { 'on-change': 'rollout' });
+        await deploy(namespace, 'web');
+      }
+    }),
+  );
+  after(async () => {
+    for (const { writerIn } of TEAMS)
+      await platform.typed(`helm uninstall secrets -n ${writerIn} --ignore-not-found`);
+    await deleteNamespaces(...NAMESPACES);
+    await uninstall(platform);
+    await vault[Symbol.asyncDispose]();
+  });
+
+  for (const { kind, namespace, writerIn } of TEAMS) {
+    test(`a team with ${kind} ends up with the new value in every pod`, async (t) => {
+      const developer = await developerIn(namespace);
+      const step = (heading: string) => developer.types(guide('how-to/leaked-secret', heading));
+      await leak(namespace);
+
+      const startedAt = Date.now();
+      await step('1. Write a new value, and destroy the old ones');
+      const found = await step('2. Update the real Secrets');
+      const seconds = (Date.now() - startedAt) / 1_000;
+      t.diagnostic(`steps 1 and 2: ${seconds} s`);
+      await step("3. Refresh the pods' secrets");
+      const users = await step('4. See who still has the old value');
+      await step('5. Delete the pods that remain');
+
+      assert.equal(await valueIn(namespace, 'web'), 'new-value');
+      const hasRolled = async () =>
+        (await valueIn(namespace, 'rolling').catch(String)) === 'new-value';
+      await eventually('the rollout delivers the new value', hasRolled, 120_000, 2_000);
+      assert.ok(found.includes(`(Secret ${namespace}/api)`), found);
+      assert.match(users, /Deployment\/web .* in a new pod /);
+      assert.match(users, /Deployment\/rolling .* by a rollout /);
+      assert.doesNotMatch(found + users, /leaked|new-value/);
+      // A regular refresh comes after 48 s at the earliest.
+      if (writerIn === namespace) assert.ok(seconds < 40, 'the request reaches the writer');
+    });
+  }
+
+  test('if the wait times out, the team finds the cause, and then repeats the commands', async () => {
+    const recover = async (namespace: string) => {
+      const developer = await developerIn(namespace);
+      developer.substitutes(/(?<=secret[ /])settings/g, 'api');
+      const section = (heading: string) =>
+        developer.types(guide('reference/real-secrets', heading));
+      await vault.request('DELETE', `secret/data/apps/${namespace}/api`);
+      await assert.rejects(section('Refresh now'), /timed out/);
+      assert.match(
+        await section('If the wait times out'),
+        messageFor('VaultSecretStale', 'entry-missing', `${namespace}/api`),
+      );
+      await store(namespace, 'restored');
+      await section('Refresh now');
+      assert.equal(await valueInSecret(namespace), 'restored');
+    };
+    await Promise.all(TEAMS.map(({ namespace }) => recover(namespace)));
+  });
+});
