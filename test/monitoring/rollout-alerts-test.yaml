@@ -120,4 +120,5 @@ tests:
               summary: 'Pods cannot start: 1 (init-image-unavailable)'
               description: >-
                 The image of the init container of kubernetes-vault cannot be pulled, or does not run. If it came with an
-                upgrade, roll that back. The Events of the pods show the cause and the fix. `kubernetes-vault status` lists the pods.
+                upgrade, roll that back as described in docs/how-to/upgrading.md. The Events of the pods show the cause and the fix.
+                `kubernetes-vault status` lists the pods.

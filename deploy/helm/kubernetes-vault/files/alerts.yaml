@@ -119,7 +119,7 @@ groups:
           description: >-
             {{ if eq $labels.reason "init-image-unavailable" "init-image-broken" -}}
             The image of the init container of kubernetes-vault cannot be pulled, or does not run. If it came with an
-            upgrade, roll that back.
+            upgrade, roll that back as described in docs/how-to/upgrading.md.
             {{ else if eq $labels.reason "init-container-obsolete" -}}
             The init container of kubernetes-vault is failing with an image or Vault address that new pods no longer get.
             {{ end -}}
