@@ -39,9 +39,9 @@ export interface Verdict {
   readonly isOnlyUsedElsewhere: boolean;
 }
 
-const REACHES_NO_POD = 'reaches no pod';
-const NEEDS_REAL_SECRET = 'needs a real Secret';
-const MAY_NEED_REAL_SECRET = 'may need a real Secret';
+export const REACHES_NO_POD = 'reaches no pod';
+export const NEEDS_REAL_SECRET = 'needs a real Secret';
+export const MAY_NEED_REAL_SECRET = 'may need a real Secret';
 
 export function callsForRealSecret({ result }: Verdict): boolean {
   return result === NEEDS_REAL_SECRET || result === MAY_NEED_REAL_SECRET;

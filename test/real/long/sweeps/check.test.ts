@@ -4,8 +4,15 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { test } from 'node:test';
+import {
+  MAY_NEED_REAL_SECRET,
+  NEEDS_REAL_SECRET,
+  REACHES_NO_POD,
+} from '../../../../src/cli/check/verdicts.ts';
+import { A_REAL_SECRET } from '../../../../src/shared/wire/from-vault.ts';
 import { blocksIn } from '../../../support/docs/markdown.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
+import { literally, quoting } from '../../../support/quoting.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
@@ -49,6 +56,8 @@ const OWN_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "db"';
 const OTHER_LOOKUP = 'lookup "apps/v1" "StatefulSet" .Release.Namespace "old"';
 const SETTINGS = 'apiVersion: example.com/v1\nkind: Settings\nmetadata: { name: db }';
 
+const failsWith = (verdict: string, rest = /(?:)/) => new RegExp(`^1 .* ${verdict} ${rest.source}`);
+
 /** Checks a minimal chart with one more piece of template. */
 function check(template: string, flags: string[] = [], variables = {}, input = ''): string {
   const folder = new ScratchFolder('check');
@@ -79,77 +88,103 @@ test('a lookup that fails the upgrade is reported, with the values for a real Se
   const printed = check(
     `{{ if .Release.IsUpgrade }}{{ required "no password" (${LOOKUP}).data }}{{ end }}`,
   );
-  assert.equal(
-    printed,
-    `1 from-vault.db: needs a real Secret (chart ./postgresql)
-  helm upgrade: the chart reads it with lookup, which finds nothing
-
-Under Argo CD or helm template, lookup finds no real Secret either, so the app may have no password.
-Install this chart with Helm or Flux, or choose values with which it doesn't look up from-vault.db.
-
-Use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md). Give your chart each name below instead, and add
-this to the values of the chart vault-secrets, in the namespace shop:
-
-secrets:
-  db:
-    from: secret/apps/shop/db`,
+  const [verdict = '', warning = '', advice = '', ...values] = printed.split('\n\n');
+  assert.match(
+    verdict,
+    quoting(
+      'src/cli/check/verdicts.ts',
+      /^1 from-vault\.db: /,
+      'needs a real Secret',
+      / \(chart \.\/postgresql\)\n {2}helm upgrade: /,
+      'the chart reads it with lookup, which finds nothing',
+      /$/,
+    ),
   );
+  assert.match(
+    warning,
+    quoting(
+      'src/cli/check/report.ts',
+      /^/,
+      'Under Argo CD or helm template, lookup finds no real Secret either, so the app may have no password.',
+      /\n/,
+      "Install this chart with Helm or Flux, or choose values with which it doesn't look up",
+      / from-vault\.db\.$/,
+    ),
+  );
+  const giveNames = quoting(
+    'src/cli/check/advice.ts',
+    'Give your chart each name below instead, and add',
+    /\n/,
+    'this to the values of the chart vault-secrets, in ',
+    'the namespace',
+    / shop:$/,
+  );
+  assert.match(
+    advice,
+    new RegExp(`^${literally(`Use ${A_REAL_SECRET}. `).source}${giveNames.source}`),
+  );
+  assert.deepEqual(values, ['secrets:\n  db:\n    from: secret/apps/shop/db']);
 });
 
 for (const [what, template, expected, ...flags] of [
   [
     'a silent lookup',
     `{{ ${LOOKUP} | dig "data" "password" "" }}`,
-    /^1 .* needs .*\n {2}helm install/,
+    failsWith(NEEDS_REAL_SECRET, /.*\n {2}helm install/),
   ],
   [
     'a lookup once the app exists',
     `{{ if ${OWN_LOOKUP} }}{{ ${LOOKUP} }}{{ end }}`,
-    /^1 .* needs .*\n {2}helm upgrade/,
+    failsWith(NEEDS_REAL_SECRET, /.*\n {2}helm upgrade/),
   ],
   [
     'a lookup on some clusters',
     `{{ if and (.Capabilities.APIVersions.Has "a.example/v1/B") (eq .Capabilities.KubeVersion.Minor "50") }}{{ ${LOOKUP} }}{{ end }}`,
-    /^1 .* needs /,
+    failsWith(NEEDS_REAL_SECRET),
     '--api-versions=a.example/v1/B',
     '--kube-version=1.50.0',
   ],
   [
     'a list of all Secrets',
     '{{ lookup "v1" "Secret" "shop" "" }}',
-    /^1 .* may need .*\n.*shop\/secrets\n/,
+    failsWith(MAY_NEED_REAL_SECRET, /.*\n.*shop\/secrets\n/),
   ],
   [
     'a lookup behind that of an unknown kind',
     `{{ if lookup "v1" "Node" "" "" }}{{ ${LOOKUP} }}{{ end }}`,
-    /^1 .* may need /,
+    failsWith(MAY_NEED_REAL_SECRET),
   ],
   [
     'a misspelled value',
     '',
-    /^1 .*from-vault.api: reaches no pod/,
+    new RegExp(`^1 .*from-vault.api: ${REACHES_NO_POD}`),
     '--set=auth.exsting=from-vault.api',
   ],
   [
     'an upgrade that cannot be rendered',
     '{{ if .Release.IsUpgrade }}{{ fail "broken" }}{{ end }}',
-    /^2 .*not checked\n.*broken/,
+    quoting('src/cli/check/run-check.ts', /^2 .*/, 'not checked', /\n.*broken/),
   ],
   [
     'a lookup of any key, with a random default',
     `{{ get ((${LOOKUP}).data | default dict) "rare" | default (randAlphaNum 9) }}`,
-    /^1 .* needs .*\n.*\n\nUnder Argo CD/,
+    failsWith(NEEDS_REAL_SECRET, quoting('src/cli/check/report.ts', /.*\n.*\n\n/, 'Under Argo CD')),
   ],
   [
     'a second value with the same name, which the chart ignores',
     '',
-    /^1 from-vault.db: a value reaches no pod .*\n {2}admin.existingSecret: [^\n]*$/,
+    quoting(
+      'src/cli/check/verdicts.ts',
+      /^1 from-vault.db: /,
+      'a value reaches no pod',
+      / .*\n {2}admin.existingSecret: [^\n]*$/,
+    ),
     '--set-literal=admin.existingSecret=from-vault.db',
   ],
   [
     'an object that only an upgrade in a cluster has',
     `{{ if ${OWN_LOOKUP} }}"\n---\n${SETTINGS.replace('Settings', 'Backup')}\nsecret: "from-vault.db{{ end }}`,
-    /^1 .* needs .*\n {2}Backup db/,
+    failsWith(NEEDS_REAL_SECRET, /.*\n {2}Backup db/),
   ],
   [
     'a long message, which stays whole but for the passwords',
@@ -167,7 +202,15 @@ for (const [what, template, expected, ...flags] of [
 
 test('without Helm, the error says so, and shows no value', () => {
   const printed = check('', ['--set=password=hunter2'], { PATH: '/nonexistent' });
-  assert.match(printed, /^2 .*\n.*put Helm 3.13 or later on the PATH$/);
+  assert.match(
+    printed,
+    quoting(
+      'src/cli/common/inputs/helm.ts',
+      /^2 .*\n.*/,
+      'put Helm 3.13 or later on the PATH',
+      /$/,
+    ),
+  );
   assert.doesNotMatch(printed, /hunter2/);
 });
 
@@ -178,7 +221,7 @@ test('values on standard input reach every run of Helm', () => {
     {},
     'acl: true',
   );
-  assert.match(printed, /^1 .* needs /);
+  assert.match(printed, failsWith(NEEDS_REAL_SECRET));
 });
 
 test('lookups that change no object are no alarm, also beside a random value', () => {
@@ -193,7 +236,16 @@ test('with the advised real Secret, the upgrade is rendered, and Argo CD is warn
     `{{ if .Release.IsUpgrade }}{{ required "no password" ((${LOOKUP}).data).password }}{{ end }}`,
     ['--set=auth.existingSecret=db'],
   );
-  assert.match(printed, /^0 Nothing to check.*\n\nUnder Argo CD/);
+  assert.match(
+    printed,
+    quoting(
+      ['src/cli/check/format.ts', 'src/cli/check/report.ts'],
+      /^0 /,
+      'Nothing to check',
+      /.*\n\n/,
+      'Under Argo CD',
+    ),
+  );
 });
 
 test('manifests on standard input are checked without Helm, and an empty input fails', () => {
@@ -210,7 +262,15 @@ test('manifests on standard input are checked without Helm, and an empty input f
   const app = blocksIn(guide, 'yaml').find((block) => block.startsWith('# web.yaml')) ?? '';
   assert.match(
     piped(app),
-    /^0 from-vault.db: served .*\n {2}standard input:\d+: Deployment web\n\nNote: .*lookup/,
+    quoting(
+      'src/cli/common/inputs/inputs.ts',
+      /^0 from-vault.db: served .*\n {2}/,
+      'standard input',
+      /:\d+: Deployment web\n\nNote: .*lookup/,
+    ),
   );
-  assert.match(piped(''), /^2 .*\n.*has no objects/);
+  assert.match(
+    piped(''),
+    quoting('src/cli/common/inputs/inputs.ts', /^2 .*\n.*/, 'has no objects'),
+  );
 });
