@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PODS, SERVERS } from '../support/network/network.ts';
+import { quoting } from '../support/quoting.ts';
 import { until } from '../support/until.ts';
 import { ENGINE, expectWays } from './rig/election.ts';
 import { underLoad } from './rig/load.ts';
@@ -56,7 +57,11 @@ for (const [what, lost, cut] of CUTS) {
       assert.equal(leaders.lastIndexOf(leader.name), 0, leaders.join(', '));
       await underLoad(stage);
       await stage.harm.repair(leader);
-      await until('it is fit', () => leader.printed.includes('is fit to lead again'));
+      await until('it is fit', () =>
+        quoting('src/controller/election/fitness/reporter.ts', 'is fit to lead again').test(
+          leader.printed,
+        ),
+      );
       assert.deepEqual((await stage.end()).ways, handedOver.ways);
     }));
 }

@@ -4,6 +4,7 @@ import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { execute } from '../support/execute.ts';
+import { quoting } from '../support/quoting.ts';
 import { startBrowser } from '../support/real/browser.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -149,7 +150,12 @@ test('a link to a missing heading fails the build', async (t) => {
   writeFileSync(planted, '# Planted\n\n[Install](start/install.md#no-such-heading)\n');
   t.after(() => rmSync(planted));
   await assert.rejects(execute('make', ['docs'], { cwd: ROOT }), {
-    stderr: /a-planted-page\.md has a dead link to \S+#no-such-heading: there is no such heading/,
+    stderr: quoting(
+      'tools/site/markdown.ts',
+      /a-planted-page\.md /,
+      'has a dead link to',
+      / \S+#no-such-heading: there is no such heading/,
+    ),
   });
 });
 

@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { chmodSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { summary } from '../../src/cli/cleanup/report.ts';
 import { builtProgram } from './installation/programs.ts';
+import { quoting } from './quoting.ts';
 import type { OpenBao } from './real/openbao.ts';
 import type { Administrator } from './setup.ts';
 import { NAMESPACE_ROLE } from './vault/service-accounts.ts';
@@ -84,4 +86,15 @@ export async function contentsOf(vault: OpenBao, cluster = 'prod') {
     entities: await list('identity/entity/id'),
     aliases: await list('identity/entity-alias/id'),
   };
+}
+
+type Counts = Readonly<Record<'roles' | 'tokens' | 'entities' | 'namespaces', number>>;
+
+/** Matches the line with which `cleanup` reports a removal, and then `rest`. */
+export function removalOf({ roles, tokens, entities, namespaces }: Counts, rest?: RegExp): RegExp {
+  const owned = (length: number) =>
+    Array.from({ length }, (_, index) => ({ role: `team-${index % namespaces}` }));
+  const removed = quoting('src/cli/cleanup/run-cleanup.ts', 'Removed');
+  const what = summary({ roles: owned(roles), tokens: owned(tokens), aliases: owned(entities) });
+  return new RegExp(`${removed.source} ${what}\\.${rest?.source ?? ''}`, rest?.flags);
 }

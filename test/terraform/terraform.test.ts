@@ -15,6 +15,7 @@ import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
 import lastRelease from '../support/former/former-version.json' with { type: 'json' };
 import { shared } from '../support/installation/shared.ts';
+import { quoting } from '../support/quoting.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
 import { Tofu } from '../support/tofu.ts';
@@ -219,12 +220,25 @@ test('a grant adopts the controllers’ role, and is taken away without it; the 
   assert.equal((await podOf('life', 'shop')).roleId, pod.roleId);
 
   const administrator = new Administrator(vault);
-  await assert.rejects(administrator.removes(planOf('life')), /Terraform manages/);
+  await assert.rejects(
+    administrator.removes(planOf('life')),
+    quoting('src/cli/setup/script/vault.sh', 'Terraform manages'),
+  );
   await administrator.types(fromGuide('Remove everything', 'sh', 'life'));
-  await assert.rejects(administrator.removes(planOf('life')), /pods still have tokens/);
+  await assert.rejects(
+    administrator.removes(planOf('life')),
+    quoting('src/cli/setup/script/remove.sh', 'pods still have tokens'),
+  );
   await pod.renew();
   await administrator.types('vault lease revoke -prefix -sync auth/life-pods/login');
-  assert.match(await administrator.removes(planOf('life')), /Will delete the entities/);
+  assert.match(
+    await administrator.removes(planOf('life')),
+    quoting(
+      ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/remove.sh'],
+      'Will ',
+      'delete the entities',
+    ),
+  );
   await tofu.apply('', rights);
   await assert.rejects(pod.read('secret/data/teams/shop/prod/db'), DENIED);
   const left = [await vault.request('GET', 'sys/auth'), await vault.request('GET', 'sys/policy')];
@@ -317,12 +331,30 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
   const output = await tofu
     .apply(setupTerraform({ ...plan, folder: 'other' }, { imports: true }))
     .catch(String);
-  assert.match(output, /auth\/unfit-pods is missing, or was set up for something else/);
-  assert.match(output, /print this file with --copy-keys/);
-  assert.match(output, /for a namespace without a grant in this file/);
+  assert.match(
+    output,
+    quoting(
+      'src/cli/setup/terraform/imports.ts',
+      /auth\/unfit-pods /,
+      'is missing, or was set up for something else',
+    ),
+  );
+  assert.match(
+    output,
+    quoting('src/cli/setup/terraform/imports.ts', 'print this file with --copy-keys'),
+  );
+  assert.match(
+    output,
+    quoting('src/cli/setup/terraform/imports.ts', 'for a namespace without a grant in this file'),
+  );
   const withGrants = { ...plan, engines: ACCESS.engines, grants: ACCESS.grants, copyKeys: true };
   const added = await tofu.apply(setupTerraform(withGrants, { imports: true })).catch(String);
-  assert.deepEqual(added.match(/(?<=policy )\S+(?= has lines below)/g)?.toSorted(), [
+  const withOwnLines = quoting(
+    'src/cli/setup/terraform/imports.ts',
+    /policy (\S+) /g,
+    'has lines below',
+  );
+  assert.deepEqual([...added.matchAll(withOwnLines)].map(([, name = '']) => name).toSorted(), [
     'unfit-grants.shop',
     'unfit-own-folder',
   ]);
@@ -336,7 +368,10 @@ test('a layout is refused while an unlisted namespace has a role', async () => {
     await createRole('moved', role);
   const [pod, before] = [await podOf('moved', 'shop'), await stateOf(vault, 'moved')];
   const file = setupTerraform(planOf('moved', ACCESS));
-  await assert.rejects(tofu.apply(file), /of the new layout: prod, shop-eu\. /);
+  await assert.rejects(
+    tofu.apply(file),
+    quoting('src/cli/setup/terraform/checks.ts', 'of the new layout', /: prod, shop-eu\. /),
+  );
   assert.deepEqual(await stateOf(vault, 'moved'), before);
   for (const role of ['shop-eu', 'prod'])
     await vault.request('DELETE', `auth/moved-pods/role/${role}`);
@@ -349,7 +384,10 @@ test('the layout of a mount without roles changes as the file’s comment says',
   using tofu = await Tofu.initialized(vault);
   await tofu.apply(setupTerraform(planOf('empty')));
   const file = setupTerraform(planOf('empty', ACCESS));
-  await assert.rejects(tofu.apply(file), /no secrets found/);
+  await assert.rejects(
+    tofu.apply(file),
+    quoting('src/cli/setup/terraform/checks.ts', 'no secrets found'),
+  );
   await new Administrator(vault).types(String(/(?<=then: )vault auth tune .*/.exec(file)));
   assert.match(await tofu.apply(file), / 0 destroyed/);
 });
@@ -360,7 +398,10 @@ test('the file of another cluster is refused, until the administrator says that 
   await tofu.apply(setupTerraform(plan));
   const file = setupTerraform({ ...plan, cluster: { ...plan.cluster, id: 'another-uid' } });
   const output = await tofu.apply(file).catch(String);
-  assert.match(output, /auth\/twin-pods belongs to another cluster/);
+  assert.match(
+    output,
+    quoting('src/cli/setup/terraform/checks.ts', /auth\/twin-pods /, 'belongs to another cluster'),
+  );
   await new Administrator(vault).types(String(/vault auth tune \S+ \S+/.exec(output)));
   assert.match(await tofu.apply(file), / 0 destroyed/);
 });
@@ -393,11 +434,37 @@ test('an engine that is missing or of another kind stops the plan, and version 1
   ];
   const engines = { ...wrong.engines, missing: 1, pki: 1 } as const;
   const output = await tofu.apply(setupTerraform({ ...wrong, engines, grants })).catch(String);
-  assert.deepEqual(output.match(/(?<=A grant names )[^,]+/g), ['data/x', 'unnamed/data/x']);
-  assert.match(output, /missing\/ is not a KV engine/);
-  assert.match(output, /pki\/ is not a KV engine/);
-  assert.match(output, /old\/kv\/ is not a KV engine of version 2/);
-  assert.match(output, /secret\/ is not a KV engine of version 1/);
+  const withoutEngine = quoting('src/cli/setup/terraform/checks.ts', 'A grant names', / ([^,]+)/g);
+  assert.deepEqual(
+    [...output.matchAll(withoutEngine)].map(([, path]) => path),
+    ['data/x', 'unnamed/data/x'],
+  );
+  assert.match(
+    output,
+    quoting('src/cli/setup/terraform/checks.ts', /missing\/ /, 'is not a KV engine'),
+  );
+  assert.match(
+    output,
+    quoting('src/cli/setup/terraform/checks.ts', /pki\/ /, 'is not a KV engine'),
+  );
+  assert.match(
+    output,
+    quoting(
+      'src/cli/setup/terraform/checks.ts',
+      /old\/kv\/ /,
+      'is not a KV engine of version',
+      / 2/,
+    ),
+  );
+  assert.match(
+    output,
+    quoting(
+      'src/cli/setup/terraform/checks.ts',
+      /secret\/ /,
+      'is not a KV engine of version',
+      / 1/,
+    ),
+  );
   await tofu.apply(setupTerraform({ ...wrong, engines: ACCESS.engines }));
   await post('old/kv/apps/shop/db', { a: 'b' });
   await createRole('old', 'shop');
@@ -455,7 +522,10 @@ test('a file for a Vault namespace is applied only there', async (t) => {
     planOf('nested', { vault: { ...planOf('').vault, namespace: 'team' } }),
   );
   using tofu = await Tofu.initialized(vault);
-  await assert.rejects(tofu.apply(file), /This file is for the Vault namespace team/);
+  await assert.rejects(
+    tofu.apply(file),
+    quoting('src/cli/setup/terraform/checks.ts', 'This file is for the Vault namespace', / team/),
+  );
   await tofu.apply(file, { ...(await leastRights('nested', inTeam)), VAULT_NAMESPACE: 'team' });
   await vault.request('GET', 'auth/nested-accounts/role/role-id', undefined, inTeam);
 });
@@ -478,7 +548,10 @@ module "inner" {
   await createRole('inner', 'prod');
   const before = await stateOf(vault, 'inner');
   print(ACCESS.folder);
-  await assert.rejects(tofu.apply(root(2)), /of the new layout: prod\. /);
+  await assert.rejects(
+    tofu.apply(root(2)),
+    quoting('src/cli/setup/terraform/checks.ts', 'of the new layout', /: prod\. /),
+  );
   assert.deepEqual(await stateOf(vault, 'inner'), before);
 });
 

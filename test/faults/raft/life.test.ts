@@ -3,6 +3,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { command } from '../../support/network/own-network.ts';
+import { quoting } from '../../support/quoting.ts';
 import { until } from '../../support/until.ts';
 import { ARRIVALS, underLoad, WARM } from '../rig/load.ts';
 import { cluster } from '../rig/shared-cluster.ts';
@@ -67,7 +68,11 @@ test('S43 a controller whose disk is full says so and is not ready, until there 
     const victim = await stage.addNode('raft');
     await using disk = await fullDisk(victim.raftDir);
     await victim.start();
-    await until('it says so', () => /no space is left/.test(victim.printed));
+    await until('it says so', () =>
+      quoting('src/controller/raft/consensus/storage/storage-error.ts', 'no space is left').test(
+        victim.printed,
+      ),
+    );
     assert.equal(await victim.isReady(), false);
     disk.makeRoom();
     await victim.ready();

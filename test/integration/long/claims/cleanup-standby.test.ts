@@ -4,11 +4,14 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
-import { contentsOf } from '../../../support/cleanup.ts';
+import { contentsOf, removalOf } from '../../../support/cleanup.ts';
 import { cleanupRig } from '../../../support/cleanup-rig.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { addStallingStandby } from '../../../support/real/stalling-standby.ts';
 import { until } from '../../../support/until.ts';
+
+const REMOVED = removalOf({ roles: 1, tokens: 1, entities: 2, namespaces: 1 }, /\nexit 0$/);
 
 const running = new AsyncDisposableStack();
 after(() => running.disposeAsync());
@@ -42,10 +45,13 @@ const newer = await startPod('shop');
 const skip = (await standbyHas('shop')) && 'the standbys answer nothing themselves';
 
 test('it removes what only the active node has, and ignores what only the standby still has', async () => {
-  assert.match(await cleanup('shop --yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
+  assert.match(await cleanup('shop --yes'), REMOVED);
   await assert.rejects(active.requestAs(newer, 'GET', 'auth/token/lookup-self'), { status: 403 });
-  assert.match(await cleanup('--yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
-  assert.match(await cleanup('--yes'), /^Vault has no .*\nexit 0$/);
+  assert.match(await cleanup('--yes'), REMOVED);
+  assert.match(
+    await cleanup('--yes'),
+    quoting('src/cli/cleanup/run-cleanup.ts', /^/, 'Vault has no', / .*\nexit 0$/),
+  );
   assert.deepEqual(await contentsOf(active), empty);
 });
 
@@ -56,8 +62,16 @@ test("if the standby can't forward the reads, it stops, and its advice works", {
   route.hidesIndex = true;
   assert.match(
     await cleanup('shop --yes'),
-    /seems to lag.*address of the active node.*\nNothing was changed.\nexit 1$/,
+    quoting(
+      ['src/shared/vault/up-to-date.ts', 'src/cli/cleanup/run-cleanup.ts'],
+      'seems to lag',
+      /.*/,
+      'address of the active node',
+      /.*\n/,
+      'Nothing was changed',
+      /.\nexit 1$/,
+    ),
   );
   route.to = active;
-  assert.match(await cleanup('shop --yes'), /Removed 1 role, 1 token and 2 entities.*\nexit 0$/);
+  assert.match(await cleanup('shop --yes'), REMOVED);
 });

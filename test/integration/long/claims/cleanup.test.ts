@@ -1,9 +1,10 @@
 /** The special cases of `cleanup`, in a Vault that serves two clusters. test/integration/cleanup.test.ts has the main ones. */
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
-import { type Answer, contentsOf, logIn } from '../../../support/cleanup.ts';
+import { type Answer, contentsOf, logIn, removalOf } from '../../../support/cleanup.ts';
 import { type Cluster, cleanupRig, POLICY, refusing } from '../../../support/cleanup-rig.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { startPostgres } from '../../../support/real/postgres.ts';
 import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
@@ -49,14 +50,23 @@ test('20 deleted namespaces are listed, and removed only after a confirmation', 
   for (let n = 0; n < 20; n += 1) await startPod(`pr-${n}`);
   const listed = await changesNothing('--dry-run --yes');
   assert.equal(listed.match(/^pr-\d+ +1 +1 +2$/gm)?.length, 20, listed);
-  assert.match(listed, /drops its database users.*\nexit 0$/);
+  assert.match(
+    listed,
+    quoting('src/cli/cleanup/run-cleanup.ts', 'drops its database users', /.*\nexit 0$/),
+  );
   for (const input of ['', 'n\n', 'yesterday\n'])
-    assert.match(await changesNothing('', { input }), /not confirmed.*exit 1$/s);
+    assert.match(
+      await changesNothing('', { input }),
+      quoting('src/cli/cleanup/run-cleanup.ts', 'not confirmed', /.*exit 1$/s),
+    );
   assert.match(
     await cleanup('', { input: 'y\n' }),
-    /Removed 20 roles, 20 tokens and 40 entities of 20 namespaces.\nexit 0$/,
+    removalOf({ roles: 20, tokens: 20, entities: 40, namespaces: 20 }, /\nexit 0$/),
   );
-  assert.match(await changesNothing(''), /^Vault has no .*\nexit 0$/);
+  assert.match(
+    await changesNothing(''),
+    quoting('src/cli/cleanup/run-cleanup.ts', /^/, 'Vault has no', / .*\nexit 0$/),
+  );
 });
 
 test('only a named namespace is removed, even if it exists, with the entities of its earlier roles', async () => {
@@ -91,7 +101,10 @@ test('roles that a person has created or changed need their own confirmation', a
   const before = await contentsOf(vault);
   for (const args of ['--yes', '']) {
     await startPod('shop');
-    assert.match(await cleanup(args, { input: 'n\ny\n' }), /custom roles remain.*\nexit 1$/);
+    assert.match(
+      await cleanup(args, { input: 'n\ny\n' }),
+      quoting('src/cli/cleanup/report.ts', 'custom roles remain', /.*\nexit 1$/),
+    );
     assert.deepEqual(await contentsOf(vault), before);
   }
   assert.match(await cleanup('bound --yes --include-custom-roles'), /Removed 1 role.*\nexit 0$/);
@@ -106,7 +119,16 @@ test('entities that a person has changed need that confirmation too, even withou
   for (const [name, value] of Object.entries({ disabled: true, policies: 'a', metadata: 'a=b' }))
     await write(`identity/entity/id/${await entityOf(name)}`, { [name]: value });
   await write('identity/group', { member_entity_ids: [await entityOf('member')] });
-  assert.match(await changesNothing('--yes'), /blocks its logins.*custom roles remain.*exit 1$/s);
+  assert.match(
+    await changesNothing('--yes'),
+    quoting(
+      ['src/cli/cleanup/inventory.ts', 'src/cli/cleanup/report.ts'],
+      'blocks its logins',
+      /.*/,
+      'custom roles remain',
+      /.*exit 1$/s,
+    ),
+  );
   await assert.rejects(entityOf('disabled'), { status: 403 });
 });
 
@@ -148,17 +170,29 @@ test("a database user that Vault can't drop is reported until it is gone", async
   const administrator = new Administrator(vault, 'vault', { VAULT_TOKEN: rig.token });
   await administrator.types(`vault lease revoke -sync ${lease}`);
   await write('sys/policies/acl/cleanup', { policy: POLICY });
-  assert.match(await cleanup('--yes'), /^Vault has no .*\nexit 0$/);
+  assert.match(
+    await cleanup('--yes'),
+    quoting('src/cli/cleanup/run-cleanup.ts', /^/, 'Vault has no', / .*\nexit 0$/),
+  );
 });
 
 test('nothing is removed for a namespace with pods, a pattern, or the wrong cluster', async () => {
   await startPod('shop');
-  assert.match(await changesNothing('shop busy --yes'), /have pods.*: busy\..*exit 1$/s);
+  assert.match(
+    await changesNothing('shop busy --yes'),
+    quoting('src/cli/cleanup/run-cleanup.ts', 'have pods', /.*: busy\..*exit 1$/s),
+  );
   for (const name of ["'sh*'", "''", 'shop.ledger'])
     assert.match(await changesNothing(`${name} --yes`), /exit 2$/);
-  assert.match(await changesNothing('--cluster preprod --yes'), /has not created.*exit 1$/s);
+  assert.match(
+    await changesNothing('--cluster preprod --yes'),
+    quoting('src/cli/cleanup/installation.ts', 'has not created', /.*exit 1$/s),
+  );
   const arrange = (cluster: Cluster) => (cluster.uid = 'uid-of-pro');
-  assert.match(await changesNothing('shop --yes', { arrange }), /has not created.*exit 1$/s);
+  assert.match(
+    await changesNothing('shop --yes', { arrange }),
+    quoting('src/cli/cleanup/installation.ts', 'has not created', /.*exit 1$/s),
+  );
 });
 
 test('neither an error of the API server nor a partial list counts as gone', async () => {
@@ -171,7 +205,10 @@ test('neither an error of the API server nor a partial list counts as gone', asy
     }
   }
   const arrange = (cluster: Cluster) => (cluster.namespaces = ['busy']);
-  assert.match(await changesNothing('--yes', { arrange }), /list of namespaces is incomplete/);
+  assert.match(
+    await changesNothing('--yes', { arrange }),
+    quoting('src/cli/cleanup/cluster.ts', 'list of namespaces is incomplete'),
+  );
 });
 
 test('a namespace that gets a pod during the run keeps its role and its token', async () => {
@@ -183,7 +220,13 @@ test('a namespace that gets a pod during the run keeps its role and its token', 
   };
   assert.match(
     await cleanup('--yes', { arrange }),
-    /Removed 1 role.*came into use.*: shop\..*exit 1$/s,
+    quoting(
+      'src/cli/cleanup/run-cleanup.ts',
+      'Removed',
+      / 1 role.*/,
+      'came into use',
+      /.*: shop\..*exit 1$/s,
+    ),
   );
   await renew(token);
 });
@@ -194,7 +237,7 @@ test('a namespace that gets a pod after its role is deleted keeps its tokens', a
     proxy.insteadOf(({ method }) => void (method === 'DELETE' && withPods.push('shop')));
   assert.match(
     await cleanup('--yes', { arrange }),
-    /Removed 1 role, 0 tokens and 0 entities.*exit 1$/s,
+    removalOf({ roles: 1, tokens: 0, entities: 0, namespaces: 1 }, /.*exit 1$/s),
   );
 });
 
@@ -212,7 +255,10 @@ for (const step of [/^DELETE .*role\/shop/, /revoke-accessor/, /batch-delete/]) 
     proxy.insteadOf(({ method, url }) =>
       step.test(`${method} ${url}`) ? refusing(403, 'permission denied') : undefined,
     );
-    assert.match(await cleanup('--yes'), /removal is incomplete.*\nexit 1$/);
+    assert.match(
+      await cleanup('--yes'),
+      quoting('src/cli/cleanup/run-cleanup.ts', 'removal is incomplete', /.*\nexit 1$/),
+    );
     proxy.insteadOf(undefined);
     assert.match(await cleanup('--yes'), /exit 0$/);
     assert.deepEqual(await contentsOf(vault), kept);
@@ -223,7 +269,10 @@ test('it waits for a rate limit, and reports its progress meanwhile', async () =
   await startPod('shop');
   const refusals = Array.from({ length: 6 }, () => refusing(429, 'rate limit quota exceeded'));
   proxy.insteadOf(({ method }) => (method === 'DELETE' ? refusals.pop() : undefined));
-  assert.match(await cleanup('--yes'), /deleting roles: 0 of 1\n.*exit 0$/s);
+  assert.match(
+    await cleanup('--yes'),
+    quoting('src/cli/cleanup/removal.ts', 'deleting roles', /: 0 of 1\n.*exit 0$/s),
+  );
 });
 
 test('a missing permission is reported before the first change', async () => {
@@ -233,7 +282,12 @@ test('a missing permission is reported before the first change', async () => {
   await write('sys/policies/acl/cleanup', { policy: POLICY });
   assert.match(
     real,
-    /permissions:\n {2}path "auth\/token\/revoke-accessor".*\nNothing was changed/,
+    quoting(
+      ['src/cli/cleanup/installation.ts', 'src/cli/cleanup/run-cleanup.ts'],
+      'permissions:',
+      /\n {2}path "auth\/token\/revoke-accessor".*\n/,
+      'Nothing was changed',
+    ),
   );
   assert.match(dry, /exit 0$/);
 });

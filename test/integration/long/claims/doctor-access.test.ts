@@ -11,6 +11,7 @@ import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup
 import { formerCheckout } from '../../../support/former/former-dist.ts';
 import { assertFinds } from '../../../support/installation/doctor.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -94,23 +95,44 @@ type Fault = object | (() => Promise<AsyncDisposable>);
 const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   'a rule that is only in a comment': [
     () => edited('own-folder', (policy) => policy.replaceAll('\npath', '\n# path')),
-    /^failed namespace-roles\.policy prod-own-folder: it has no rule/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^failed namespace-roles\.policy prod-own-folder: /,
+      'it has no rule',
+    ),
   ],
   'a more specific rule that takes the folder away': [
     () => added('own-folder', `secret/data/${ROLE}/+`, 'list'),
-    /^failed namespace-roles\.policy prod-own-folder: it has no rule/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^failed namespace-roles\.policy prod-own-folder: /,
+      'it has no rule',
+    ),
   ],
   'a folder’s policy for a former mount': [
     () => edited('own-folder', (policy) => policy.replace(/auth_approle_\w+/g, 'auth_approle_0')),
-    /^failed namespace-roles\.policy prod-own-folder: .* \(auth_approle_0 is not the accessor/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^failed namespace-roles\.policy prod-own-folder: .* \(auth_approle_0 /,
+      'is not the accessor',
+    ),
   ],
   'an added rule for a former mount': [
     () => added('own-folder', `pki/issue/${ROLE.replace(`${accessor}`, 'auth_approle_0')}`),
-    /^warning namespace-roles\.rules prod-own-folder: .* pki\/issue\/.* is not the accessor/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.rules prod-own-folder: .* pki\/issue\/.* /,
+      'is not the accessor',
+    ),
   ],
   'a rule for an engine that is not mounted': [
     () => added('own-folder', `database/creds/${ROLE}.*`),
-    /^warning namespace-roles\.rules prod-own-folder: .* \(no engine is mounted there\)/,
+    quoting(
+      'src/cli/doctor/vault/engines.ts',
+      /^warning namespace-roles\.rules prod-own-folder: .* \(/,
+      'no engine is mounted there',
+      /\)/,
+    ),
   ],
   'a rule that lacks the data/ of KV 2': [
     () => added('grants.shop', 'secret/shared/sms'),
@@ -118,10 +140,19 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a folder’s engine that now has version 1': [
     () => mountedAgain('secret', 1),
-    /^failed namespace-roles\.policy prod-own-folder: .* is KV version 1/,
+    quoting(
+      'src/cli/doctor/vault/engines.ts',
+      /^failed namespace-roles\.policy prod-own-folder: .* /,
+      'is KV version',
+      / 1/,
+    ),
     /^failed namespace-roles\.grants shop: .* secret\/shared\/mail .* engines: \{secret: 1\}/,
     /^failed namespace-roles\.grants billing/,
-    /^warning namespace-roles\.excess: .* read secrets/,
+    quoting(
+      'src/cli/doctor/vault/controllers-rights.ts',
+      /^warning namespace-roles\.excess: .* /,
+      'read secrets',
+    ),
     /^skipped rollouts\.metadata/,
   ],
   'a grant’s engine that now has version 2': [
@@ -132,7 +163,12 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a KV secret that all namespaces get': [
     () => added('own-folder', 'secret/data/shared/sms'),
-    /^warning namespace-roles\.shared prod-own-folder: every namespace gets read on .* \{ namespaces: \[NAMESPACE\], read: \['secret\/shared\/sms'\] \}/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.shared prod-own-folder: /,
+      'every namespace gets',
+      / read on .* \{ namespaces: \[NAMESPACE\], read: \['secret\/shared\/sms'\] \}/,
+    ),
   ],
   'a PKI role that all namespaces get': [
     () => added('own-folder', 'pki/issue/shop', 'update'),
@@ -140,31 +176,66 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a rule for all namespaces that no grant can replace': [
     () => added('own-folder', 'secret/data/shared/*', 'update'),
-    /^warning namespace-roles\.shared .* → no grant can give this/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.shared .* → /,
+      'no grant can give this',
+    ),
   ],
   'a template that gives shop the folder of shop-eu': [
     () => added('own-folder', `secret/data/${ROLE}*`),
-    /^warning namespace-roles\.shared .* belongs to another namespace/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.shared .* /,
+      'belongs to another namespace',
+    ),
   ],
   'a secret that a service account token alone reads': [
     () => added('own-role-id', 'secret/data/shared/mail'),
-    /^warning namespace-roles\.shared prod-own-role-id: .* → remove the rule/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.shared prod-own-role-id: .* → /,
+      'remove the rule',
+    ),
   ],
   'a folder that a service account token alone reads': [
     () => added('own-role-id', 'secret/data/{{identity.entity.name}}/*'),
-    /^warning namespace-roles\.shared prod-own-role-id: .* → remove the rule/,
+    quoting(
+      'src/cli/doctor/vault/shared-policies.ts',
+      /^warning namespace-roles\.shared prod-own-role-id: .* → /,
+      'remove the rule',
+    ),
   ],
   'a grant that Vault lacks': [
     () => edited('grants.shop', (policy) => policy.replace(', "update"', '')),
-    /^failed namespace-roles\.grants shop: its pods are denied pki\/issue\/shop → run kubernetes-vault setup -f access\.yaml > setup\.sh && sh setup\.sh \(add the flags of setup's last run\)$/,
+    quoting(
+      ['src/cli/doctor/vault/grants.ts', 'src/shared/wire/setup-remedy.ts'],
+      /^failed namespace-roles\.grants shop: /,
+      'its pods are denied',
+      / pki\/issue\/shop → run kubernetes-vault setup -f access\.yaml > setup\.sh && sh setup\.sh /,
+      "(add the flags of setup's last run)",
+      /$/,
+    ),
   ],
   'a grant that the configuration lacks': [
     { grants: grants.slice(0, 1) },
-    /^warning namespace-roles\.grants shop: it has read and update on pki\/issue\/shop, which/,
+    quoting(
+      'src/cli/doctor/vault/grants.ts',
+      /^warning namespace-roles\.grants shop: /,
+      'it has',
+      / read and update on pki\/issue\/shop/,
+      ', which',
+    ),
   ],
   'a grant that is wider than configured': [
     () => edited('grants.billing', (policy) => policy.replace('mail', 'mail*')),
-    /^warning namespace-roles\.grants billing: it has read on secret\/data\/shared\/mail\*, which/,
+    quoting(
+      'src/cli/doctor/vault/grants.ts',
+      /^warning namespace-roles\.grants billing: /,
+      'it has',
+      / read on secret\/data\/shared\/mail\*/,
+      ', which',
+    ),
   ],
   'a role with the grants of another namespace': [
     () => created('blog', { token_policies: 'prod-own-folder,prod-grants.billing' }),
@@ -172,28 +243,58 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a role that lacks the policy with its grants': [
     () => withPolicies('shop', 'prod-own-folder'),
-    /^failed namespace-roles\.grants shop: the role is missing the policy prod-grants\.shop.* restart/,
+    quoting(
+      'src/cli/doctor/vault/grants.ts',
+      /^failed namespace-roles\.grants shop: /,
+      'the role is missing the policy',
+      / prod-grants\.shop.* restart/,
+    ),
   ],
   'a role that may have its grants from a policy that the doctor cannot read': [
     () => withPolicies('shop', 'prod-own-folder', 'other'),
-    /^warning namespace-roles\.grants shop: .* unless the policy other allows that/,
+    quoting(
+      'src/cli/doctor/vault/grants.ts',
+      /^warning namespace-roles\.grants shop: .* /,
+      'unless the policy',
+      / other /,
+      'allows that',
+    ),
   ],
   'a grant for a namespace without a role, in the words for Terraform': [
     { managedBy: 'terraform', grants: [...grants, { namespaces: ['blog'], write: ['pki/x'] }] },
-    /^failed namespace-roles\.grants blog: Vault has no such role.* → .* --output terraform > printed/,
+    quoting(
+      'src/cli/doctor/vault/grants.ts',
+      /^failed namespace-roles\.grants blog: /,
+      'Vault has no such role',
+      /.* → .* --output terraform > printed/,
+    ),
     /^warning rollouts\.leases: .* pki\/x, .* --output terraform > printed/,
   ],
   'a login without the list of namespaces': [
     () => bound(),
-    /^warning namespace-roles\.namespaces: .* no list in bound_claims/,
+    quoting(
+      'src/cli/doctor/vault/listed-namespaces.ts',
+      /^warning namespace-roles\.namespaces: .* /,
+      'no list in bound_claims',
+    ),
   ],
   'a login that leaves out a pattern': [
     () => bound('shop', 'b*g', 'team-eu'),
-    /^warning namespace-roles\.namespaces: .* leave out team-\*,/,
+    quoting(
+      'src/cli/doctor/vault/listed-namespaces.ts',
+      /^warning namespace-roles\.namespaces: .* /,
+      'leave out',
+      / team-\*,/,
+    ),
   ],
   'a login that leaves out an exact name': [
     () => bound('shop', 'billing', 'team-*'),
-    /^failed namespace-roles\.namespaces: .* leave out blog,/,
+    quoting(
+      'src/cli/doctor/vault/listed-namespaces.ts',
+      /^failed namespace-roles\.namespaces: .* /,
+      'leave out',
+      / blog,/,
+    ),
   ],
   'a login that admits more namespaces': [
     () => bound('shop*', 'billing', 'blog', 'team-*'),
@@ -201,19 +302,39 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a role of a namespace that is not listed': [
     () => created('shared.app', {}),
-    /^warning namespace-roles\.namespaces: .* not listed.*: shared\.app →/,
+    quoting(
+      'src/cli/doctor/vault/listed-namespaces.ts',
+      /^warning namespace-roles\.namespaces: .* /,
+      'not listed',
+      /.*: shared\.app →/,
+    ),
   ],
   'controllers that cannot see the versions of a granted secret': [
     () => edited('controllers', (policy) => policy.replace(/.*metadata\/shared.*/, '')),
-    /^warning rollouts\.metadata: .* has no permission to read secret\/metadata\/shared\/mail, so/,
+    quoting(
+      'src/cli/doctor/vault/metadata-rights.ts',
+      /^warning rollouts\.metadata: .* /,
+      'has no permission to read',
+      / secret\/metadata\/shared\/mail/,
+      ', so',
+    ),
   ],
   'controllers that may read a granted secret': [
     () => added('controllers', 'legacy/pay/card'),
-    /^warning namespace-roles\.excess: .* read secrets → remove "read" on legacy\/pay\/card/,
+    quoting(
+      'src/cli/doctor/vault/controllers-rights.ts',
+      /^warning namespace-roles\.excess: .* /,
+      'read secrets',
+      / → remove "read" on legacy\/pay\/card/,
+    ),
   ],
   'controllers that may change grants': [
     () => added('controllers', 'sys/policies/acl/prod-grants.*', 'update'),
-    /^warning namespace-roles\.excess: .* change the grants/,
+    quoting(
+      'src/cli/doctor/vault/controllers-rights.ts',
+      /^warning namespace-roles\.excess: .* /,
+      'change the grants',
+    ),
   ],
 };
 
@@ -228,7 +349,15 @@ for (const [what, [fault, ...findings]] of Object.entries(FAULTS)) {
 
 test('a rule that the controllers lack is to be added by hand only if Terraform would not undo that', async () => {
   await using _ = await edited('controllers', (policy) => policy.replace(/.*renew-accessor.*/, ''));
-  assertFinds(await complaints(), /^failed vault\.keep-alive: .* → add this .*renew-accessor/);
+  assertFinds(
+    await complaints(),
+    quoting(
+      'src/cli/doctor/vault/vault-policy.ts',
+      /^failed vault\.keep-alive: .* → /,
+      'add this',
+      / .*renew-accessor/,
+    ),
+  );
   assertFinds(
     await complaints({ managedBy: 'terraform' }),
     /^failed vault\.keep-alive: .* → run .* --output terraform > printed/,
@@ -256,7 +385,14 @@ test('the doctor names the right settings if setup took a folder for the engine�
   );
   assertFinds(
     await complaints({ folder: 'secret/team/{namespace}' }),
-    /^failed namespace-roles\.policy .* mounted at secret\/.* can't match: .* kv: secret, folder: 'team\/\{namespace\}'$/,
+    quoting(
+      ['src/cli/doctor/vault/engines.ts', 'src/cli/doctor/vault/shared-policies.ts'],
+      /^failed namespace-roles\.policy .* /,
+      'mounted at',
+      / secret\/.* /,
+      "can't match",
+      /: .* kv: secret, folder: 'team\/\{namespace\}'$/,
+    ),
   );
 });
 
@@ -289,7 +425,14 @@ test('what the script of 1.0.0-alpha.5 has made fails no check, and the new scri
     await its.types('sh setup.sh');
     const found = await doctorComplaints(vault, its.folder, old, world);
     // That release's policy does have the gap of which the doctor warns.
-    assertFinds(found, /^warning namespace-roles\.excess: .* Vault 1\.21 or later/);
+    assertFinds(
+      found,
+      quoting(
+        'src/cli/doctor/vault/controllers-rights.ts',
+        /^warning namespace-roles\.excess: .* /,
+        'Vault 1.21 or later',
+      ),
+    );
     assertFinds(found, /^skipped namespace-roles\.shape/);
     assertFinds(found, /^skipped namespace-roles\.rules/);
     assert.equal(found.length, 3, found.join('\n'));

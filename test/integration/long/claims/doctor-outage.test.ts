@@ -7,6 +7,7 @@ import { assertCopesWithSlowVault, SLOW } from '../../../support/doctor/slow-vau
 import { execute } from '../../../support/execute.ts';
 import { assertFinds, examined } from '../../../support/installation/doctor.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
 
 const installation = await setUpInstallation(['shop', 'blog', 'mail']);
@@ -15,7 +16,12 @@ await home.controller();
 await home.servedPod({ name: 'served' });
 await home.createPod({ name: 'waiting', but: (pod) => pod.withNamespaceRole() });
 
-const SILENT = /^failed vault\.reachable: .* the response timed out after 10 s/;
+const SILENT = quoting(
+  'src/shared/base/timeouts.ts',
+  /^failed vault\.reachable: .* /,
+  'the response timed out',
+  / after 10 s/,
+);
 const [HANG, NOT_HEALTH] = [{ kind: 'hang' } as const, /^(?!\/v1\/sys\/health)/];
 const delay = (seconds: number) => ({ kind: 'delay', ms: seconds * 1_000 }) as const;
 
@@ -62,7 +68,14 @@ test('a node that hangs beside a fast one does not stop the checks', async () =>
   proxy.faults.order({ fault: HANG, url: /login$/, times: 1 });
   const { findings } = await examined(home, { config: configFor(proxy.url) });
   assertFinds(findings, /^\w+ vault\.reachable/);
-  assertFinds(findings, /^warning vault\.reachable: one node at this address works/);
+  assertFinds(
+    findings,
+    quoting(
+      'src/cli/doctor/probe.ts',
+      /^warning vault\.reachable: /,
+      'one node at this address works',
+    ),
+  );
   assertFinds(findings, /^ok namespace-roles\.shape/);
 });
 
@@ -89,7 +102,16 @@ async function onTerminal(output: string): Promise<string> {
 
 test('a terminal shows the progress until the table replaces it, but only the JSON if that is asked for', async () => {
   const [table, json] = await Promise.all([onTerminal('table'), onTerminal('json')]);
-  assert.match(table, /Checking for \d+s, waiting for Vault \(responses so far: 8\)/);
+  assert.match(
+    table,
+    quoting(
+      'src/cli/doctor/progress.ts',
+      'Checking for',
+      / \d+s, /,
+      'waiting for Vault (responses so far',
+      /: 8\)/,
+    ),
+  );
   assert.ok(table.includes('\r\u001b[K✓ config'), table);
   assert.deepEqual(Object.keys(JSON.parse(json)), ['ok', 'counts', 'findings']);
 });

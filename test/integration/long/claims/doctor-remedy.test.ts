@@ -9,6 +9,7 @@ import { after, test } from 'node:test';
 import { COMMAND_MARK } from '../../../../src/cli/common/access/marks.ts';
 import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -68,7 +69,10 @@ test('the remedy repairs the fault, and keeps the grants and the values', async 
 
 test('the remedy for Terraform prints the file, and keeps it if setup fails', async () => {
   await using _ = await withoutPolicy();
-  const command = (await remedy({ managedBy: 'terraform' })).replace(', then apply that file', '');
+  const command = (await remedy({ managedBy: 'terraform' })).replace(
+    quoting('src/shared/wire/setup-remedy.ts', ', then apply that file'),
+    '',
+  );
   await administrator.types(command);
   await assert.rejects(administrator.types(`KUBECONFIG=missing ${command}`), /kubeconfig/);
   assert.match(await administrator.types('cat kubernetes-vault.tf'), /shared\/mail/);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterFor, contentsOf, logIn } from '../../../support/cleanup.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { type OpenBao, startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { faultyProxy } from '../../../support/servers/faulty-proxy.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
@@ -58,7 +59,10 @@ test(`the uninstall removes the leftovers of ${COUNT} namespaces`, LONG, async (
   await using vault = await startOpenBaoPersistent();
   const administrator = await fill(vault, { keepsTokens: false });
   const start = performance.now();
-  assert.match(await administrator.removes(planFor(vault, issuer)), /Vault has nothing left/);
+  assert.match(
+    await administrator.removes(planFor(vault, issuer)),
+    quoting('src/cli/setup/script/remove.sh', 'Vault has nothing left'),
+  );
   t.diagnostic(`${Math.round(performance.now() - start)} ms`);
   await assertHasOnlyRootTokens(vault);
 });
@@ -73,5 +77,8 @@ test('the uninstall goes on after a timeout while Vault deletes the roles', asyn
   const timeouts = [{ status: 400, body: '{"errors": ["context deadline exceeded"]}' }];
   proxy.insteadOf(({ url }) => (url === '/v1/sys/auth/prod-pods' ? timeouts.pop() : undefined));
   const throughProxy = { ...plan, vault: { ...plan.vault, address: proxy.url } };
-  assert.match(await administrator.removes(throughProxy, '2>&1'), /not finished.*nothing left/s);
+  assert.match(
+    await administrator.removes(throughProxy, '2>&1'),
+    quoting('src/cli/setup/script/remove.sh', 'not finished', /.*/s, 'nothing left'),
+  );
 });

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { type Answer, clusterFor, logIn } from '../../../support/cleanup.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -92,7 +93,10 @@ for (const hasList of [false, true]) {
       const roles = await vault.request<Answer>('GET', 'auth/prod-pods/role?list=true');
       assert.deepEqual(roles.data, { keys: OTHERS });
       await assert.rejects(vault.request('GET', 'sys/policies/acl/prod-grants.shop'), MISSING);
-      assert.match(repeated, /^Vault has no roles, tokens or entities/);
+      assert.match(
+        repeated,
+        quoting('src/cli/cleanup/run-cleanup.ts', /^/, 'Vault has no roles, tokens or entities'),
+      );
     });
 
     const [newPod, newLedger] = [await logIn(vault, 'shop'), await logIn(vault, 'shop.ledger')];

@@ -5,6 +5,7 @@ import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { invocationOf } from '../../../../src/cli/setup/invocation.ts';
 import { setupScript } from '../../../../src/cli/setup/script/script.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor, publishingIssuer } from '../../../support/setup.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -43,7 +44,17 @@ test('the advised command keeps the earlier flags, so a dry run stays one, and t
 
   const second = await commandAfter(administrator.types(`sh "Jo's setup" --dry-run`));
   const third = await commandAfter(administrator.types(second));
-  assert.match(await administrator.types(third), /^Would write the policy flags-grants.shop/m);
+  assert.match(
+    await administrator.types(third),
+    quoting(
+      ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/policies.sh'],
+      /^/m,
+      'Would',
+      / /,
+      'write the policy',
+      / flags-grants.shop/,
+    ),
+  );
   assert.equal(
     await commandAfter(administrator.types(`cat "Jo's setup" | sh`)),
     '... | sh -s -- --as-given',
@@ -100,7 +111,7 @@ test('a deny can be written for a mount that has no accessor yet, as the stop sa
   await vault.request('DELETE', 'sys/auth/accessor-pods');
 
   const message = await refusal(administrator.setsUp(plan));
-  assert.match(message, /can have the same placeholder/);
+  assert.match(message, quoting('src/cli/setup/script/rules.sh', 'can have the same placeholder'));
   await write(path, { policy: first + denyFor(message) });
   await administrator.setsUp(plan, '--rules-checked');
   const last = await policy();

@@ -10,6 +10,7 @@ import {
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { blocksIn, commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { isRefused } from '../../../support/real/admin-client.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor, publishingIssuer } from '../../../support/setup.ts';
@@ -94,7 +95,14 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
   const shown = await changesNothing(() => reader.setsUp(plan, '--dry-run'));
   assert.match(
     shown,
-    /^Would enable auth\/small-pods.*^ {2}> path "secret\/data\/.*^Would write values/ms,
+    quoting(
+      ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/mounts.sh'],
+      /^/,
+      'Would',
+      / /,
+      'enable auth/',
+      /small-pods.*^ {2}> path "secret\/data\/.*^Would write values/ms,
+    ),
   );
   assert.ok(!existsSync(reader.folder.file('values.yaml')));
   await administrator.setsUp(plan);
@@ -106,7 +114,14 @@ test('with the smallest policy, a dry run shows the changes, a second run has no
   const granted = { ...plan, engines: { other: 1 }, grants: [...mail, pki] } as const;
   assert.match(
     await administrator.setsUp(granted),
-    /^Will write values.yaml, a copy .*helm upgrade --install .* --wait -f values.setup.yaml -f values.own.yaml\n$/ms,
+    quoting(
+      ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/values.sh'],
+      /^/,
+      'Will',
+      / write values.yaml, /,
+      'a copy',
+      / .*helm upgrade --install .* --wait -f values.setup.yaml -f values.own.yaml\n$/ms,
+    ),
   );
   assert.deepEqual(administrator.values().namespaceRoles.grants, granted.grants);
   assert.deepEqual(await read('auth/small-pods/role/shop/role-id'), roleId);
@@ -194,7 +209,10 @@ test('what the administrator has added is kept, or the script says what it would
   assert.match(undone, /has token_type "service"/);
   await administrator.types(adviceIn(undone));
   const opened = await refusal(() => administrator.setsUp(planOf('kept')));
-  assert.match(opened, /only to these namespaces.*team-\*/);
+  assert.match(
+    opened,
+    quoting('src/cli/setup/script/roles.sh', 'only to these namespaces', /.*team-\*/),
+  );
   await administrator.types(adviceIn(opened));
   await administrator.setsUp(planOf('kept'));
   assert.deepEqual((await read(roleId))['bound_claims'], { sub: 'system:*' });
@@ -263,7 +281,16 @@ test('a policy that has lost its marker stops the script, and the removal names 
   const bare = String((await read(path))['policy']).replace(/^#.*\n/gm, '');
   await write(path, { policy: bare });
   const message = await refusal(() => administrator.setsUp(planOf('bare')));
-  assert.match(message, /^The policy bare-grants.shop doesn't have the comment/);
+  assert.match(
+    message,
+    quoting(
+      'src/cli/setup/script/policies.sh',
+      /^/,
+      'The policy',
+      / bare-grants.shop /,
+      "doesn't have the comment",
+    ),
+  );
   assert.ok(message.endsWith(`\n${POLICY_MARKER}\n`));
   await write(path, { policy: `${bare}\n${POLICY_MARKER}` });
   await administrator.setsUp(planOf('bare'));
@@ -271,7 +298,7 @@ test('a policy that has lost its marker stops the script, and the removal names 
 
   await write(path, { policy: bare });
   const printed = await administrator.removes(planOf('bare'));
-  assert.doesNotMatch(printed, /nothing left/);
+  assert.doesNotMatch(printed, quoting('src/cli/setup/script/remove.sh', 'nothing left'));
   await administrator.types(adviceIn(printed));
   await assert.rejects(read(path), { status: 404 });
 });
@@ -285,8 +312,8 @@ test('an engine or a grant that is not what the file says is refused, with what 
     [{ kv: 'secret/team' }, /--kv secret --folder 'team\/apps'/],
     [{ engines: { other: 2 } }, /write: engines: \{ other: 1 \}/],
     [grant(['other/x']), /add: engines: \{ other: 1 \}/],
-    [grant([], ['other/x']), /Move the path to "read"/],
-    [grant(['nowhere/x']), /no secrets engine there/],
+    [grant([], ['other/x']), quoting('src/cli/setup/script/engines.sh', 'Move the path to "read"')],
+    [grant(['nowhere/x']), quoting('src/cli/setup/script/engines.sh', 'no secrets engine there')],
   ];
   for (const [change, expected] of cases) {
     assert.match(await refusal(() => administrator.setsUp(planOf('wrong', change))), expected);
@@ -299,10 +326,16 @@ test('a new layout waits until unlisted namespaces have no role, and keeps the o
   await administrator.types(format('moved-own-folder'));
   const [shop, unlisted] = [await podOf('moved', 'shop'), await podOf('moved', 'shared')];
   const plan = planOf('moved', { folder: '{namespace}', namespaces: ['shop'] });
-  const takeOver = /To take .* over.*?: (.+)/.exec(await refusal(() => administrator.setsUp(plan)));
+  const takeOver = quoting(
+    'src/cli/setup/script/mounts.sh',
+    'To take',
+    / .*/,
+    ' over',
+    /.*?: (.+)/,
+  ).exec(await refusal(() => administrator.setsUp(plan)));
   await administrator.types(takeOver?.[1] ?? 'false');
   const message = await refusal(() => administrator.setsUp(plan));
-  assert.match(message, /not listed: shared\n/);
+  assert.match(message, quoting('src/cli/setup/script/roles.sh', 'not listed:', / shared\n/));
   await administrator.types(adviceIn(message));
   await administrator.setsUp(plan);
   assert.equal(await unlisted.reads('shared/mail'), false);
@@ -320,7 +353,10 @@ test('an installation with named AppRoles gets its helm command once the control
   );
   await write('sys/policies/acl/kubernetes-vault', { policy: '# theirs' });
   const run = () => administrator.setsUp(planOf('named'));
-  assert.match(await refusal(run), /would widen .*: watchNamespace\n/);
+  assert.match(
+    await refusal(run),
+    quoting('src/cli/setup/script/values.sh', 'would widen', / .*: watchNamespace\n/),
+  );
   administrator.folder.write('values.own.yaml', 'watchNamespace: old\n');
   await administrator.types(adviceIn(await refusal(run)));
   assert.match(await run(), /-f values.yaml -f values.setup.yaml -f values.own.yaml/);
@@ -338,8 +374,14 @@ test('both scripts leave the mounts of Terraform alone', async () => {
     description: mountMark(plan) + TERRAFORM_SUFFIX,
   });
   const administrator = new Administrator(vault);
-  assert.match(await refusal(() => administrator.setsUp(plan)), /^Terraform manages/);
-  assert.match(await refusal(() => administrator.removes(plan)), /^Terraform manages/);
+  assert.match(
+    await refusal(() => administrator.setsUp(plan)),
+    quoting('src/cli/setup/script/vault.sh', /^/, 'Terraform manages'),
+  );
+  assert.match(
+    await refusal(() => administrator.removes(plan)),
+    quoting('src/cli/setup/script/vault.sh', /^/, 'Terraform manages'),
+  );
 });
 
 test('the removal waits for the pods’ tokens, and then leaves nothing of ours and all of others', async () => {
@@ -378,14 +420,22 @@ test('the removal waits for the pods’ tokens, and then leaves nothing of ours 
   const twin = { ...plan, cluster: { ...plan.cluster, id: 'another' } };
   assert.match(
     await refusal(() => remover.removes(twin)),
-    /not created auth\/gone-accounts for this cluster/,
+    quoting(
+      'src/cli/setup/script/remove.sh',
+      'not created',
+      / auth\/gone-accounts /,
+      'for this cluster',
+    ),
   );
   const message = await refusal(() => remover.removes(plan));
-  assert.match(message, /pods still have tokens of auth\/gone-pods: 1\./);
+  assert.match(
+    message,
+    quoting('src/cli/setup/script/remove.sh', 'pods still have tokens of', / auth\/gone-pods: 1\./),
+  );
   await new Administrator(vault).types(adviceIn(message));
   assert.match(
     await changesNothing(() => remover.removes(plan, '--dry-run')),
-    /entities of these logins: 2\n/,
+    quoting('src/cli/setup/script/remove.sh', 'entities of these logins', /: 2\n/),
   );
   await remover.removes(twin, '--dry-run --cluster-is-gone');
   await remover.removes({ ...plan, cluster: { ...plan.cluster, id: '' } });

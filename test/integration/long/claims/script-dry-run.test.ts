@@ -10,6 +10,7 @@ import type { Random } from '../../../../src/shared/base/clock.ts';
 import { obtained } from '../../../../tools/servers/obtained.ts';
 import { forEachSeed } from '../../../simulation/seeds.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { pick, seededRandom } from '../../../support/seeded-random.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
@@ -100,7 +101,8 @@ async function checkRun(administrator: Administrator, plan: SetupPlan): Promise<
   const after = await state();
 
   if (/stopped: /.test(shown + done)) {
-    assert.match(shown, /^stopped: .*(not listed|was given no list)/s);
+    const reason = quoting('src/cli/setup/script/roles.sh', 'not listed', /|/, 'was given no list');
+    assert.match(shown, new RegExp(`^stopped: .*(${reason.source})`, 's'));
     assert.equal(done, shown);
   }
   assert.deepEqual(changesIn(done).map(targetOf), changesIn(shown).map(targetOf));
@@ -155,6 +157,21 @@ test('a grant for 1,500 namespaces can be planned, with progress', async () => {
     grants: [{ namespaces, read: ['secret/mail'], write: [] }],
   };
   const printed = await new Administrator(vault).setsUp(plan, '--dry-run 2>&1 | cut -c -40');
-  assert.match(printed, /^Comparing with Vault: 50 /);
-  assert.equal(printed.match(/^Would write the policy large-grants/gm)?.length, 1_500);
+  assert.match(
+    printed,
+    quoting('src/cli/setup/script/text.sh', /^/, 'Comparing with Vault', /: 50 /),
+  );
+  assert.equal(
+    printed.match(
+      quoting(
+        ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/policies.sh'],
+        /^/gm,
+        'Would',
+        / /,
+        'write the policy',
+        / large-grants/,
+      ),
+    )?.length,
+    1_500,
+  );
 });

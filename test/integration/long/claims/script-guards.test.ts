@@ -15,6 +15,7 @@ import { removalScript } from '../../../../src/cli/setup/script/remove-script.ts
 import { setupScript } from '../../../../src/cli/setup/script/script.ts';
 import { formerCheckout } from '../../../support/former/former-dist.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
@@ -114,7 +115,9 @@ for (const [start, setUp] of Object.entries({ alpha5, alpha6, current })) {
     await setUp(administrator, plan);
     assert.match(
       await refusal(administrator.setsUp(planOf('staging'))),
-      new RegExp(`is for the cluster ${name},`),
+      new RegExp(
+        `${quoting('src/cli/setup/script/values.sh', 'is for the cluster').source} ${name},`,
+      ),
     );
     assert.match(
       await refusal(administrator.setsUp(planOf(name))),
@@ -122,7 +125,15 @@ for (const [start, setUp] of Object.entries({ alpha5, alpha6, current })) {
     );
     // A values.yaml of alpha5 has no checksum. One that would lose a line counts as edited, and stays as it is.
     const shown = await administrator.setsUp(planOf(name), '--as-given --dry-run');
-    assert.equal(/^Would write values.yaml,.*< +imageRegistry/ms.test(shown), start !== 'alpha5');
+    assert.equal(
+      quoting(
+        'src/cli/setup/script/changes.sh',
+        /^/,
+        'Would',
+        / write values.yaml,.*< +imageRegistry/ms,
+      ).test(shown),
+      start !== 'alpha5',
+    );
 
     await administrator.setsUp(plan);
     assert.deepEqual(administrator.values(), administrator.values('values.setup.yaml'));
@@ -167,7 +178,18 @@ test('a folder that overlaps another cluster’s gets a warning', async () => {
       planOf('outer', { folder }),
       '--dry-run 2>&1',
     );
-    assert.equal(/^Warning: .*the cluster inner/m.test(printed), overlaps, folder);
+    assert.equal(
+      quoting(
+        'src/cli/setup/script/folders.sh',
+        /^/m,
+        'Warning: ',
+        /.*/,
+        'the cluster',
+        / inner/,
+      ).test(printed),
+      overlaps,
+      folder,
+    );
   }
 });
 
@@ -334,11 +356,22 @@ test('a script that was saved with CRLF stops with one message, whose command re
     administrator.folder.write('saved.sh', script(planOf('crlf')).replaceAll('\n', '\r\n'));
     for (const shell of ['dash', 'bash']) {
       const message = await refusal(administrator.types(`${shell} saved.sh`));
-      assert.match(message, /^This script has Windows line ends.*\n {2}tr .*\n$/);
+      assert.match(
+        message,
+        quoting(
+          'src/cli/setup/script/line-ends.sh',
+          /^/,
+          'This script has Windows line ends',
+          /.*\n {2}tr .*\n$/,
+        ),
+      );
     }
   }
   const [, repair = ''] = (await refusal(administrator.types('sh saved.sh'))).split('\n');
-  assert.match(await administrator.types(`${repair}; sh saved.sh.lf --dry-run`), /^Would enable/);
+  assert.match(
+    await administrator.types(`${repair}; sh saved.sh.lf --dry-run`),
+    quoting('src/cli/setup/script/changes.sh', /^/, 'Would', / enable/),
+  );
 });
 
 test('a forgotten flag is noticed even if the role or the mounts that showed it are gone', async () => {

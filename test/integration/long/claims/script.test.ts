@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor, publishingIssuer } from '../../../support/setup.ts';
 import { type TokenIssuer, tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -27,7 +28,10 @@ function planOf(name: string, changes: Partial<SetupPlan['cluster']> = {}): Setu
 
 test('a second run takes rotated keys, and keeps the administrator’s rules and values', async () => {
   const administrator = new Administrator(vault, 'bao', { VAULT_FORMAT: 'json' });
-  assert.match(await administrator.setsUp(planOf('again')), /a name that only this cluster knows/);
+  assert.match(
+    await administrator.setsUp(planOf('again')),
+    quoting('src/cli/setup/script/keys.sh', 'a name that only this cluster knows'),
+  );
   assert.equal(administrator.values().rollouts.enabled, true);
   const extended = `${await policy('again-own-folder')}path "pki/issue/web" { capabilities = ["update"] }\n`;
   await vault.request('PUT', 'sys/policies/acl/again-own-folder', { policy: extended });
@@ -42,7 +46,10 @@ test('a second run takes rotated keys, and keeps the administrator’s rules and
   await assert.rejects(logIn('again', shopOf(cluster)), /signature/);
   assert.equal(await policy('again-own-folder'), extended);
   assert.equal(administrator.values().replicas, 5);
-  assert.match(printed, /< a key that.*values.yaml was not changed/s);
+  assert.match(
+    printed,
+    quoting('src/cli/setup/script/values.sh', /< a key that.*/s, 'values.yaml was not changed'),
+  );
 });
 
 test('another cluster of the same name, or a forgotten flag, changes nothing', async () => {
@@ -53,7 +60,11 @@ test('another cluster of the same name, or a forgotten flag, changes nothing', a
   for (const plan of [{ ...other, folder: 'twin' }, planOf('twin')]) {
     await assert.rejects(
       administrator.setsUp(plan),
-      /auth\/twin-accounts was set up for something else/,
+      quoting(
+        'src/cli/setup/script/mounts.sh',
+        /auth\/twin-accounts /,
+        'was set up for something else',
+      ),
     );
   }
   const after = [await policy('twin-own-folder'), await read('auth/twin-accounts/config')];
@@ -67,7 +78,11 @@ test('a rebuilt cluster takes the mounts over, as the refusal says', async () =>
   const rebuilt = tokenIssuer();
   const plan = planOf('rebuilt', { id: 'new-uid', keys: [rebuilt.publicKeyPem] });
   const refusal = await administrator.setsUp(plan).catch(({ stderr }) => stderr);
-  await administrator.types(/To take .* over.*?: (.+)/.exec(refusal)?.[1] ?? 'false');
+  await administrator.types(
+    quoting('src/cli/setup/script/mounts.sh', 'To take', / .*/, ' over', /.*?: (.+)/).exec(
+      refusal,
+    )?.[1] ?? 'false',
+  );
   await administrator.setsUp(plan);
   await logIn('rebuilt', shopOf(rebuilt));
 });
@@ -78,12 +93,24 @@ test('a mount or policy of someone else, or a missing engine, stops the script b
   const administrator = new Administrator(vault);
   await assert.rejects(
     administrator.setsUp(planOf('one')),
-    /auth\/one-pods exists, and setup has not created it/,
+    quoting(
+      'src/cli/setup/script/mounts.sh',
+      /auth\/one-pods /,
+      'exists, and setup has not created it',
+    ),
   );
-  await assert.rejects(administrator.setsUp(planOf('two')), /The policy two-controllers exists/);
+  await assert.rejects(
+    administrator.setsUp(planOf('two')),
+    quoting(
+      ['src/cli/setup/script/policies.sh', 'src/cli/setup/script/mounts.sh'],
+      'The policy',
+      / two-controllers/,
+      ' exists',
+    ),
+  );
   await assert.rejects(
     administrator.setsUp({ ...planOf('three'), kv: 'kv' }),
-    /no KV engine at kv/,
+    quoting('src/cli/setup/script/engines.sh', 'no KV engine at', / kv/),
   );
   assert.doesNotMatch(Object.keys(await read('sys/auth')).join(), /(one|two|three)-accounts/);
   assert.equal(await policy('two-controllers'), '# theirs');
@@ -122,7 +149,10 @@ test('Vault follows the keys of an issuer that it can reach, also after a run du
   using published = await publishingIssuer('/tenant/id/');
   const { issuer, state } = published;
   const administrator = new Administrator(vault);
-  assert.match(await administrator.setsUp(planOf('managed', { issuer })), /OIDC discovery/);
+  assert.match(
+    await administrator.setsUp(planOf('managed', { issuer })),
+    quoting('src/cli/setup/script/apply.sh', 'OIDC discovery'),
+  );
   state.refused = /./;
   await administrator.setsUp(planOf('managed', { issuer }));
   Object.assign(state, { signer: tokenIssuer(), refused: /^$/ });
@@ -138,7 +168,15 @@ for (const [name, refused] of Object.entries({ document: /well-known/, keys: /ke
     const administrator = new Administrator(vault);
     const plan = planOf(name, { issuer: published.issuer });
     const printed = await administrator.setsUp(plan);
-    assert.match(printed, /has a copy of the cluster's keys, since it cannot fetch them/);
+    assert.match(
+      printed,
+      quoting(
+        ['src/cli/setup/script/keys.sh', 'src/cli/setup/script/apply.sh'],
+        "has a copy of the cluster's keys, since",
+        / /,
+        'it cannot fetch them',
+      ),
+    );
     await logIn(name, shopOf(cluster));
   });
 }

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../../../src/cli/setup/terraform/terraform.ts';
 import { doctorComplaints } from '../../../support/doctor/after-setup.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
 import { Tofu } from '../../../support/tofu.ts';
@@ -39,7 +40,11 @@ async function lastWords(administrator: Administrator, plan: SetupPlan): Promise
 
 async function takeMountsOver(administrator: Administrator, plan: SetupPlan): Promise<void> {
   const refusal = await administrator.setsUp(plan).then(assert.fail, ({ stderr }) => stderr);
-  await administrator.types(/To take the mounts over.*?: (.+)/.exec(refusal)?.[1] ?? 'false');
+  await administrator.types(
+    quoting('src/cli/setup/script/mounts.sh', 'To take the mounts over', /.*?: (.+)/).exec(
+      refusal,
+    )?.[1] ?? 'false',
+  );
 }
 
 /** Gives a token every right but that to read the other clusters' policies, and then the rules in `more`. */
@@ -65,17 +70,32 @@ test('the scripts of both clusters end with a warning, until staging is denied p
   const [prod, staging] = [planFor(vault, issuer), planFor(vault, issuer, 'staging')];
   assert.equal(await lastWords(ofProd, prod), '');
   const warning = await lastWords(ofStaging, staging);
-  assert.match(warning, /^Warning: .*the cluster prod/);
+  assert.match(
+    warning,
+    quoting('src/cli/setup/script/folders.sh', /^/, 'Warning: ', /.*/, 'the cluster', / prod/),
+  );
   assert.equal(await lastWords(ofStaging, { ...staging, shareFoldersWith: ['test'] }), warning);
   assert.equal(await lastWords(ofStaging, { ...staging, shareFoldersWith: ['prod'] }), '');
   const limited = new Administrator(vault, 'vault', await limitedToProd(vault));
-  assert.match(await lastWords(limited, prod), /cannot read the policy.*the cluster staging/s);
+  assert.match(
+    await lastWords(limited, prod),
+    quoting(
+      'src/cli/setup/script/folders.sh',
+      'cannot read the policy',
+      /.*/s,
+      'the cluster',
+      / staging/,
+    ),
+  );
   const readPassword = await stagingReader(vault);
 
   const moved = { ...staging, folder: advisedFolder(warning) };
   await takeMountsOver(ofStaging, moved);
   const stillOpen = await lastWords(ofStaging, moved);
-  assert.match(stillOpen, /the cluster prod.*earlier folder/s);
+  assert.match(
+    stillOpen,
+    quoting('src/cli/setup/script/folders.sh', 'the cluster', / prod.*/s, 'earlier folder'),
+  );
   await ofStaging.types(
     'vault policy read staging-own-folder >p.hcl; vault policy fmt p.hcl; vault policy write staging-own-folder p.hcl',
   );
@@ -101,7 +121,10 @@ test('an apply ends with a warning, until staging is denied production’s passw
   const prod = { ...planFor(vault, issuer), shareFoldersWith: ['staging'] };
   tofu.folder.write('prod.tf', setupTerraform(prod));
   const printed = await tofu.apply(setupTerraform(staging));
-  assert.match(warningOutput(printed), /these clusters: prod \(/);
+  assert.match(
+    warningOutput(printed),
+    quoting('src/cli/setup/terraform/shared-folders.ts', 'these clusters:', / prod \(/),
+  );
   assert.doesNotMatch(printed, /prod_warning = "/);
   assert.match(await tofu.run('plan -detailed-exitcode'), /Warning: Check block/);
   const readPassword = await stagingReader(vault);
@@ -123,11 +146,22 @@ test('an apply sees the earlier folder of a script’s cluster, or says that it 
   const file = setupTerraform(planFor(vault, issuer));
   const advice = warningOutput(await tofu.apply(file, await limitedToProd(vault)));
   const [, variable] =
-    /not checked.*: staging\..* variable (\w+)/.exec(advice) ?? assert.fail(advice);
+    quoting(
+      'src/cli/setup/terraform/shared-folders.ts',
+      'not checked',
+      /.*: staging\..* variable (\w+)/,
+    ).exec(advice) ?? assert.fail(advice);
   tofu.folder.write('terraform.tfvars', `${variable} = ["staging"]`);
   const right = 'path "sys/policies/acl/staging-own-folder" { capabilities = ["read"] }';
   const printed = await tofu.apply(file, await limitedToProd(vault, right));
-  assert.match(warningOutput(printed), /these clusters: staging \(secret\/apps\//);
+  assert.match(
+    warningOutput(printed),
+    quoting(
+      'src/cli/setup/terraform/shared-folders.ts',
+      'these clusters:',
+      / staging \(secret\/apps\//,
+    ),
+  );
   await administrator.types(closingCommand(stillOpen));
   assert.doesNotMatch(await tofu.apply(file), /Warning: Check|\n\S+_warning = /);
 });
@@ -144,7 +178,15 @@ test('an apply needs no right to anything of a script’s cluster, nor to see it
   ]) {
     const token = await limitedToProd(vault, rules);
     const printed = await tofu.run('apply -auto-approve', token);
-    assert.match(warningOutput(printed), /these clusters: staging \(.*not checked/);
+    assert.match(
+      warningOutput(printed),
+      quoting(
+        'src/cli/setup/terraform/shared-folders.ts',
+        'these clusters:',
+        / staging \(.*/,
+        'not checked',
+      ),
+    );
     await tofu.run('plan -detailed-exitcode', token);
   }
 });
@@ -155,7 +197,10 @@ test('in the wrong context, the script warns, and its advice gives the name to t
   await new Administrator(vault).setsUp(prod);
   const inProd = (name: string) => ({ ...prod, folder: name, cluster: { ...prod.cluster, name } });
   const administrator = new Administrator(vault);
-  assert.match(await lastWords(administrator, inProd('staging')), /already set up as prod\./);
+  assert.match(
+    await lastWords(administrator, inProd('staging')),
+    quoting('src/cli/setup/script/mounts.sh', 'already set up as', / prod\./),
+  );
   const otherControllers = { ...inProd('second'), namespace: 'kubernetes' };
   assert.equal(await lastWords(new Administrator(vault), otherControllers), '');
 

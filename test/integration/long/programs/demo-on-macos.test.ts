@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { quoting } from '../../../support/quoting.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
@@ -53,12 +54,20 @@ test('on macOS and behind a proxy, the demo serves every pod, and a standby take
   const enter = run([...ONE_ADDRESS, 'true'], PATH).status === 0 ? ONE_ADDRESS : [];
   const { status, stdout, stderr } = run([...enter, ...DEMO], PATH, BEHIND_A_PROXY);
   assert.equal(status, 0, `${stdout}\n${stderr}`);
-  assert.match(stdout, /✔ 12 of 12 pods have their token/);
+  assert.match(stdout, quoting('demo/summary.ts', /✔ 12 of 12 /, 'pods have their token'));
   const times = stdout.match(/(?<=token after )\d+/g)?.map(Number) ?? [];
   assert.match(stdout, new RegExp(`slowest ${Math.max(...times)} ms`));
   assert.match(stdout, /"clientToken": ?"\S{6}…"/);
   assert.match(stdout, /vault-env: DB_PASSWORD = secret.*\n.*\n +DB_PASSWORD=…\n/);
-  assert.match(stdout, /name: from-vault\.db, .*\n +✔ its app gets the password of search /);
+  assert.match(
+    stdout,
+    quoting(
+      'demo/main.ts',
+      /name: from-vault\.db, .*\n +✔ /,
+      'its app gets the password of',
+      / search /,
+    ),
+  );
   assert.deepEqual(
     stdout.match(/✔ .* secret\/apps\/.*/g)?.map((line) => line.split(/ {2,}/)),
     [
@@ -68,20 +77,33 @@ test('on macOS and behind a proxy, the demo serves every pod, and a standby take
       ['✔ the service account alone', 'secret/apps/shop/db', 'permission denied'],
     ],
   );
-  assert.match(stdout, /✔ \S+ took over \d+ ms after \S+ was killed/);
+  assert.match(
+    stdout,
+    quoting('demo/summary.ts', /✔ \S+ /, 'took over', / \d+ /, 'ms after', / \S+ /, 'was killed'),
+  );
 });
 
 test('on macOS, the demo of Raft says in one line that it needs Linux', () => {
   const { status, stdout, stderr } = run(DEMO, PATH, { ELECTION: 'raft' });
   assert.deepEqual([status, stdout], [1, '']);
-  assert.match(stderr, /^ELECTION=raft needs Linux: .*\n$/);
+  assert.match(stderr, quoting('demo/main.ts', /^/, 'ELECTION=raft needs Linux:', / .*\n$/));
 });
 
 test('on macOS, the demo reports a Node.js that is too old in one line', () => {
   const old = callersNode('old', '[ "$1" = --version ] && echo v22.17.1 || echo false');
   const { status, stderr } = run(DEMO, `${old}:${process.env['PATH']}`);
   assert.equal(status, 1);
-  assert.match(stderr, /^too old: \S+ is v22\.17\.1: install Node\.js 22\.21 or later .*\n$/);
+  assert.match(
+    stderr,
+    quoting(
+      'tools/node',
+      /^/,
+      'too old:',
+      / \S+ is v22\.17\.1: /,
+      'install Node.js 22.21 or later',
+      / .*\n$/,
+    ),
+  );
 });
 
 test('on macOS, the demo reports a missing Node.js in one line', () => {
@@ -92,5 +114,8 @@ test('on macOS, the demo reports a missing Node.js in one line', () => {
   }
   const { status, stderr } = run(DEMO, folder.file('none'));
   assert.equal(status, 1);
-  assert.match(stderr, /^missing: node: install Node\.js 22\.21 or later .*\n$/);
+  assert.match(
+    stderr,
+    quoting('tools/node', /^/, 'missing: node:', / /, 'install Node.js 22.21 or later', / .*\n$/),
+  );
 });

@@ -14,6 +14,7 @@ import {
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { version } from '../../../../src/shared/base/version.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -80,7 +81,7 @@ test('a second run replaces the first, and uninstall leaves nothing', () => {
   assert.equal(again.status, 0, again.stderr);
   assert.doesNotMatch(again.stdout, /PATH/);
   assert.equal(existsSync(old), false);
-  assert.match(make(['uninstall']).stdout, /is not installed in/);
+  assert.match(make(['uninstall']).stdout, quoting('tools/install', 'is not installed in'));
   assert.match(make(['uninstall', 'PREFIX=~/tools']).stdout, /^Removed/);
   assert.deepEqual(readdirSync(join(home, 'tools'), { recursive: true, encoding: 'utf8' }).sort(), [
     'bin',
@@ -92,8 +93,14 @@ test("it refuses a folder that it cannot write to, and leaves another's program 
   const { make, program } = aLaptop();
   mkdirSync(dirname(program), { recursive: true });
   writeFileSync(program, '');
-  assert.match(make(['install', `PREFIX=${program}`]).stderr, /^Cannot write to .*PREFIX=/);
-  assert.match(make(['install']).stderr, /does not come from make install/);
+  assert.match(
+    make(['install', `PREFIX=${program}`]).stderr,
+    quoting('tools/install', /^/, 'Cannot write to', / .*PREFIX=/),
+  );
+  assert.match(
+    make(['install']).stderr,
+    quoting('tools/install', 'does not come from make install'),
+  );
   make(['uninstall']);
   assert.ok(existsSync(program));
 });
@@ -131,7 +138,10 @@ test("it leaves another's folder of its name alone, such as a checkout", () => {
   const { home, make } = aLaptop();
   const work = join(home, '.local/lib/kubernetes-vault/work');
   mkdirSync(work, { recursive: true });
-  assert.match(make(['install']).stderr, /does not come from make install/);
+  assert.match(
+    make(['install']).stderr,
+    quoting('tools/install', 'does not come from make install'),
+  );
   assert.ok(existsSync(work));
 });
 

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { externalSecret } from '../../../support/convert.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const folder = new ScratchFolder('large-input');
@@ -29,24 +30,37 @@ test('convert refuses 32 MB of objects', () => {
     ['convert', '-f', '-', '--output-dir', 'out'],
     `items:\n${filling(32e6, item)}`,
   );
-  assert.match(outcome, /^2 .*standard input needs about \d+ MiB/s);
+  assert.match(
+    outcome,
+    quoting(
+      ['src/cli/common/inputs/inputs.ts', 'src/cli/common/manifests/input-error.ts'],
+      /^2 .*/s,
+      'standard input',
+      / /,
+      'needs about',
+      / \d+ MiB/,
+    ),
+  );
 });
 
 test('a configuration of 10 MB is refused', () => {
   folder.write('config.yml', `a: [${filling(10e6, 'b,')}]`);
-  assert.match(outcomeOf(['--config', 'config.yml']), /^[12] .*more than 50000 values/);
+  assert.match(
+    outcomeOf(['--config', 'config.yml']),
+    quoting('src/shared/config/yaml/tree.ts', /^[12] .*/, 'more than', / 50000 values/),
+  );
 });
 
 test('check reads 100 documents with 100,000 aliased texts each', () => {
   assert.match(
     outcomeOf(['check', '-', '-n', 'shop'], aliasing('text', 100).repeat(100)),
-    /^0 Nothing to check/,
+    quoting('src/cli/check/format.ts', /^0 /, 'Nothing to check'),
   );
 });
 
 test('check refuses documents whose aliases are too large only together', () => {
   assert.match(
     outcomeOf(['check', '-', '-n', 'shop'], aliasing('{}', 900).repeat(40)),
-    /^2 .*needs about/s,
+    quoting('src/cli/common/manifests/input-error.ts', /^2 .*/s, 'needs about'),
   );
 });

@@ -7,6 +7,7 @@ import { version } from '../../../../src/shared/base/version.ts';
 import { untar } from '../../../../tools/images/engine/archive.ts';
 import { copyPackages, copySources } from '../../../../tools/release/copied-checkout.ts';
 import { execute } from '../../../support/execute.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -55,7 +56,10 @@ for (const [platform, header] of Object.entries(HEADERS)) {
     assert.match(String(read('third-party-licenses.txt')), /^==== yaml$/m);
     if (platform.startsWith('darwin')) {
       const started = execute(scratch.file(`${name}/bin/kubernetes-vault`), ['version']);
-      await assert.rejects(started, /Node\.js cannot start.*this machine \(Linux /);
+      await assert.rejects(
+        started,
+        quoting('tools/launcher', 'Node.js cannot start', /.*/, 'this machine', / \(Linux /),
+      );
     }
   });
 }
@@ -66,7 +70,7 @@ test("a Node that doesn't have the pinned hash fails the build", async () => {
   writeFileSync(lock, readFileSync(lock, 'utf8').replace(/sha512-.{8}/g, 'sha512-AAAAAAAA'));
   await assert.rejects(
     build(changed, 'PLATFORM=darwin/arm64'),
-    /could not install node-bin-darwin/,
+    quoting('tools/images/runtime/node-package.ts', 'could not install', / node-bin-darwin/),
   );
   assert.ok(!existsSync(join(changed, 'dist/cli')));
 });

@@ -18,6 +18,7 @@ import { blocksIn, commandsIn, filesIn, sectionOf } from '../../../support/docs/
 import { execute } from '../../../support/execute.ts';
 import { secretsVault } from '../../../support/init/secrets-vault.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
@@ -110,7 +111,10 @@ test('check, run, setup and completion work', async () => {
 test('the launcher works through relative links and without a PATH, and a copy of it says what to do', async () => {
   await type('mkdir "a b"; ln -s ../.local/bin/kubernetes-vault "a b/kv"; ln -s "a b/kv" kv');
   assert.equal(await type('PATH=/nowhere ./kv version'), `${version()}\n`);
-  await assert.rejects(type('cp kv "a b/copy"; "a b/copy" version'), /instead of copying it/);
+  await assert.rejects(
+    type('cp kv "a b/copy"; "a b/copy" version'),
+    quoting('tools/launcher', 'instead of copying it'),
+  );
 });
 
 test("run's command gets its arguments and the environment unchanged", async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ControllerSettings } from '../../../../src/shared/config/settings.ts';
 import { load, problemsOf, settingsOf } from '../../../support/config/load.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { type OldManifest, podOf, readManifest } from './manifest.ts';
 
@@ -102,16 +103,41 @@ test('without prometheus, metrics are on port 80, as in the original', () => {
 
 /** What the original accepted and ours refuses, as listed in docs/reference/go-program.md. */
 const REFUSED: readonly [what: string, line: RegExp, instead: string, problem: RegExp][] = [
-  ['a key in other letters', /addr:/, 'Addr:', /vault\.Addr: is not a known key.*`addr`/],
-  ['an unknown key', /^/, 'verbose: 1\n', /verbose: is not a known key/],
+  [
+    'a key in other letters',
+    /addr:/,
+    'Addr:',
+    quoting(
+      'src/shared/config/schema/check-values.ts',
+      /vault\.Addr: /,
+      'is not a known key',
+      /.*`addr`/,
+    ),
+  ],
+  [
+    'an unknown key',
+    /^/,
+    'verbose: 1\n',
+    quoting('src/shared/config/schema/check-values.ts', /verbose: /, 'is not a known key'),
+  ],
   [
     'a variable that is not set',
     /watchNamespace: .*/,
     'watchNamespace: $NAMESPACE',
-    /NAMESPACE is not set/,
+    quoting('src/shared/config/yaml/expand.ts', /NAMESPACE /, 'is not set'),
   ],
-  ['a TTL in days', /addr:/, 'wrappingTTL: 1d\n  addr:', /wrappingTTL: "1d" is not a duration/],
-  ['an address without its scheme', /http:\/\/vault/, 'vault', /is not a URL that starts with/],
+  [
+    'a TTL in days',
+    /addr:/,
+    'wrappingTTL: 1d\n  addr:',
+    quoting('src/shared/config/schema/value-types.ts', /wrappingTTL: "1d" /, 'is not a duration'),
+  ],
+  [
+    'an address without its scheme',
+    /http:\/\/vault/,
+    'vault',
+    quoting('src/shared/wire/vault-address.ts', 'is not a URL that starts with'),
+  ],
   [
     'a character class of Go',
     /watchNamespace: .*/,
@@ -122,7 +148,7 @@ const REFUSED: readonly [what: string, line: RegExp, instead: string, problem: R
     'a key that is there twice',
     /addr:/,
     'addr: http://v\n  addr:',
-    /vault\.addr: is set a second time/,
+    quoting('src/shared/config/yaml/tree.ts', /vault\.addr: /, 'is set a second time'),
   ],
 ];
 

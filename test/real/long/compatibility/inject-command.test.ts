@@ -11,6 +11,7 @@ import { formerCheckout, formerDist } from '../../../support/former/former-dist.
 import { policyWith } from '../../../support/inject/inject.ts';
 import { agentPod, ourPod, RESTART, SERVED, workload } from '../../../support/inject/pods.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 /** The first release with `inject`. */
@@ -62,10 +63,21 @@ test("the kubeconfig's namespace is for objects that name none, unless --namespa
   const contexts = [{ name: 'c', context: { namespace: 'shop' } }];
   folder.write('kubeconfig', stringify({ 'current-context': 'c', contexts }));
   assert.match(await inject(bare), /VAULT_ROLE_ID/);
-  await assert.rejects(inject(bare, '-n', 'other'), /no role_id in the namespace other/);
+  await assert.rejects(
+    inject(bare, '-n', 'other'),
+    quoting('deploy/policies/pieces/conflicts.yaml', 'no role_id in the namespace', / other/),
+  );
 
   folder.write('kubeconfig', '{');
-  await assert.rejects(inject(bare), /cannot read the kubeconfig.* with --namespace/);
+  await assert.rejects(
+    inject(bare),
+    quoting(
+      ['src/shared/kube/api/kubeconfig.ts', 'src/cli/inject/run-inject.ts'],
+      'cannot read the kubeconfig',
+      /.* /,
+      'with --namespace',
+    ),
+  );
   assert.match(await inject(stringify(SERVED.token)), /VAULT_ROLE_ID/);
 });
 
@@ -73,7 +85,10 @@ test('--auth-path names the mount of the report', async () => {
   const report = (mount: string) =>
     inject(stringify(agentPod()), '--report', '-f', '-', '--auth-path', mount);
   assert.match(await report('auth/test/'), /^move auth\/test\/role\/web /m);
-  await assert.rejects(report('auth/../kv'), /Write it as auth\/kubernetes/);
+  await assert.rejects(
+    report('auth/../kv'),
+    quoting('src/bin/command-line/subcommands.ts', 'Write it as auth/kubernetes'),
+  );
 });
 
 test('with --policy, a cluster that hangs is given up, and no login plugin runs', async () => {

@@ -12,6 +12,7 @@ import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { agentPod, podAskingFor, workload } from '../../../support/inject/pods.ts';
 import { DB, mounting } from '../../../support/inject/references.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
+import { quoting } from '../../../support/quoting.ts';
 import {
   type ApiServer,
   type ControlPlane,
@@ -111,23 +112,46 @@ test('1.34 is served through inject, even with the beta API, for which our polic
   });
   const user = await userOf(plane, 'older', 'older-helm');
   const said = await user.setsUp();
-  assert.match(said, /v1\.34\.\d+ cannot run our admission policies.*need Kubernetes 1\.35/s);
+  assert.match(
+    said,
+    quoting(
+      'src/cli/setup/next-steps.ts',
+      /v1\.34\.\d+ /,
+      'cannot run our admission policies',
+      /.*/s,
+      'need Kubernetes',
+      / 1\.35/,
+    ),
+  );
   assert.match(
     said,
     /helm upgrade --install .*kubernetes-vault inject -f app\.yaml \| kubectl apply -f -\n$/s,
   );
   await assert.rejects(
     user.injects(FILES),
-    /\(Kubernetes v1\.34\.\d+\) has no .* injection\.manual=true/,
+    quoting(
+      'src/cli/inject/run-inject.ts',
+      /\(Kubernetes v1\.34\.\d+\) /,
+      'has no',
+      / .* injection\.manual=true/,
+    ),
   );
   await assert.rejects(
     user.types(`${INSTALL} --set injection.enabled=true`),
-    /this cluster \(v1\.34\.\d+\) is neither; set injection\.enabled=false and injection\.manual=true/,
+    quoting(
+      'deploy/helm/kubernetes-vault/templates/_versions.tpl',
+      /this cluster \(v1\.34\.\d+\) /,
+      'is neither; set injection.enabled=false and injection.manual=true',
+    ),
   );
 
   assert.match(
     await user.types(INSTALL),
-    /vault-secrets: db-password.*inject -f app\.yaml.*need Kubernetes 1\.35/s,
+    quoting(
+      'deploy/helm/kubernetes-vault/templates/_versions.tpl',
+      /vault-secrets: db-password.*inject -f app\.yaml.*/s,
+      'need Kubernetes 1.35',
+    ),
   );
   assert.equal(await policyState(plane), 'unsupported');
   for (const pod of [FILES, VOLUME, ROLLOUT]) assertInjected(await user.injects(pod));
@@ -139,7 +163,14 @@ test('1.34 is served through inject, even with the beta API, for which our polic
     user.injects(podAskingFor({ secrest: 'a', secrets: 'a = secret/a#a' })),
     /secrest/,
   );
-  const tooOld = /vault-env needs Kubernetes 1\.35, and the cluster has v1\.34/;
+  const tooOld = quoting(
+    'src/cli/inject/version-limits.ts',
+    /vault-env /,
+    'needs Kubernetes',
+    / 1\.35, /,
+    'and the cluster has',
+    / v1\.34/,
+  );
   await assert.rejects(user.injects(VARIABLES), tooOld);
 
   await user.types(`helm template ${RELEASE} --set injection.enabled=true >policy.yaml`);
@@ -154,9 +185,21 @@ for (const helm of ['helm', 'older-helm'] as const) {
     await using plane = await startControlPlane({ apiServer: SERVING_BETA });
     const user = await userOf(plane, helm, helm);
     const said = await user.setsUp();
-    assert.match(said, /v1\.35 serves the admission policies as v1beta1/);
-    assert.doesNotMatch(said, /inject -f|need Kubernetes/);
-    assert.match(await user.types(INSTALL), /The admission policies are v1beta1/);
+    assert.match(
+      said,
+      quoting('src/cli/setup/next-steps.ts', /v1\.35 /, 'serves the admission policies as v1beta1'),
+    );
+    assert.doesNotMatch(
+      said,
+      quoting('src/cli/setup/next-steps.ts', /inject -f|/, 'need Kubernetes'),
+    );
+    assert.match(
+      await user.types(INSTALL),
+      quoting(
+        'deploy/helm/kubernetes-vault/templates/_versions.tpl',
+        'The admission policies are v1beta1',
+      ),
+    );
     assertInjected(await user.injects(VARIABLES));
     assert.equal(await policyState(plane), 'not-installed');
     await plane.replaceApiServer(APPLYING_BETA);
@@ -165,10 +208,16 @@ for (const helm of ['helm', 'older-helm'] as const) {
     await plane.replaceApiServer(emulating('1.36'));
     await assertServed(plane, FILES, VARIABLES, VOLUME);
     const refusal = await user.types(`! ${INSTALL}`);
-    const remedy = /no longer serves.*`(kubectl .*)`, and run helm upgrade --install/.exec(
+    const remedy = quoting(
+      'deploy/helm/kubernetes-vault/templates/_versions.tpl',
+      'no longer serves',
+      /.*`(kubectl .*)`, /,
+      'and run helm upgrade --install',
+    ).exec(refusal)?.[1];
+    assert.match(
       refusal,
-    )?.[1];
-    assert.match(refusal, /with Helm 3, add --force/);
+      quoting('deploy/helm/kubernetes-vault/templates/_versions.tpl', 'with Helm 3, add --force'),
+    );
     const force = helm === 'older-helm' ? '--force' : '';
     const change = '--set injection.mesh=linkerd';
     await user.types(`${remedy ?? assert.fail(refusal)}; ${INSTALL} ${force} ${change}`);
@@ -182,7 +231,10 @@ for (const helm of ['helm', 'older-helm'] as const) {
 test('1.35 takes variables through inject, and v1beta1 from kustomize and helm template; 1.36 then needs one upgrade', async () => {
   await using plane = await startControlPlane({ apiServer: emulating('1.35') });
   const user = await userOf(plane, 'kept', 'helm');
-  assert.match(await user.setsUp(), /v1\.35 cannot run our admission policies/);
+  assert.match(
+    await user.setsUp(),
+    quoting('src/cli/setup/next-steps.ts', /v1\.35 /, 'cannot run our admission policies'),
+  );
   await user.types(INSTALL);
   const injected = await user.injects(VARIABLES);
   assertInjected(injected);

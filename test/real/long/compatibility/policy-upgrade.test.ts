@@ -17,6 +17,7 @@ import { formerCheckout, formerDist } from '../../../support/former/former-dist.
 import { agentPod, ourPod, SERVED } from '../../../support/inject/pods.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { until } from '../../../support/until.ts';
@@ -69,7 +70,10 @@ test('during and after `helm upgrade --reuse-values`, both kinds of pods are wha
     await until('the upgrade is in effect', () => isServed(SERVED.agent, 'strict'));
     await inEffect('strict');
   });
-  assert.match(await warningsOf(UNSUPPORTED), /left to the Vault Agent Injector/);
+  assert.match(
+    await warningsOf(UNSUPPORTED),
+    quoting('deploy/policies/pieces/ignored-annotations.yaml', 'left to the Vault Agent Injector'),
+  );
 });
 
 test("Helm has created the injector's policy and binding before it changed the first policy", async () => {
@@ -91,7 +95,10 @@ test("that release's `inject` still serves our annotations, and stops at the inj
     for (const args of [['--agent-annotations'], ['--report', '--filename=-']]) {
       const { stdout, stderr } = await inject(formerProgram, SERVED.agent, ...from, ...args);
       assert.equal(stdout, '');
-      assert.match(stderr, /^error: .*upgrade this program/);
+      assert.match(
+        stderr,
+        quoting('deploy/policies/own-annotations.yaml', /^error: .*/, 'upgrade this program'),
+      );
     }
   }
 });
@@ -118,7 +125,10 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
   assert.deepEqual(withoutAdditions(await admitted(SERVED.variables)), before[0]);
-  assert.match(await warningsOf(ourPod({ env: 'A' })), /has the line "A"/);
+  assert.match(
+    await warningsOf(ourPod({ env: 'A' })),
+    quoting('deploy/policies/warnings.yaml', 'has the line', / "A"/),
+  );
   await helm.uninstall();
   await until('the release is gone', async () => !(await isServed(SERVED.token, 'shop')));
 });
@@ -217,7 +227,15 @@ async function namesAt(path: string): Promise<string[]> {
 /** That release changes a manifest's layout, and the functions of its report's script differ. */
 function meaningOf({ stdout, stderr }: Output): unknown[] {
   const isReport = stdout.startsWith('#');
-  return [isReport ? stdout.replace(/^# Run this file.*^printf/ms, '') : parse(stdout), stderr];
+  return [
+    isReport
+      ? stdout.replace(
+          quoting('src/cli/inject/approle-script.ts', /^# /, 'Run this file', /.*^printf/ms),
+          '',
+        )
+      : parse(stdout),
+    stderr,
+  ];
 }
 
 /** What `inject` prints, whether or not it succeeds. */

@@ -4,6 +4,7 @@ import type { Finding } from '../../../../src/cli/doctor/finding.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { initProcess } from '../../../support/installation/image.ts';
 import type { Pod } from '../../../support/installation/pod.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { named } from '../../../support/real/kube-objects.ts';
 import { startPrometheus } from '../../../support/real/prometheus.ts';
 import { readSamples, sampleOf } from '../../../support/telemetry/read-metrics.ts';
@@ -34,8 +35,13 @@ async function metrics(): Promise<string> {
   return (await scrape(old.home.endpoints.secureMetrics, { ca })).text;
 }
 
-const LEASES =
-  /the service account needs a Role in namespace default with \{apiGroups: \[coordination\.k8s\.io\], resources: \[leases\], verbs: \[get, list, watch, create, patch\]\}/;
+const LEASES = quoting(
+  ['src/shared/kube/api/kube-error.ts', 'src/shared/kube/lease-api.ts'],
+  'the service account needs',
+  / /,
+  'a Role in namespace',
+  / default with \{apiGroups: \[coordination\.k8s\.io\], resources: \[leases\], verbs: \[get, list, watch, create, patch\]\}/,
+);
 
 test('with only the original’s rights, it serves no pod, and its log and readiness name the missing rule', async () => {
   await until('it says which rule', async () => {
@@ -60,7 +66,14 @@ test('with only the original’s rights, the doctor reports the Lease as a failu
   const failed = findings.filter(({ result }) => result === 'failed').map(inShort);
   assert.match(
     failed[0] ?? '',
-    /^failed kubernetes\.rights get leases: .* → grant a Role in namespace default with \{apiGroups: \["coordination\.k8s\.io"\], resources: \[leases\], verbs: \[get\]\}/,
+    quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^failed kubernetes\.rights get leases: .* → /,
+      'grant',
+      / /,
+      'a Role in namespace',
+      / default with \{apiGroups: \["coordination\.k8s\.io"\], resources: \[leases\], verbs: \[get\]\}/,
+    ),
   );
   assert.deepEqual(
     failed.filter((one) => !one.startsWith('failed kubernetes.rights ')),

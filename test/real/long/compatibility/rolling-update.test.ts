@@ -8,6 +8,7 @@ import {
   sharedInstallation,
 } from '../../../support/installation/installation.ts';
 import type { Pod } from '../../../support/installation/pod.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { until } from '../../../support/until.ts';
 
@@ -94,7 +95,9 @@ async function assertServedOnce(pods: readonly Pod[], { members }: Fleet): Promi
   assert.equal(tokens.size, pods.length);
   await Promise.all([...tokens].map((token) => home.lookedUp(token)));
   const said = (msg: RegExp) => members.flatMap(({ controller }) => controller.said({ msg }));
-  const terms = said(/^this controller became the leader/).length;
+  const terms = said(
+    quoting('src/controller/election/lease/reporter.ts', /^/, 'this controller became the leader'),
+  ).length;
   assert.ok(terms > 2, `${terms} terms`);
   const minted = said(/^minted/).length;
   const inVain = members.reduce((sum, { controller }) => sum + controller.toldInVain(), 0);

@@ -5,6 +5,7 @@ import { isAllowed } from '../../../support/chart/chart-cluster.ts';
 import { sharedInstallation } from '../../../support/installation/installation.ts';
 import type { Pod } from '../../../support/installation/pod.ts';
 import { messageFor } from '../../../support/messages.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { type FaultyProxy, isWatch } from '../../../support/servers/faulty-proxy.ts';
 import { until } from '../../../support/until.ts';
@@ -12,12 +13,29 @@ import { until } from '../../../support/until.ts';
 const home = await sharedInstallation({ plane: startControlPlane(), proxied: true });
 const controller = await home.controller();
 
-const terms = () => controller.said({ msg: /^this controller became the leader/ }).length;
+const terms = () =>
+  controller.said({
+    msg: quoting(
+      'src/controller/election/lease/reporter.ts',
+      /^/,
+      'this controller became the leader',
+    ),
+  }).length;
 const watchFailures = () => controller.said({ msg: /^cannot (list|watch) pods/ }).length;
 
 /** Whether a watch is open and no list is under way, so that nothing is left of the last test's trouble. */
 function isWatching(): boolean {
-  const last = controller.said({ msg: /^(listed \d+ pods|the watch cannot be resumed)/ }).at(-1);
+  const last = controller
+    .said({
+      msg: quoting(
+        'src/bin/controller/pod-watch.ts',
+        /^/,
+        'listed',
+        / \d+ pods|^/,
+        'the watch cannot be resumed',
+      ),
+    })
+    .at(-1);
   const watch = home.servers.kubeProxy.callsTo(/\/pods\?/).findLast(isWatch);
   return last?.msg.startsWith('listed') === true && watch?.answer.includes('"ADDED"') === true;
 }
@@ -37,7 +55,11 @@ const STALLS = [
   messageFor('VaultSecretFailed', 'token-gone'),
   messageFor('VaultSecretFailed', 'vault-unavailable', /^the pod /),
   messageFor('VaultSecretFailed', 'no-answer', 'the response timed out'),
-  /^the wrapping token expired before/,
+  quoting(
+    'src/controller/delivery/reporters/log-reporter.ts',
+    /^/,
+    'the wrapping token expired before',
+  ),
 ];
 
 /** Only a stall is a reason for another mint. A leader that stalls loses its term, and repeats the mint in the next. */
@@ -160,7 +182,7 @@ test('a right that is missing at the start or removed later is named with its ru
   const early = await home.pod();
   await grant();
   await early.served();
-  await next.says({ msg: /^can list pods again/ });
+  await next.says({ msg: quoting('src/bin/controller/pod-watch.ts', /^can list /, 'pods again') });
 
   const grantAgain = await withdrawRights();
   home.servers.kubeProxy.endWatches();

@@ -7,6 +7,7 @@ import { appRoleOn } from '../../../support/init/app-role.ts';
 import { InitContainer } from '../../../support/init/init-container.ts';
 import { post } from '../../../support/init/post.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { isRefused } from '../../../support/real/admin-client.ts';
 import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';
 import { type Login, type Postgres, startPostgres } from '../../../support/real/postgres.ts';
@@ -135,7 +136,9 @@ for (const sync of [true, false]) {
     const first = container.file('db.json');
     await vault.request('POST', `sys/leases/revoke-prefix/${path}`, { sync });
     await until('the file changes', () => container.file('db.json') !== first);
-    assert.ok(container.says(/^a lease was revoked/));
+    assert.ok(
+      container.says(quoting('src/pod/secrets/refresh/refresher.ts', /^/, 'a lease was revoked')),
+    );
     await database.query(JSON.parse(container.file('db.json')), 'SELECT 1;', 1);
   });
 }
@@ -158,7 +161,9 @@ test('a sidecar that is killed goes on with its user, which still ends with the 
       CREDENTIALS_PATH: first.credentials,
     },
   });
-  await until('it has its files', () => second.says(/^the credential is written/));
+  await until('it has its files', () =>
+    second.says(quoting('src/pod/init-container.ts', /^/, 'the credential is written')),
+  );
   const leases = () =>
     vault.request<{ data: { keys: string[] } }>('LIST', `sys/leases/lookup/${path}`);
   assert.deepEqual([first.file('db.json'), (await leases()).data.keys.length], [login, 1]);

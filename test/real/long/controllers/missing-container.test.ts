@@ -16,6 +16,7 @@ import { assertFinds, examined } from '../../../support/installation/doctor.ts';
 import { sharedInstallation } from '../../../support/installation/installation.ts';
 import { statusCommand } from '../../../support/installation/status.ts';
 import { messageFor } from '../../../support/messages.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { provisionVault } from '../../../support/real/provision-vault.ts';
@@ -114,14 +115,28 @@ test('without the policy, a pod that ran before any controller is reported every
 
   const shown = statusCommand(['--url', `http://127.0.0.1:${status.port}`]);
   await shown.ended;
-  assert.match(shown.printed, /^✗ 1 pod has no init container to fetch secrets\n/);
+  assert.match(
+    shown.printed,
+    quoting(
+      'src/controller/status/describe.ts',
+      /^✗ 1 pod has /,
+      'no init container to fetch secrets',
+      /\n/,
+    ),
+  );
   assert.match(shown.printed, cause(/\n.*injection\.enabled/));
 
   const { code, findings } = await doctor(OFF);
   assert.equal(code, 1);
   assertFinds(
     findings,
-    /^ok pods: .* 1 asking for credentials; none waiting; 1 without our init container/,
+    quoting(
+      'src/cli/doctor/pod/waiting-pods.ts',
+      /^ok pods: .* 1 /,
+      'asking for credentials',
+      /; none waiting; 1 /,
+      'without our init container',
+    ),
   );
   assertFinds(findings, cause(/^failed pods\.waiting shop\/early: /));
   assert.doesNotMatch(findings.join('\n'), /^\w+ injection:/m);
@@ -222,7 +237,15 @@ test('a reference that no policy has rewritten gets the remedy for its cause, an
   await eventOf('defined', messageFor('VaultSecretFailed', 'serves, reference', 'mail'));
   const shown = statusCommand(['--url', `http://127.0.0.1:${status.port}`]);
   await shown.ended;
-  assert.match(shown.printed, /^✗ 3 pods have no init container to fetch secrets\n/);
+  assert.match(
+    shown.printed,
+    quoting(
+      'src/controller/status/describe.ts',
+      /^✗ 3 pods have /,
+      'no init container to fetch secrets',
+      /\n/,
+    ),
+  );
   assert.match(shown.printed, isOff);
   const finding = (check: RegExp) =>
     messageFor('VaultSecretFailed', 'from-vault-off', check, DB, 'injection.fromVault');
@@ -238,7 +261,17 @@ test('a reference that no policy has rewritten gets the remedy for its cause, an
   await remove('db', 'defined', 'cache', 'large');
   await create('db', NAMES_DB);
   const { findings } = await doctor(ON, 'pod', 'shop/db');
-  assertFinds(findings, /^ok pod.annotations: it requests the namespace role shop /);
+  assertFinds(
+    findings,
+    quoting(
+      'src/cli/doctor/pod/pod-steps.ts',
+      /^ok pod.annotations: /,
+      'it requests the',
+      / /,
+      'namespace role',
+      / shop /,
+    ),
+  );
   await until('the metric is back at 0', async () =>
     /pods_without_init_container 0$/m.test(await metrics()),
   );
@@ -252,10 +285,22 @@ test('the doctor finds such a pod in a namespace that the controllers do not wat
   const { code, findings } = await doctor(ON);
   assertFinds(
     findings,
-    /^warning pods\.unwatched billing\/elsewhere: .* → include it in kubernetes\.watchNamespace/,
+    quoting(
+      'src/cli/doctor/pod/unwatched-pods.ts',
+      /^warning pods\.unwatched billing\/elsewhere: .* → /,
+      'include it in kubernetes.watchNamespace',
+    ),
   );
   assertFinds(findings, /^warning pods\.unwatched billing\/elsewhere-db: /);
-  assertFinds(findings, /^ok injection: the admission policy is in effect in shop/);
+  assertFinds(
+    findings,
+    quoting(
+      'src/cli/doctor/cluster/injection.ts',
+      /^ok injection: /,
+      'the admission policy is in effect in',
+      / shop/,
+    ),
+  );
   assert.equal(code, 0);
 });
 
@@ -271,7 +316,15 @@ test('the doctor of helm test fails while the policy is not in effect, and passe
   );
   assertFinds(
     broken.findings,
-    /^failed injection: .* not in effect in shop, .* → .* apply the chart .* again/,
+    quoting(
+      'src/cli/doctor/cluster/injection.ts',
+      /^failed injection: .* /,
+      'not in effect in',
+      / shop, .* → .* /,
+      'apply the chart',
+      / .* /,
+      'again',
+    ),
   );
   await helm.run('upgrade', CHART, '--reuse-values');
   assert.equal((await doctor(ON)).code, 0);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { sharedInstallation } from '../../../support/installation/installation.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { periodicToken, roleToken } from '../../../support/real/provision-vault.ts';
 import { replaceFile } from '../../../support/real/scratch-folder.ts';
@@ -17,8 +18,22 @@ const start = await controllersOf(home);
 
 const revoke = (token: string) => vault.request('POST', 'auth/token/revoke', { token });
 
-const REFUSED = { level: 'error', msg: /^Vault has stopped accepting the controller's token/ };
-const RENEWED = { msg: /^renewed the controller's token for 20s$/ };
+const REFUSED = {
+  level: 'error',
+  msg: quoting(
+    'src/shared/vault/own-token/keeper.ts',
+    /^/,
+    "Vault has stopped accepting the controller's token",
+  ),
+};
+const RENEWED = {
+  msg: quoting(
+    'src/shared/vault/own-token/held-token.ts',
+    /^/,
+    "renewed the controller's token for",
+    / 20s$/,
+  ),
+};
 
 // The others run while the first one waits. All at once, their starts would starve the short tokens.
 describe("the controller's token", { concurrency: 3 }, () => {
@@ -53,7 +68,16 @@ describe("the controller's token", { concurrency: 3 }, () => {
     await waiting.served();
     await one.controller.says(REFUSED);
     const accepted = () =>
-      one.controller.said({ msg: /^the controller's token is valid for 2[34]h/ });
+      one.controller.said({
+        msg: quoting(
+          'src/shared/vault/own-token/keeper.ts',
+          /^/,
+          "the controller's token is",
+          / /,
+          'valid for',
+          / 2[34]h/,
+        ),
+      });
     await until('both tokens were accepted', () => accepted().length === 2);
   });
 
@@ -74,10 +98,16 @@ describe("the controller's token", { concurrency: 3 }, () => {
     assert.equal(await one.controller.ended, 1);
     const wrongs = one.controller.said({ level: 'error' }).map(({ msg }) => msg);
     assert.equal(wrongs.length, 5);
-    for (const [index, what] of [/root token/, /no TTL/, /not renewable/, /token role/].entries()) {
+    const rules = [
+      quoting('src/shared/vault/own-token/requirements.ts', 'root token'),
+      quoting('src/shared/vault/own-token/requirements.ts', 'no TTL'),
+      quoting('src/shared/vault/own-token/requirements.ts', 'not renewable'),
+      quoting('src/shared/vault/own-token/requirements.ts', 'token role'),
+    ];
+    for (const [index, what] of rules.entries()) {
       assert.match(wrongs[index] ?? '', what);
     }
-    assert.match(wrongs[4] ?? '', /^fatal error: /);
+    assert.match(wrongs[4] ?? '', quoting('src/bin/kubernetes-vault.ts', /^/, 'fatal error', /: /));
   });
 
   test('S30 the log’s commands create a valid token', async () => {
@@ -104,20 +134,42 @@ describe("the controller's token", { concurrency: 3 }, () => {
     await proxy.stop();
     await using one = await start({ addr: proxy.url });
     await one.controller.watches();
-    await one.isNotReady(/vault-token failed: not checked yet: .*ECONNREFUSED/);
+    await one.isNotReady(
+      quoting(
+        'src/shared/vault/own-token/keeper.ts',
+        /vault-token failed: /,
+        'not checked yet',
+        /: .*ECONNREFUSED/,
+      ),
+    );
     await proxy.start();
     await one.isReady();
   });
 
   for (const [what, status, body, words] of [
-    ['204', 204, '', /the answer is empty/],
-    ['an empty body', 200, '', /the answer is empty/],
-    ['HTML', 200, '<!doctype html><p>sign in</p>', /the answer is not JSON/],
+    ['204', 204, '', quoting('src/shared/vault/client/vault-client.ts', 'the answer is empty')],
+    [
+      'an empty body',
+      200,
+      '',
+      quoting('src/shared/vault/client/vault-client.ts', 'the answer is empty'),
+    ],
+    [
+      'HTML',
+      200,
+      '<!doctype html><p>sign in</p>',
+      quoting(
+        ['src/shared/vault/client/vault-client.ts', 'src/shared/base/strict-fields.ts'],
+        'the answer',
+        / /,
+        'is not JSON',
+      ),
+    ],
     [
       'a field of a wrong type',
       200,
       '{"data":{"policies":["x"],"renewable":"yes","ttl":60,"creation_ttl":60}}',
-      /data\.renewable is not a boolean/,
+      quoting('src/shared/base/strict-fields.ts', /data\.renewable /, 'is not', / /, 'a boolean'),
     ],
   ] as const) {
     test(`S31 ${what} instead of the token is reported, and the file is read again`, async () => {
@@ -174,9 +226,16 @@ describe("the controller's token", { concurrency: 3 }, () => {
     await using one = await start({ token: undefined, auth });
     await one.controller.says({
       level: 'error',
-      msg: /^the controller cannot log in to Vault: .*HTTP 400/,
+      msg: quoting(
+        'src/shared/vault/own-token/keeper.ts',
+        /^/,
+        'the controller cannot log in to Vault',
+        /: .*HTTP 400/,
+      ),
     });
-    await one.isNotReady(/invalid: log in with the AppRole/);
+    await one.isNotReady(
+      quoting('src/shared/vault/token.ts', /invalid: /, 'log in with the AppRole'),
+    );
     assert.equal(await one.controller.stop(), 0);
   });
 });

@@ -20,6 +20,7 @@ import {
 import { blocksIn, sectionOf } from '../../../support/docs/markdown.ts';
 import { execute } from '../../../support/execute.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { defineRollouts, ROLLOUT_DEFINITION } from '../../../support/real/argo-rollouts.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
@@ -357,7 +358,11 @@ test('a cluster before 1.33 is refused with its version, and a made-up version i
   const real = '--api-versions=apps/v1/Deployment';
   await assert.rejects(
     render('1.32.9-eks-1', real),
-    /rollouts.enabled: needs Kubernetes 1\.33 .* has v1\.32\.9/,
+    quoting(
+      'deploy/helm/kubernetes-vault/templates/_validate.tpl',
+      'rollouts.enabled: needs Kubernetes 1.33',
+      / .* has v1\.32\.9/,
+    ),
   );
   await render('1.32.9', real, '--set=rollouts.enabled=false');
   for (const text of [await render('1.33.0-gke.1', real), await render('1.30.0')]) {

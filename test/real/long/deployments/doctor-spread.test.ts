@@ -7,6 +7,7 @@ import { findCredentials } from '../../../../src/shared/kube/api/credentials.ts'
 import { createKubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
 import { inShort } from '../../../support/doctor/findings.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { until } from '../../../support/until.ts';
 
@@ -14,7 +15,13 @@ const SLICES = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 const LINUX = { 'kubernetes.io/os': 'linux' };
 const INFRA = { key: 'infra', effect: 'NoSchedule' };
-const ALONE = /^ok kubernetes.spread: all 3 controllers run on the node home, the only one/;
+const ALONE = quoting(
+  'src/cli/doctor/cluster/spread.ts',
+  /^ok kubernetes.spread: all 3 /,
+  'controllers run on the node',
+  / home, /,
+  'the only one',
+);
 
 const plane = await shared(startControlPlane());
 await plane.request('POST', SLICES, {
@@ -46,7 +53,12 @@ test('it is a warning once other nodes could take one', async () => {
   await addNode('same-pool', { taints: [INFRA] });
   assert.match(
     await said(),
-    /^warning kubernetes.spread: .* node home, although 3 nodes .*kubectl -n default rollout restart deployment\/kv\b/,
+    quoting(
+      'src/cli/doctor/cluster/spread.ts',
+      /^warning kubernetes.spread: .* node home/,
+      ', although',
+      / 3 nodes .*kubectl -n default rollout restart deployment\/kv\b/,
+    ),
   );
 });
 

@@ -16,6 +16,7 @@ import {
 } from '../../../support/inject/role-pods.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { literally, quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { until } from '../../../support/until.ts';
 import { admissionOn } from '../../injection/admission.ts';
@@ -86,13 +87,22 @@ test("the report reads the templates in the cluster's ConfigMaps, and misses the
   const args = [builtProgram('kubernetes-vault'), 'inject', '--report', '--namespace=shop'];
   const report = async () => (await execute(process.execPath, args, { env: admin })).stdout;
   await create(workload('Deployment', KEEP_THEIR_ROLE.fromFile));
-  assert.ok(
-    (await report()).includes(
-      `not checked: the template ${FROM_FILE['agent-inject-template-file-db']}`,
+  const notChecked = quoting('src/cli/inject/report.ts', 'not checked: the template');
+  const path = literally(FROM_FILE['agent-inject-template-file-db']);
+  assert.match(await report(), new RegExp(`${notChecked.source} ${path.source}`));
+  await configMap('templates', { 'db.tpl': '{{ with secret "a/b" }}{{ .Data.c }}{{ end }}' });
+  assert.match(
+    await report(),
+    quoting(
+      'src/cli/inject/predict-failures.ts',
+      /would fail: /,
+      'the namespace has no ConfigMap',
+      / ca-of-apps/,
     ),
   );
-  await configMap('templates', { 'db.tpl': '{{ with secret "a/b" }}{{ .Data.c }}{{ end }}' });
-  assert.match(await report(), /would fail: the namespace has no ConfigMap ca-of-apps/);
   await configMap('ca-of-apps', {});
-  assert.match(await report(), /✓ Deployment shop\/web, role legacy/);
+  assert.match(
+    await report(),
+    quoting('src/cli/inject/report.ts', /✓ Deployment shop\/web/, ', role', / legacy/),
+  );
 });

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { initProcess } from '../../../support/installation/image.ts';
 import { leaks } from '../../../support/installation/secrets.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { AdminClient, RequestFailed } from '../../../support/real/admin-client.ts';
 import type { ControlPlane } from '../../../support/real/control-plane.ts';
 import { sampleOf } from '../../../support/telemetry/read-metrics.ts';
@@ -53,7 +54,16 @@ test('after the README’s commands, the controller logs in, and the sample app 
   const path = 'secret/data/sample-app';
   const { data } = await vault.request<Secret>('GET', path, undefined, headers);
   assert.equal(data.data.greeting, 'hello');
-  await controller.says({ msg: /^the controller's token is valid for (1h|59m)/ });
+  await controller.says({
+    msg: quoting(
+      'src/shared/vault/own-token/keeper.ts',
+      /^/,
+      "the controller's token is",
+      / /,
+      'valid for',
+      / (1h|59m)/,
+    ),
+  });
 });
 
 test('the API server does not accept the controllers’ login token', async () => {

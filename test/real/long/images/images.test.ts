@@ -26,6 +26,7 @@ import {
   scriptedVault,
 } from '../../../support/init/scripted-vault.ts';
 import type { Program } from '../../../support/program.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { until, within } from '../../../support/until.ts';
@@ -165,7 +166,10 @@ for (const { name } of IMAGES) {
 test('S28 in its image, an init container without VAULT_ROLE_ID exits with 2 and says so', async () => {
   const [code, printed] = await outcome('kubernetes-vault-init');
   assert.equal(code, 2);
-  assert.match(printed, /VAULT_ROLE_ID is not set/);
+  assert.match(
+    printed,
+    quoting('src/pod/settings/login-settings.ts', /VAULT_ROLE_ID /, 'is not set'),
+  );
 });
 
 const LOCAL_CONFIG = 'KUBERNETES_VAULT_LOCAL_CONFIG';

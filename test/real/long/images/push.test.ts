@@ -11,6 +11,7 @@ import { buildahEnvironment } from '../../../../tools/servers/buildah.ts';
 import { obtained } from '../../../../tools/servers/obtained.ts';
 import { execute, type Output } from '../../../support/execute.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { findBinary } from '../../../support/real/process/binaries.ts';
 import { type Registry, startRegistry } from '../../../support/real/registry.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
@@ -81,15 +82,31 @@ test('a missing or expired login stops it before the build, and the advised comm
   const person = new User();
   const settings = `REGISTRY=${host}/team`;
   const login = `helm registry login ${host}`;
-  const advice = new RegExp(`^You are not logged in.* run: ${login}$`, 'm');
+  const notLoggedIn = quoting('tools/push/advice.ts', 'You are not logged in', /.*/, ' run:');
+  const advice = new RegExp(`^${notLoggedIn.source} ${login}$`, 'm');
   assert.match(await person.failsEarly(settings), advice);
   person.hasDockerLogin('expired');
   assert.match(await person.failsEarly(settings), advice);
 
   await person.types(`${login} --username ${user} --password-stdin`, password);
   const { stdout, stderr } = await person.types(`${PUSH} ${settings}`);
-  assert.match(stdout, /^Pushing the charts.*^Building.*^Pushing \S+-init:.*^Pushed, /ms);
-  assert.match(stdout, /same name and tag keeps running the old code/);
+  assert.match(
+    stdout,
+    quoting(
+      ['tools/images/build-all.ts', 'tools/push/push.ts'],
+      /^/,
+      'Pushing the charts',
+      /.*^/,
+      'Building',
+      /.*^Pushing \S+-init:.*^/ms,
+      'Pushed,',
+      / /,
+    ),
+  );
+  assert.match(
+    stdout,
+    quoting('tools/push/push.ts', 'same name and tag keeps running the old code'),
+  );
   assert.ok(!`${stdout}${stderr}`.includes(password));
   await assertPushed(registry, 'team', OWN);
 });
@@ -121,7 +138,7 @@ test('a registry without TLS needs PLAIN_HTTP=1, and an open one needs no login'
 
 test('an unknown CA is named before the build', async () => {
   const error = await new User().failsEarly(`REGISTRY=${host} SSL_CERT_FILE=`);
-  assert.match(error, /does not trust the registry's certificate/);
+  assert.match(error, quoting('tools/push/advice.ts', "does not trust the registry's certificate"));
 });
 
 // Buildah takes Docker's arguments here. That proves our side of a Mac, and nothing about Docker itself.

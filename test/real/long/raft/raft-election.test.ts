@@ -10,6 +10,7 @@ import {
   wholeCluster,
 } from '../../../support/installation/fleet.ts';
 import { sharedInstallation } from '../../../support/installation/installation.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 
 const home = await sharedInstallation({ plane: startControlPlane() });
@@ -58,10 +59,14 @@ test('S40 a second process with the same raftDir exits with 1 and names it, and 
   await first.ready();
   const second = await fleet.start({ election, raftDir: first.raftDir });
   assert.equal(await second.controller.ended, 1);
-  assert.match(
-    lastErrorOf(second),
-    new RegExp(`^another controller answers on ${first.raftDir}/.*: give each a raftDir`),
+  const inUse = quoting(
+    'src/controller/raft/members/socket-file.ts',
+    /^/,
+    'another controller answers on',
+    / (.*)\/.*: /,
+    'give each a raftDir',
   );
+  assert.equal(inUse.exec(lastErrorOf(second))?.[1], first.raftDir, lastErrorOf(second));
   const { members } = await wholeCluster(first, 1);
   assert.equal(members.length, 1);
 });
@@ -75,13 +80,19 @@ test('S40 if raftDir cannot be created, the controller exits with 1, and says wh
     assert.equal(await member.controller.ended, 1);
     const words = lastErrorOf(member);
     assert.ok(words.startsWith(`${raftDir}`), words);
-    assert.match(words, /a file has the name of the folder/);
+    assert.match(
+      words,
+      quoting(
+        'src/controller/raft/consensus/storage/storage-error.ts',
+        'a file has the name of the folder',
+      ),
+    );
   }
 });
 
 function lastErrorOf({ controller }: FleetMember): string {
   const last = controller.said({ level: 'error' }).at(-1);
   assert.ok(last);
-  assert.match(last.msg, /^fatal error: /);
+  assert.match(last.msg, quoting('src/bin/kubernetes-vault.ts', /^/, 'fatal error', /: /));
   return (last['error'] as { readonly message: string }).message;
 }

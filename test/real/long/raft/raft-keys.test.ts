@@ -16,6 +16,7 @@ import {
 } from '../../../support/installation/fleet.ts';
 import { sharedInstallation } from '../../../support/installation/installation.ts';
 import { leaks } from '../../../support/installation/secrets.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { replaceFile } from '../../../support/real/scratch-folder.ts';
 import { sampleOf } from '../../../support/telemetry/read-metrics.ts';
 import { until } from '../../../support/until.ts';
@@ -27,7 +28,11 @@ const DROPS = [
   { protocol: 'gossip', reason: 'label' },
   { protocol: 'raft', reason: 'stranger' },
 ] as const;
-const OBJECTS = /^another controller considers this Raft cluster lost/;
+const OBJECTS = quoting(
+  'src/controller/raft/reports/log-cluster-report.ts',
+  /^/,
+  'another controller considers this Raft cluster lost',
+);
 
 const home = await sharedInstallation();
 const keyFile = home.file('cluster.key');
@@ -114,7 +119,14 @@ function leadership(view: MembersView) {
 async function rotate({ members }: Fleet, keys: readonly string[]): Promise<void> {
   const readings = () =>
     members.map(
-      ({ controller }) => controller.said({ msg: /^loaded the new cluster keys/ }).length,
+      ({ controller }) =>
+        controller.said({
+          msg: quoting(
+            'src/controller/raft/election/cluster-keys-file.ts',
+            /^/,
+            'loaded the new cluster keys',
+          ),
+        }).length,
     );
   const before = readings();
   replaceFile(keyFile, keys.join('\n'));

@@ -8,6 +8,7 @@ import { run } from '../../../../tools/servers/run.ts';
 import { execute } from '../../../support/execute.ts';
 import { inheritedEnvironment } from '../../../support/inherited-environment.ts';
 import { startInstallation } from '../../../support/installation/installation.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -72,7 +73,7 @@ for (const [way, install] of Object.entries(WAYS)) {
     const demo = await printed(join(nodeFolder, 'node'), ['demo/main.ts'], ROOT, {
       KUBERNETES_VAULT_DIST: dist,
     });
-    assert.match(demo, /12 of 12 pods have their token/);
+    assert.match(demo, quoting('demo/summary.ts', /12 of 12 /, 'pods have their token'));
     await examinedFromLaptop(folder, PATH);
   });
 }
@@ -84,6 +85,18 @@ async function examinedFromLaptop(folder: string, PATH: string): Promise<void> {
   const env = { ...inheritedEnvironment(), ...home.servers.plane.laptop(), PATH };
   const { stdout } = await run('npx', args, { cwd: folder, env });
   assert.match(stdout, /^✓ kubernetes\.api +https:\/\/127/m);
-  assert.match(stdout, /^✓ kubernetes\.certificate +it is verified with the cluster CA/m);
-  assert.match(stdout, /^✓ vault\.token +it is valid/m);
+  assert.match(
+    stdout,
+    quoting(
+      ['src/cli/doctor/probe.ts', 'src/cli/doctor/cluster/api-server.ts'],
+      /^✓ kubernetes\.certificate +/m,
+      'it is verified with',
+      / /,
+      'the cluster CA',
+    ),
+  );
+  assert.match(
+    stdout,
+    quoting('src/cli/doctor/vault/vault.ts', /^✓ vault\.token +/m, 'it is valid'),
+  );
 }

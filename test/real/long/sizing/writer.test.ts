@@ -12,6 +12,7 @@ import { WRITER_CHART } from '../../../support/chart/writer-chart.ts';
 import { asInImage } from '../../../support/init/init-image.ts';
 import { secretsVault } from '../../../support/init/secrets-vault.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { until } from '../../../support/until.ts';
@@ -89,7 +90,8 @@ for (const sizes of [
       () => void writer.get('/readyz').catch(() => {}),
     );
     const hasWritten = (rounds: number) =>
-      writer.printed.split('wrote a Secret').length > rounds * entries.length;
+      writer.printed.split(quoting('src/writer/entry-keeper.ts', 'wrote a Secret')).length >
+      rounds * entries.length;
     await until('all Secrets are written', () => hasWritten(1), ROUND_MS);
     await changeAll();
     await until('all Secrets have changed', () => hasWritten(2), ROUND_MS);

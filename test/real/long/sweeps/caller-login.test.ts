@@ -7,6 +7,7 @@ import { webWith } from '../../../support/check.ts';
 import { secretsVault } from '../../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startPostgres } from '../../../support/real/postgres.ts';
 import { realReader } from '../../../support/secrets/real-reader.ts';
 
@@ -50,7 +51,15 @@ test('a database user ends with the command, although the developer may not revo
     [webWith({ env: 'username, password = database/creds/web' })],
   );
   assert.match(stdout, /^v-token-web/);
-  assert.match(stderr, /^.*\n.*reading database\/creds\/web\n.*ends in a second\n$/);
+  assert.match(
+    stderr,
+    quoting(
+      'src/cli/run/guarded-reader.ts',
+      /^.*\n.*reading database\/creds\/web\n.*/,
+      'ends in a second',
+      /\n$/,
+    ),
+  );
   await postgres.run(`SET statement_timeout = '30s'; DO $$ BEGIN
     WHILE EXISTS (SELECT FROM pg_roles WHERE rolname = '${stdout.trim()}') LOOP PERFORM pg_sleep(0.1); END LOOP;
   END $$`);

@@ -24,6 +24,7 @@ import {
   VALUES_FILES,
 } from '../../../support/chart/rendered-chart.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { RequestFailed } from '../../../support/real/admin-client.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { until } from '../../../support/until.ts';
@@ -113,7 +114,15 @@ const WHILE_INSTALLED: Readonly<Record<string, () => void>> = {
     });
 
     test('S9 the notes warn that without rules every pod is refused', () => {
-      assert.match(notes, /!! .*EVERY POD IS REFUSED.*authorization:\n +rules:\n/s);
+      assert.match(
+        notes,
+        quoting(
+          'deploy/helm/kubernetes-vault/templates/NOTES.txt',
+          /!! .*/,
+          'EVERY POD IS REFUSED',
+          /.*authorization:\n +rules:\n/s,
+        ),
+      );
     });
 
     test('pods with more rights would have been refused', async () => {
@@ -187,7 +196,14 @@ const WHILE_INSTALLED: Readonly<Record<string, () => void>> = {
   logins() {
     test('after setup, the notes begin with the test, and ask for nothing that exists', () => {
       assert.match(notes, /^ +helm test kv -n kubernetes-vault --logs$/m);
-      assert.doesNotMatch(notes, /controllers need|kubectl -n/);
+      assert.doesNotMatch(
+        notes,
+        quoting(
+          'deploy/helm/kubernetes-vault/templates/NOTES.txt',
+          'controllers need',
+          /|kubectl -n/,
+        ),
+      );
     });
 
     test('the notes put the namespace where the layout has it', () => {
@@ -195,7 +211,15 @@ const WHILE_INSTALLED: Readonly<Record<string, () => void>> = {
     });
 
     test('the notes list the namespaces that get a role', () => {
-      assert.match(notes, /^Only these namespaces get a role .*: shop, shape-\*\.$/m);
+      assert.match(
+        notes,
+        quoting(
+          'deploy/helm/kubernetes-vault/templates/NOTES.txt',
+          /^/,
+          'Only these namespaces get a role',
+          / .*: shop, shape-\*\.$/m,
+        ),
+      );
     });
   },
 
@@ -237,7 +261,11 @@ for (const values of VALUES_FILES.keys()) {
         (name) => !/-(rollouts(-record)?|healing)-first$/.test(name),
       ).length;
       assert.equal(installed, objects.filter(({ kind }) => kind !== 'Pod').length);
-      if (values === 'policies-alone') return assert.match(notes, /without controllers/);
+      if (values === 'policies-alone')
+        return assert.match(
+          notes,
+          quoting('deploy/helm/kubernetes-vault/templates/NOTES.txt', 'without controllers'),
+        );
       const { name } = theOnly('Deployment', objects).metadata;
       const { spec } = await get(`/apis/apps/v1/namespaces/${namespace}/deployments/${name}`);
       await tryPod(spec.template, namespace);

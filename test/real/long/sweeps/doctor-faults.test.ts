@@ -7,6 +7,7 @@ import { assertFinds, examined, type Visit } from '../../../support/installation
 import { idle } from '../../../support/installation/image.ts';
 import { type PodWish, sharedInstallation } from '../../../support/installation/installation.ts';
 import { messageFor } from '../../../support/messages.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { startPki } from '../../../support/real/pki.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
@@ -63,70 +64,145 @@ const FAULTS: readonly Fault[] = [
   {
     what: 'no API server at the address',
     plant: async () => ({ environment: { KUBERNETES_SERVICE_PORT: String(await freePort()) } }),
-    finding: /^failed kubernetes\.api: .* ECONNREFUSED .*→ check that the server is running/,
+    finding: quoting(
+      'src/shared/base/connection-problem.ts',
+      /^failed kubernetes\.api: .* ECONNREFUSED .*→ /,
+      'check that the server is running',
+    ),
   },
   {
     what: 'a CA that is not the API server’s',
     plant: () => serviceAccountWith('ca.crt', otherCa),
-    finding: /^failed kubernetes\.certificate: it cannot be verified/,
+    finding: quoting(
+      'src/cli/doctor/probe.ts',
+      /^failed kubernetes\.certificate: /,
+      'it cannot be verified',
+    ),
   },
   {
     what: 'a service account token that is not accepted',
     plant: () => serviceAccountWith('token', 'not-a-token'),
-    finding: /^failed kubernetes\.identity: .* 401 .*→ check whether the credentials/,
+    finding: quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^failed kubernetes\.identity: .* 401 .*→ /,
+      'check whether the credentials',
+    ),
   },
   {
     what: 'the missing right to see pods',
     plant: () => onlyRights(home, 'events'),
-    finding:
-      /^failed kubernetes\.rights list pods: not allowed in all namespaces → grant a ClusterRole/,
+    finding: quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^failed kubernetes\.rights list pods: /,
+      'not allowed',
+      / /,
+      'in all namespaces',
+      / → /,
+      'grant',
+      / /,
+      'a ClusterRole',
+    ),
   },
   {
     what: 'the missing right to write Events',
     plant: () => onlyRights(home, 'pods'),
-    finding: /^warning kubernetes\.rights create events: not allowed in all namespaces: no Event/,
+    finding: quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^warning kubernetes\.rights create events: /,
+      'not allowed',
+      / /,
+      'in all namespaces',
+      /: /,
+      'no Event',
+    ),
     code: 0,
   },
   {
     what: 'the missing right to hold the Lease',
     plant: () => withoutOwn(home, 'leases'),
-    finding:
-      /^failed kubernetes\.rights patch leases: not allowed in namespace kubernetes-vault → grant a Role in namespace kubernetes-vault/,
+    finding: quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^failed kubernetes\.rights patch leases: /,
+      'not allowed',
+      / /,
+      'in namespace',
+      / kubernetes-vault → /,
+      'grant',
+      / /,
+      'a Role in namespace',
+      / kubernetes-vault/,
+    ),
   },
   {
     what: 'the missing right to find other controllers',
     plant: () => withoutOwn(home, 'endpointslices'),
-    finding: /^warning kubernetes\.rights watch endpointslices: not allowed .* Endpoints instead/,
+    finding: quoting(
+      'src/cli/doctor/cluster/kubernetes.ts',
+      /^warning kubernetes\.rights watch endpointslices: /,
+      'not allowed',
+      / .* /,
+      'Endpoints instead',
+    ),
     code: 0,
   },
   {
     what: 'that no controller has ever led',
     plant: async () => ({}),
-    finding:
-      /^warning kubernetes\.election: there is no leader: there is no Lease kubernetes-vault\/kubernetes-vault → start the controllers/,
+    finding: quoting(
+      'src/cli/doctor/cluster/election.ts',
+      /^warning kubernetes\.election: /,
+      'there is no leader:',
+      / /,
+      'there is no Lease',
+      / kubernetes-vault\/kubernetes-vault → /,
+      'start the controllers',
+    ),
     code: 0,
   },
   {
     what: 'a released Lease that no controller takes',
     plant: () => abandonedLease(home, ''),
-    finding: /^warning kubernetes\.election: there is no leader: no controller holds the Lease/,
+    finding: quoting(
+      'src/cli/doctor/cluster/election.ts',
+      /^warning kubernetes\.election: /,
+      'there is no leader:',
+      / /,
+      'no controller holds the Lease',
+    ),
     code: 0,
   },
   {
     what: 'a leader that is gone',
     plant: () => abandonedLease(home, 'kv-7d4f_0b6e'),
-    finding: /^warning kubernetes\.election: there is no leader: kv-7d4f holds .* not renewed it/,
+    finding: quoting(
+      'src/cli/doctor/cluster/election.ts',
+      /^warning kubernetes\.election: /,
+      'there is no leader:',
+      / kv-7d4f holds .* /,
+      'not renewed it',
+    ),
     code: 0,
   },
   {
     what: 'the missing right to see the leader',
     plant: () => withoutOwn(home, 'leases'),
-    finding: /^skipped kubernetes\.election: the leader is unknown: get the Lease: 403/,
+    finding: quoting(
+      'src/cli/doctor/cluster/election.ts',
+      /^skipped kubernetes\.election: /,
+      'the leader is unknown',
+      /: /,
+      'get the Lease',
+      /: 403/,
+    ),
   },
   {
     what: 'no Vault at the address',
     plant: async () => ({ config: { vault: { addr: `https://127.0.0.1:${await freePort()}` } } }),
-    finding: /^failed vault\.reachable: .* ECONNREFUSED .*→ check that the server is running/,
+    finding: quoting(
+      'src/shared/base/connection-problem.ts',
+      /^failed vault\.reachable: .* ECONNREFUSED .*→ /,
+      'check that the server is running',
+    ),
   },
   {
     what: 'http:// for a port with https',
@@ -134,21 +210,36 @@ const FAULTS: readonly Fault[] = [
       const addr = home.vaultAddr.replace('https:', 'http:');
       return { config: { vault: { addr, tls: undefined } } };
     },
-    finding:
-      /^failed vault\.reachable: .* is not from Vault \(HTTP 400\) → try https:.* correct vault\.addr: scheme/,
+    finding: quoting(
+      'src/cli/doctor/vault/health.ts',
+      /^failed vault\.reachable: .* /,
+      'is not from Vault',
+      / \(HTTP 400\) → try https:.* /,
+      'correct vault.addr: scheme',
+    ),
   },
   {
     what: 'a CA that is not Vault’s',
     plant: async () => ({
       config: { vault: { tls: { caCert: home.write('other.crt', otherCa) } } },
     }),
-    finding: /^failed vault\.certificate: it cannot be verified with vault\.tls\.caCert/,
+    finding: quoting(
+      'src/cli/doctor/probe.ts',
+      /^failed vault\.certificate: /,
+      'it cannot be verified with',
+      / vault\.tls\.caCert/,
+    ),
   },
   {
     what: 'a mount without CA certificates for Vault',
     plant: async () => ({ config: { vault: { tls: { vaultCABackends: ['no-pki'] } } } }),
-    finding:
-      /^failed vault\.ca: the CA for Vault's certificate is unknown: no-pki\/ca\/pem .* → correct vault\.tls\.vaultCABackends/,
+    finding: quoting(
+      'src/cli/doctor/vault/health.ts',
+      /^failed vault\.ca: /,
+      "the CA for Vault's certificate is unknown",
+      /: no-pki\/ca\/pem .* → /,
+      'correct vault.tls.vaultCABackends',
+    ),
   },
   {
     what: 'a sealed Vault',
@@ -156,7 +247,13 @@ const FAULTS: readonly Fault[] = [
       await vault.seal();
       return { undo: () => vault.unseal() };
     },
-    finding: /^failed vault\.sealed: it is sealed → unseal it/,
+    finding: quoting(
+      'src/cli/doctor/vault/health.ts',
+      /^failed vault\.sealed: /,
+      'it is sealed',
+      / → /,
+      'unseal it',
+    ),
   },
   {
     what: 'a revoked token',
@@ -165,13 +262,23 @@ const FAULTS: readonly Fault[] = [
       await vault.request('POST', 'auth/token/revoke', { token });
       return { config: { vault: { token } } };
     },
-    finding:
-      /^failed vault\.token: Vault does not accept it: .* → put a new token into vault\.token/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault.ts',
+      /^failed vault\.token: /,
+      'Vault does not accept it',
+      /: .* → /,
+      'put a new token into',
+      / vault\.token/,
+    ),
   },
   {
     what: 'a root token',
     plant: async () => ({ config: { vault: { token: vault.rootToken } } }),
-    finding: /^failed vault\.token: it is a root token/,
+    finding: quoting(
+      'src/shared/vault/own-token/requirements.ts',
+      /^failed vault\.token: it /,
+      'is a root token',
+    ),
   },
   {
     what: 'an empty token file',
@@ -179,13 +286,24 @@ const FAULTS: readonly Fault[] = [
       const tokenFile = home.write('empty-token', '');
       return { config: { vault: { token: undefined, tokenFile } } };
     },
-    finding: /^failed vault\.token: vault\.tokenFile did not provide a token: .* is empty/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault.ts',
+      /^failed vault\.token: vault\.tokenFile /,
+      'did not provide a token',
+      /: .* is empty/,
+    ),
   },
   {
     what: 'a policy without the AppRole',
     plant: async () => ({ args: ['--role', 'nobodys'] }),
-    finding:
-      /^failed vault\.role nobodys: .* is not allowed to mint secret_ids for it → add this to one of the token's policies: path "auth\/approle\/role\/nobodys\/secret-id"/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault-policy.ts',
+      /^failed vault\.role nobodys: .* /,
+      'is not allowed to mint secret_ids for it',
+      / → /,
+      "add this to one of the token's policies",
+      /: path "auth\/approle\/role\/nobodys\/secret-id"/,
+    ),
   },
   {
     what: 'an AppRole that does not exist, where that can be seen',
@@ -196,7 +314,13 @@ const FAULTS: readonly Fault[] = [
       const undo = () => Promise.all([makeRole(vault, 'office'), withdraw()]);
       return { args: ['--role', 'office'], undo };
     },
-    finding: /^failed vault\.role office: Vault has no such AppRole → create it/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault-policy.ts',
+      /^failed vault\.role office: /,
+      'Vault has no such AppRole',
+      / → /,
+      'create it',
+    ),
   },
   {
     what: 'a PKI role without the right to use it',
@@ -205,8 +329,14 @@ const FAULTS: readonly Fault[] = [
       const tls = { vaultCertBackend: mount, vaultCertRole: 'metrics' };
       return { config: { prometheus: { tls } } };
     },
-    finding:
-      /^failed vault\.pki metrics-pki\/issue\/metrics: .* has no permission to issue a certificate → add/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault-policy.ts',
+      /^failed vault\.pki metrics-pki\/issue\/metrics: .* /,
+      'has no permission to',
+      / /,
+      'issue a certificate',
+      / → add/,
+    ),
   },
   {
     what: 'a mount that signs no clients’ certificates',
@@ -215,7 +345,11 @@ const FAULTS: readonly Fault[] = [
       const tls = { vaultCertBackend: mount, vaultCertRole: 'm', vaultCABackends: ['no-pki'] };
       return { config: { prometheus: { tls } } };
     },
-    finding: /^failed vault\.pki no-pki\/cert\/ca: .* → correct prometheus\.tls\.vaultCABackends/,
+    finding: quoting(
+      'src/cli/doctor/vault/vault-policy.ts',
+      /^failed vault\.pki no-pki\/cert\/ca: .* → /,
+      'correct prometheus.tls.vaultCABackends',
+    ),
   },
   {
     what: 'a pod whose annotation names none of its init containers',

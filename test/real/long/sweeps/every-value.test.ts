@@ -10,6 +10,7 @@ import { CHART } from '../../../support/chart/helm.ts';
 import { type KubeObject, renderedText, theOnly } from '../../../support/chart/rendered-chart.ts';
 import { type Outcome, tryValues } from '../../../support/chart/tried-values.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { named } from '../../../support/real/kube-objects.ts';
 
@@ -204,6 +205,6 @@ test('only a Service restricts the name of a release', async () => {
   const older = ['--kube-version=1.35.0', '--api-versions=apps/v1/Deployment'];
   await assert.rejects(
     renderedText('token', '--set=fullnameOverride=1st', ...older),
-    /cannot be named 1st/,
+    quoting('deploy/helm/kubernetes-vault/templates/_typed.tpl', 'cannot be named', / 1st/),
   );
 });

@@ -17,6 +17,7 @@ import {
 } from '../../../support/inject/pods.ts';
 import { ROLLED_OUT } from '../../../support/inject/references.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
 import { pick as pickBy, seededRandom } from '../../../support/seeded-random.ts';
 import { until } from '../../../support/until.ts';
@@ -110,7 +111,10 @@ test('a workload that cannot be rolled out is warned of', async () => {
   const set = workload('StatefulSet', pod);
   assert.equal(await warningsOf(set), '');
   set.spec.updateStrategy = { type: 'OnDelete' };
-  assert.match(await warningsOf(set, pod), /the strategy OnDelete.*from this Pod/s);
+  assert.match(
+    await warningsOf(set, pod),
+    quoting('deploy/policies/warnings.yaml', 'the strategy', / OnDelete.*/s, 'from this', / Pod/),
+  );
 });
 
 const SEEDS = Number(process.env['SEEDS'] ?? 400);

@@ -11,6 +11,7 @@ import { webWith } from '../../../support/check.ts';
 import { secretsVault } from '../../../support/init/secrets-vault.ts';
 import { builtProgram } from '../../../support/installation/programs.ts';
 import { shared } from '../../../support/installation/shared.ts';
+import { quoting } from '../../../support/quoting.ts';
 import { startPostgres } from '../../../support/real/postgres.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { realReader } from '../../../support/secrets/real-reader.ts';
@@ -103,7 +104,11 @@ test('a writer that Helm has rendered serves envFrom, also from another namespac
 });
 
 test('an app that only gets a token is told to use your own', async () => {
-  for (const file of ONLY_A_TOKEN) await assert.rejects(run(file, 'true'), /with your own token/);
+  for (const file of ONLY_A_TOKEN)
+    await assert.rejects(
+      run(file, 'true'),
+      quoting('src/cli/run/choose.ts', 'with your own token'),
+    );
 });
 
 test('the remaining examples have no app', () => {

@@ -7,6 +7,7 @@ import { makeDebianRoot } from '../../../../../tools/images/runtime/debian-root.
 import { groups } from '../../../../../tools/servers/groups.ts';
 import { obtained } from '../../../../../tools/servers/obtained.ts';
 import { execute } from '../../../../support/execute.ts';
+import { quoting } from '../../../../support/quoting.ts';
 import { ScratchFolder } from '../../../../support/real/scratch-folder.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../../../../..');
@@ -30,6 +31,16 @@ test('make push finds Docker and its login, and a pushed image runs', AS_ROOT, a
     [process.execPath, join(import.meta.dirname, 'with-docker.ts'), commands],
     { cwd: CHECKOUT, env: { ...process.env, BASE, ENGINE: '', MAKEFLAGS: '' } },
   );
-  assert.match(stdout, /^Building with docker .*^Pushed, .*^name: vault-secrets$/ms);
+  assert.match(
+    stdout,
+    quoting(
+      ['tools/images/build-all.ts', 'tools/push/push.ts'],
+      /^/,
+      'Building with',
+      / docker .*^/,
+      'Pushed,',
+      / .*^name: vault-secrets$/ms,
+    ),
+  );
   assert.match(stdout, new RegExp(`^It runs: .*${version()}`, 'm'));
 });
