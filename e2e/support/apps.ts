@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { quoting } from '../../test/support/quoting.ts';
 import { eventually } from './eventually.ts';
 import { kubectlJson } from './kubectl.ts';
 import { logOf, type PodSeen, readyPods, runIn } from './pods.ts';
@@ -37,7 +38,12 @@ export async function servedEach(pods: readonly PodSeen[]): Promise<readonly str
 function accessorOf(pod: PodSeen): Promise<string> {
   return eventually(`the app of ${pod.metadata.name} has found a token`, async () => {
     const said = await logOf(pod, { container: 'sample-app' });
-    return /^Found Vault token\.\.\..*\nAccessor: +(\S+)/s.exec(said)?.[1];
+    return quoting(
+      'src/pod/sample/describe-credential.ts',
+      /^/,
+      'Found Vault token',
+      /\.\.\..*\nAccessor: +(\S+)/s,
+    ).exec(said)?.[1];
   });
 }
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { UNFIT_REASONS } from '../../src/shared/wire/unfit.ts';
 import { messageFor } from '../../test/support/messages.ts';
+import { quoting } from '../../test/support/quoting.ts';
 import type { Node } from '../cluster/layout.ts';
 import { type Cut, cutOff, heal } from '../cluster/network.ts';
 import { CONTROLLERS, leader, leaderLease } from './controllers.ts';
@@ -70,8 +71,24 @@ export function stepsAside(t: TestContext, cluster: ThreeWorkers, lost: Loss): P
     assert.match(log, new RegExp(`"reason":"${lost}".*"successor":"${next}"`));
     const status = await statusOf(cluster, former);
     // With Raft, a controller that has lost the others knows no leader, and so it is not ready.
-    assert.match(status, /standby, (?:unfit to lead|not ready)/);
-    assert.match(status, new RegExp(`stepped down .* ago, .*${UNFIT_REASONS[lost].cannot}`));
+    assert.match(
+      status,
+      quoting(
+        'src/controller/status/describe.ts',
+        'standby',
+        ', unfit to lead',
+        /|/,
+        'standby',
+        ', not ready',
+      ),
+    );
+    const steppedDown = quoting(
+      'src/controller/status/describe.ts',
+      'stepped down',
+      / .* /,
+      'ago,',
+    );
+    assert.match(status, new RegExp(`${steppedDown.source} .*${UNFIT_REASONS[lost].cannot}`));
   };
   return survives(t, cluster, { ...losing(lost), meanwhile });
 }

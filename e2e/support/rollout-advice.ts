@@ -1,11 +1,17 @@
 /** The rollouts' Events, and the commands in them. */
 import { messageFor } from '../../test/support/messages.ts';
+import { quoting } from '../../test/support/quoting.ts';
 
 export const UNDO = /kubectl rollout undo \S+ -n \S+ --to-revision=\$\(.*?\)/;
 export const RESTART = /kubectl rollout restart \S+ -n [\w-]+(?: --field-manager=[\w-]+)?/;
 export const RESUME = /kubectl rollout resume \S+ -n [\w-]+/;
 export const DELETE_POD = /kubectl delete pod \S+ -n [\w-]+/;
-export const CHECK = /(vault kv metadata get \S+) still shows current_version (\d+)/;
+export const CHECK = quoting(
+  'src/controller/rollouts/report/vault-commands.ts',
+  /(vault kv metadata get \S+) /,
+  'still shows current_version',
+  / (\d+)/,
+);
 export const ROLLBACK = /vault kv rollback -version=\d+ [\w/-]+/;
 
 export const HELD_BACK = messageFor(

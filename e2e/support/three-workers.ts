@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { podAskingFor } from '../../test/support/inject/pods.ts';
+import { quoting } from '../../test/support/quoting.ts';
 import type { Node } from '../cluster/layout.ts';
 import { enforceNetworkPolicies } from '../cluster/network-policies.ts';
 import { COREDNS, OPENBAO } from '../cluster/node-images.ts';
@@ -113,7 +114,10 @@ async function hasItsSecret(pod: PodSeen): Promise<void> {
   );
   assert.equal(printed, `for-${namespace}\n`);
   if (namespace !== 'closed') return;
-  assert.match(await logOf(pod, { container: 'kubernetes-vault' }), /uses a reverse connection/);
+  assert.match(
+    await logOf(pod, { container: 'kubernetes-vault' }),
+    quoting('src/pod/server/reverse-connector.ts', 'uses a reverse connection'),
+  );
 }
 
 /** From a pod's creation until its sidecar had the secret, which the API gives in whole seconds. */

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
 import type { AnsweringServer } from '../../../test/support/servers/answering-server.ts';
@@ -196,7 +197,11 @@ async function previews(): Promise<void> {
   const stranger = await developerOf('billing');
   stranger.saves(deploy);
   await stranger.typed('kubectl apply -f preview.yaml');
-  await describes(stranger, 'preview-namespaces', /does not allow the namespace billing/);
+  await describes(
+    stranger,
+    'preview-namespaces',
+    quoting('src/shared/vault/refused-login.ts', 'does not allow the namespace', / billing/),
+  );
 }
 
 /** The emptied cluster plays the second one, while Vault keeps everything of the first. */
@@ -216,7 +221,10 @@ async function secondCluster(): Promise<void> {
   };
   const installed = await typeInStaging('Install');
   assert.match(installed, /\D0 failed/);
-  assert.doesNotMatch(installed, /Warning: .*the cluster prod/);
+  assert.doesNotMatch(
+    installed,
+    quoting('src/cli/setup/script/folders.sh', 'Warning: ', /.*/, 'the cluster', / prod/),
+  );
   assert.match(await typeInStaging('Check with an app'), /This is staging\n$/);
 
   await reader.typed(`vault kv put secret/apps/shop/trial stage=prod

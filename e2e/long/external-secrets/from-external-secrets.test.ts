@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import type { ServerProcess } from '../../../test/support/real/process/server-process.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -155,7 +156,14 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     });
     await move.follow('Protect the Secrets');
     await move.follow('Install the writers');
-    await statusSays(/billing\/api\b.*would change or remove the key key\b/);
+    await statusSays(
+      quoting(
+        'src/shared/wire/secret-problem.ts',
+        /billing\/api\b.*/,
+        'would change or remove',
+        / the key key\b/,
+      ),
+    );
     await assert.rejects(
       reader.typed(move.commandsOf('Check the result', 'billing').replace('10m', '5s')),
       /timed out .* secrets\/api/,
@@ -190,7 +198,9 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await assert.rejects(move.follow('Convert'), /Converted 1 of 2 /);
     await reader.typed('vault kv put secret/apps/billing/later key=second');
     for (const step of STEPS.slice(0, 2)) await move.follow(step, 'billing');
-    await statusSays(/billing\/later\b.*would change/);
+    await statusSays(
+      quoting('src/shared/wire/secret-problem.ts', /billing\/later\b.*/, 'would change'),
+    );
     const [, refresh = ''] =
       /`(kubectl .*force-sync.*?)`/.exec(move.section('Check the result')) ?? [];
     await reader.typed(refresh.replace('shop', 'billing').replace('NAME', 'later'));

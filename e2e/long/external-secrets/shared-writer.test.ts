@@ -9,6 +9,7 @@ import { parse, stringify } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import type { ServerProcess } from '../../../test/support/real/process/server-process.ts';
 import { admitDeveloper } from '../../support/developer.ts';
@@ -209,7 +210,11 @@ describe('a shared writer', { skip: !isOwnCluster() && 'runs Vault on the node' 
     const missing = messageFor('VaultSecretStale', 'entry-missing', 'billing/db');
     await eventually('the team sees it', async () => missing.test(await events()), 180_000, 2_000);
     assert.doesNotMatch(await events(), /apps\/billing|gone\//);
-    const both = /^(?=.*billing\/db)(?=.*gone\/db)(?=.*remove its entries)/s;
+    const both = quoting(
+      'src/shared/wire/entry-problem.ts',
+      /^(?=.*billing\/db)(?=.*gone\/db).*/s,
+      'remove its entries',
+    );
     await eventually('status shows both', async () => both.test(await status()), 180_000, 2_000);
     assert.deepEqual(await eventsIn('shop', 'reason=VaultSecretStale'), []);
   });

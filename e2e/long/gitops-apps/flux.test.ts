@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { fluxSync } from '../../support/flux.ts';
@@ -166,7 +167,7 @@ describe('Flux', {
     // `status` exits with 1 while there is a problem.
     const status = () => reader.typed('kubernetes-vault status').catch(String);
     const users = () => step('4. See who still has the old value');
-    assert.match(await users(), /by a rollout .* 1$/m);
+    assert.match(await users(), quoting('src/cli/uses/run-uses.ts', 'by a rollout', / .* 1$/m));
     const holder = (await app.pods()).find(isReady)?.metadata.name;
     assert.match(
       await status(),
@@ -178,7 +179,7 @@ describe('Flux', {
     );
     await step('5. Delete the pods that remain');
     await lasts(app, 'new-value', 1);
-    assert.match(await users(), /by a rollout .* 2$/m);
+    assert.match(await users(), quoting('src/cli/uses/run-uses.ts', 'by a rollout', / .* 2$/m));
     assert.doesNotMatch(await status(), messageFor('VaultVersionLost', 'version-lost', app.secret));
     await release(app, {});
     await lasts(app, 'new-value');

@@ -5,6 +5,7 @@ import { parse } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { agentPod, ourPod, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { importImages } from '../../cluster/import-images.ts';
 import { API_SERVER, inState } from '../../cluster/layout.ts';
@@ -101,7 +102,13 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
       [
         'no-id',
         { approle: 'other' },
-        /has no role_id in the namespace shop: .*add it to roleIds .* pod.boostport.com\/vault-role-id/,
+        quoting(
+          'deploy/policies/pieces/conflicts.yaml',
+          'has no role_id in the namespace',
+          / shop: .*/,
+          'add it to roleIds',
+          / .* pod.boostport.com\/vault-role-id/,
+        ),
       ],
       [
         'no-rule',
@@ -176,7 +183,7 @@ describe('secrets by annotation', { skip: !isOwnCluster() && 'runs programs on t
 
     assert.match(
       await reader.types(guide('how-to/injector-to-approles', 'Create the AppRoles')),
-      /✓ Deployment shop\/web, role legacy/,
+      quoting('src/cli/inject/report.ts', /✓ Deployment shop\/web/, ', role', / legacy/),
     );
     await reader.types({ page: MOVE, heading: 'Move an app' });
     assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);

@@ -6,6 +6,7 @@ import { parse, stringify } from 'yaml';
 import { definitionOf, OPERATOR_KINDS } from '../../../test/support/chart/chart-cluster.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { CONTROLLERS, DOCTOR } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
@@ -50,7 +51,14 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
   test('after two commands, an app in a new namespace gets its variable with one annotation', async () => {
     const printed = await installBySetup(reader);
     assert.match(printed, /\D0 failed/);
-    assert.match(printed, /✓ namespace-roles\.keys +Vault's copy of the cluster's keys is current/);
+    assert.match(
+      printed,
+      quoting(
+        'src/cli/doctor/vault/namespace-roles.ts',
+        /✓ namespace-roles\.keys +/,
+        "Vault's copy of the cluster's keys is current",
+      ),
+    );
     assert.doesNotMatch(printed, /[!–] namespace-roles/);
     await reader.types(FIRST_APP);
     assert.equal((await environmentOf(await readyPod())).DB_PASSWORD, 'example');
@@ -120,7 +128,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
 
   test('a pod whose existing role is missing has its Event, and the doctor and the status name the cause', async () => {
     await applyObjects(podAskingFor({ role: 'wbe' }, { containers: [IDLE_APP] }));
-    const cause = /has no role wbe/;
+    const cause = quoting('src/shared/vault/refused-login.ts', 'has no role', / wbe/);
     await eventually('an Event names the cause', async () =>
       cause.test(await kubectl('events', SHOP, '--for=pod/web')),
     );

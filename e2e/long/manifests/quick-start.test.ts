@@ -7,6 +7,7 @@ import type { Status } from '../../../src/controller/status/status.ts';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { pageOf, statusCommand } from '../../../test/support/installation/status.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import { loseSandbox, rebootNode } from '../../cluster/harm.ts';
 import { APPS, eventsOf, readyApps, servedEach, tokensWork } from '../../support/apps.ts';
 import { CONTROLLERS, leader, readyControllers } from '../../support/controllers.ts';
@@ -61,7 +62,13 @@ test('the app with one annotation has used a role that the controller created fo
   const doctor = ['deploy/kubernetes-vault', '--', 'kubernetes-vault', 'doctor'];
   const report = await kubectl('exec', `--namespace=${CONTROLLERS}`, ...doctor);
   assert.match(report, /^0 failed, /m);
-  assert.match(report, /Vault's copy of the cluster's keys is current/);
+  assert.match(
+    report,
+    quoting(
+      'src/cli/doctor/vault/namespace-roles.ts',
+      "Vault's copy of the cluster's keys is current",
+    ),
+  );
 });
 
 test('everything runs under Pod Security `restricted`', async () => {
@@ -87,7 +94,10 @@ test('neither `up` nor `down` touches a namespace without the program’s label'
   await kubectl('label', 'namespace', 'vault', 'kubernetes-vault-quick-start-');
   try {
     for (const verb of ['up', 'down'] as const) {
-      await assert.rejects(quickStart(verb), /not created by this program: namespace vault\n/);
+      await assert.rejects(
+        quickStart(verb),
+        quoting('quick-start/namespaces.ts', 'not created by this program: namespace', / vault\n/),
+      );
     }
     assert.match(await kubectl('get', 'namespace', 'vault'), /Active/);
   } finally {
@@ -153,7 +163,10 @@ test('S14 an init container fails again and again, the log says why, and it reco
     return messages.find((words) => NO_SUCH_ROLE.test(words));
   });
   const said = await logOf(failing, { container: 'install', previous: true });
-  assert.match(said, /no push after 5s \(TIMEOUT\)/);
+  assert.match(
+    said,
+    quoting('src/pod/login/push/log-in-by-push.ts', 'no push after', / 5s \(TIMEOUT\)/),
+  );
   await quickStart('up');
   await rolledOut(APPS, 'deployment/sample-app');
   await tokensWork(await readyApps(5));

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { after, afterEach, before, test } from 'node:test';
+import { quoting } from '../../../test/support/quoting.ts';
 import { holdProgram, releaseProgram } from '../../cluster/control.ts';
 import { freeze } from '../../cluster/harm.ts';
 import { OPENBAO } from '../../cluster/node-images.ts';
@@ -81,7 +82,10 @@ test('an app finds its secret in a file', async () => {
   await applyExample('secrets-as-files.yaml');
   const pod = await readyPod('app-with-files');
   assert.equal(await runIn(pod, GREETING), 'hello');
-  assert.match(await logOf(pod, { container: 'app-with-files' }), /^Found files with secrets/);
+  assert.match(
+    await logOf(pod, { container: 'app-with-files' }),
+    quoting('src/pod/sample/describe-credential.ts', /^/, 'Found files with secrets'),
+  );
 });
 
 test('the app stays in service while Vault is unavailable for longer than the token lives, and then gets another token', {
@@ -94,7 +98,9 @@ test('the app stays in service while Vault is unavailable for longer than the to
   {
     await using _outage = await freeze('vault', vault?.metadata.name ?? '', 'vault');
     await eventually('the token has expired', async () =>
-      (await logOf(pod, { container: 'vault-secrets' })).includes('the token has expired'),
+      quoting('src/pod/credential/renewal.ts', 'the token has expired').test(
+        await logOf(pod, { container: 'vault-secrets' }),
+      ),
     );
     assert.equal(await readiness(pod), 200);
     const [now] = await podsOf(APPS, 'app=app-with-files');
@@ -228,7 +234,10 @@ function sidecarOf({ status }: PodSeen): ContainerStatus | undefined {
 
 async function renewals(pod: PodSeen, container: string, atLeast: number): Promise<boolean> {
   const said = await logOf(pod, { container });
-  return said.split('"msg":"renewed the token').length > atLeast;
+  return (
+    said.split(quoting('src/pod/credential/renewal.ts', /"msg":"/, 'renewed the token')).length >
+    atLeast
+  );
 }
 
 function inTokenFile(pod: PodSeen, key: 'accessor' | 'clientToken'): Promise<string> {

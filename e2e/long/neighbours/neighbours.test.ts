@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -120,7 +121,7 @@ describe('under kube-router and a newer runc', SIDE_BY_SIDE, () => {
     await followsAChange(pod);
     assert.match(
       await reader.typed(doctorFor('shop/old')),
-      /^shop\/old: nothing is wrong [^;\n]*\n/,
+      quoting('src/cli/doctor/finding.ts', /^shop\/old: /, 'nothing is wrong', / [^;\n]*\n/),
     );
   });
 

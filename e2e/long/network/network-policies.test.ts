@@ -5,6 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { ADDRESSES, DNS_POD_PORT } from '../../cluster/layout.ts';
 import { type Enforcer, enforceNetworkPolicies } from '../../cluster/network-policies.ts';
@@ -153,13 +154,22 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
     assert.ok(!isReady(await onlyPod('shop', 'denied')));
 
     const usual = `kubectl -n ${CONTROLLERS} exec deploy/${CONTROLLERS} -- kubernetes-vault doctor pod shop/denied`;
-    const unread = /! pod\.network +the NetworkPolicies cannot be read .*\n.* them: (.*)/;
+    const unread = quoting(
+      'src/cli/doctor/pod/network/examine-network.ts',
+      /! pod\.network +/,
+      'the NetworkPolicies cannot be read',
+      / .*\n.* them: (.*)/,
+    );
     const report = await reader.typed(`! ${usual}`);
     const command = unread.exec(report)?.[1] ?? assert.fail(report);
     assert.equal(/✗ pod\.port +(\S+)/.exec(report)?.[1], `${pod.status.podIP}:50000`);
 
-    const first =
-      /^shop\/denied: pod\.network push: both directions are closed: the NetworkPolicy shop\/deny-all \(ingress\)/;
+    const first = quoting(
+      'src/cli/doctor/pod/network/examine-network.ts',
+      /^shop\/denied: pod\.network push: /,
+      'both directions are closed',
+      /: the NetworkPolicy shop\/deny-all \(ingress\)/,
+    );
     assert.match(await follow(command), first);
     await hasItsSecret('denied');
     assert.equal(await reaches(web, pod.status.podIP, 50_000), false);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { podAskingFor } from '../../../test/support/inject/pods.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import { startOpenBaoPersistent } from '../../../test/support/real/openbao.ts';
 import { type Balancer, balancer } from '../../../test/support/servers/balancer.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
@@ -99,7 +100,13 @@ describe('one of three nodes is sealed', {
     const report = await reader.typed(DOCTOR);
     assert.match(
       report,
-      /! vault\.sealed +one node at this address works, but not another: it is sealed/,
+      quoting(
+        ['src/cli/doctor/probe.ts', 'src/cli/doctor/vault/health.ts'],
+        /! vault\.sealed +/,
+        'one node at this address works, but not another',
+        /: /,
+        'it is sealed',
+      ),
     );
     assert.match(report, /\D0 failed/);
   });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { workload } from '../../../test/support/inject/pods.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import { PAUSE } from '../../cluster/node-images.ts';
 import { powerOff, powerOn } from '../../cluster/workers.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
@@ -66,7 +67,10 @@ describe('three workers', { skip: !isOwnCluster() && 'adds nodes' }, () => {
         begin: powerOff,
         end: powerOn,
         meanwhile: async (former) =>
-          assert.match(await statusOf(cluster, former), /^! \S+ +no answer/),
+          assert.match(
+            await statusOf(cluster, former),
+            quoting('src/controller/status/describe.ts', /^! \S+ +/, 'no answer'),
+          ),
       }));
 
     // This leaves two controllers on one node, until the switch to Raft replaces them.

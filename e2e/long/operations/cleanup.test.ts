@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { contentsOf } from '../../../test/support/cleanup.ts';
+import { contentsOf, removalOf } from '../../../test/support/cleanup.ts';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { CREATE_SHOP, type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
@@ -88,11 +89,17 @@ async function comeAndGo(admin: Reader, vault: OpenBao, postgres: Postgres) {
   const littered = await everythingIn(vault);
 
   const operator = await withDocumentedPolicy(admin);
-  await assert.rejects(operator.typed('kubernetes-vault cleanup shop --yes'), /have pods/);
+  await assert.rejects(
+    operator.typed('kubernetes-vault cleanup shop --yes'),
+    quoting('src/cli/cleanup/run-cleanup.ts', 'have pods'),
+  );
   operator.substitutes(/^kubernetes-vault cleanup$/m, 'echo y | $&');
   const cleanUp = () => operator.types(guide('how-to/access', 'Clean up after deleted namespaces'));
-  assert.match(await cleanUp(), /Removed 20 roles, 5 tokens and 40 entities of 20 namespaces/);
-  assert.match(await cleanUp(), /Vault has no roles, tokens or entities/);
+  assert.match(await cleanUp(), removalOf({ roles: 20, tokens: 5, entities: 40, namespaces: 20 }));
+  assert.match(
+    await cleanUp(),
+    quoting('src/cli/cleanup/run-cleanup.ts', 'Vault has no roles, tokens or entities'),
+  );
   await operator.typed('vault token revoke -self');
   await eventually(
     'Vault has revoked the leases',

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { kill } from '../../cluster/harm.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
@@ -21,7 +22,11 @@ import {
 } from '../../support/shop.ts';
 import { PASSWORD, readingPod, runPod, SECRET } from './audited-installation.ts';
 
-const LOST = /PASSWORD: the sidecar has had no valid Vault token/;
+const LOST = quoting(
+  'src/shared/wire/secret-problem.ts',
+  /PASSWORD: /,
+  'the sidecar has had no valid Vault token',
+);
 const PATIENCE_MS = 180_000;
 
 const admin = new Reader();

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { oldKubeletProblem, type VariableOrigin } from '../../../src/shared/wire/old-kubelet.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
+import { literally, quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { signalProgram } from '../../cluster/control.ts';
 import { inState } from '../../cluster/layout.ts';
@@ -28,8 +30,10 @@ const ENV = { env: 'KEY = secret/apps/shop/api#key' };
 const REFERENCE = [
   { name: 'KEY', valueFrom: { secretKeyRef: { name: 'from-vault.api', key: 'key' } } },
 ];
-const USE_FILES = /needs kubelet 1\.35, and this node has 1\.34: .*files with vault-secrets/;
-const USE_VOLUME = /needs kubelet 1\.35, and this node has 1\.34: .*mount the Secret as a volume/;
+const problemWith = (origin: VariableOrigin) =>
+  literally(oldKubeletProblem('v1.34.0', origin) ?? assert.fail('1.34 is too old'));
+const USE_FILES = problemWith('vault-env');
+const USE_VOLUME = problemWith('secretKeyRef');
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -93,7 +97,12 @@ describe('variables on a kubelet of 1.34, under a newer API server', () => {
     await restartControllers();
     await warningOf(running, 'VaultSecretFailed', USE_FILES);
     await assert.rejects(reader.typed(`${DOCTOR} pod shop/${running.metadata.name}`), {
-      stdout: /pod\.kubelet .*this node has 1\.34/s,
+      stdout: quoting(
+        'src/shared/wire/old-kubelet.ts',
+        /pod\.kubelet .*/s,
+        'this node has',
+        / 1\.34/,
+      ),
     });
   });
 

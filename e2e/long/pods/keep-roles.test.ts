@@ -6,6 +6,7 @@ import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { agentPod, workload } from '../../../test/support/inject/pods.ts';
 import { awkwardPods } from '../../../test/support/inject/role-pods.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { importImages } from '../../cluster/import-images.ts';
 import { API_SERVER, inState } from '../../cluster/layout.ts';
@@ -119,7 +120,10 @@ describe('apps that keep their role', {
     await eventually("Vault is not accepted with the cluster's CA", async () => {
       const [pod] = await podsOf('shop', 'app=wrong-ca');
       const log = pod && (await logOf(pod, { container: 'kubernetes-vault' }).catch(() => ''));
-      return /was not issued by a CA that is trusted here/.test(log ?? '');
+      return quoting(
+        'src/shared/vault/client/http-round-trip.ts',
+        'was not issued by a CA that is trusted here',
+      ).test(log ?? '');
     });
 
     const tokens = await tokenCount();
@@ -165,7 +169,7 @@ describe('apps that keep their role', {
 
     assert.match(
       await reader.types(section('See what can move')),
-      /✓ Deployment shop\/web, role web/,
+      quoting('src/cli/inject/report.ts', /✓ Deployment shop\/web/, ', role', / web/),
     );
     await reader.types(section('Move an app'));
     assert.deepEqual(await servedFiles(), ['kubernetes-vault web', files]);

@@ -10,6 +10,7 @@ import {
   user,
 } from '../../../test/support/inject/file-owners.ts';
 import { agentPod, ENV, ourPod, workload } from '../../../test/support/inject/pods.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { DOCTOR } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -29,6 +30,7 @@ import {
   uninstall,
 } from '../../support/shop.ts';
 
+const CANNOT_READ = quoting('deploy/policies/pieces/unreadable-files.yaml', "can't read");
 const SIZE = { cpu: '100m', memory: '128Mi' };
 
 /** A pod that reads `path`, with our annotations and with the injector's. */
@@ -201,9 +203,13 @@ describe('the pods that people really have', {
       named('once', ourPod(restart, { containers: [{ ...IDLE_APP, restartPolicy: 'Never' }] })),
     );
     for (const [name, text] of Object.entries({
-      volume: /already has a volume/,
-      agent: /already has a volume/,
-      once: /stop the container web permanently/,
+      volume: quoting('deploy/policies/pieces/conflicts.yaml', 'already has a volume'),
+      agent: quoting('deploy/policies/pieces/conflicts.yaml', 'already has a volume'),
+      once: quoting(
+        'deploy/policies/pieces/own-problems.yaml',
+        'stop the container',
+        / web permanently/,
+      ),
     })) {
       await warningOf(await kubectlJson('get', SHOP, `pod/${name}`), text);
     }
@@ -271,9 +277,10 @@ describe('the pods that people really have', {
         const isLockedOut = lockedOut.includes(name);
         const said = await eventually(`${name} has tried`, () => logOf(pod, { container: name }));
         assert.equal(said.trim(), isLockedOut ? 'EACCES' : 'read', `${pod.metadata.name} ${name}`);
-        if (isLockedOut) await warningOf(pod, new RegExp(`the container ${name} can't read`));
+        if (isLockedOut)
+          await warningOf(pod, new RegExp(`the container ${name} ${CANNOT_READ.source}`));
       }
-      if (lockedOut.length === 0) assert.doesNotMatch(await warningsOf(pod), /can't read/);
+      if (lockedOut.length === 0) assert.doesNotMatch(await warningsOf(pod), CANNOT_READ);
     }
   });
 

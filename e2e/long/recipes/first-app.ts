@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import { eventsIn } from '../../support/events.ts';
 import { passage, type Reader } from '../../support/reader.ts';
 import { environmentOf, guide, readyPod } from '../../support/shop.ts';
@@ -59,7 +60,10 @@ async function holdsBack(
   const { DB_PASSWORD } = await environmentOf(before);
   await developer.typed(`kubectl -n shop delete pod ${before.metadata.name}`);
   assert.equal((await environmentOf(await pod())).DB_PASSWORD, DB_PASSWORD);
-  assert.match(await developer.typed('kubernetes-vault uses ./db -n shop'), /after the freeze/);
+  assert.match(
+    await developer.typed('kubernetes-vault uses ./db -n shop'),
+    quoting('src/cli/uses/run-uses.ts', 'after the freeze'),
+  );
   assert.equal(await developer.typed(OWN_SETTINGS), 'true false');
 
   await developer.typed(thaw);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { version } from '../../../src/shared/base/version.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { type Registry, startRegistry } from '../../../test/support/real/registry.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
@@ -43,7 +44,10 @@ async function repositoriesWithVersion(): Promise<string[]> {
 
 describe('the release workflow', () => {
   test('publishes no version if GitHub, an upload or the signing fails', async () => {
-    await assert.rejects(runPublishJob(registry, { failingGh: 'view' }), /Cannot tell.*HTTP 502/);
+    await assert.rejects(
+      runPublishJob(registry, { failingGh: 'view' }),
+      quoting('tools/release/publish', 'Cannot tell', /.*HTTP 502/),
+    );
     await assert.rejects(runPublishJob(registry, { failingGh: 'create' }), /HTTP 502/);
     const sign = (): never => assert.fail('Feature not available');
     await assert.rejects(runPublishJob(registry, { sign }), /Feature not available/);
@@ -58,7 +62,10 @@ describe('the release workflow', () => {
     await assert.rejects(runPublishJob(registry, { sign, failingGh: 'edit' }), /HTTP 502/);
     // A changed label gives each image another digest.
     const rebuild = `sed -i 's/image.licenses":"A/image.licenses":"a/g' ./*.tar; sha256sum ./*.tar > SHA256SUMS`;
-    await assert.rejects(runPublishJob(registry, { rebuild }), /from another build/);
+    await assert.rejects(
+      runPublishJob(registry, { rebuild }),
+      quoting('tools/release/publish', 'from another build'),
+    );
     const chart = () => registry.get(`team/charts/kubernetes-vault/manifests/${VERSION}`);
     const first = await chart();
     await runPublishJob(registry);
@@ -92,7 +99,10 @@ describe('the release workflow', () => {
   });
 
   test('refuses to change a published version', async () => {
-    await assert.rejects(runPublishJob(registry), /is already published, and was left unchanged/);
+    await assert.rejects(
+      runPublishJob(registry),
+      quoting('tools/release/publish', 'is already published, and was left unchanged'),
+    );
     assert.ok(existsSync(PUBLISHED));
   });
 });

@@ -11,6 +11,7 @@ import {
   formerDist,
   formerImages,
 } from '../../../test/support/former/former-dist.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
 import { importImages } from '../../cluster/import-images.ts';
@@ -106,7 +107,10 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
     ]);
     assert.deepEqual(outcome, { phase: 'Completed', errors: [], volumes: VOLUMES });
     assert.equal((await readyPod('current', 'db')).metadata.uid, waiting.uid);
-    assert.match(waiting.report, /waiting for Velero to restore its volumes/);
+    assert.match(
+      waiting.report,
+      quoting('src/shared/kube/volume-restore.ts', 'waiting for Velero to restore its volumes'),
+    );
   });
 
   for (const [namespace, admittedBy] of Object.entries(ADMITTED_BY)) {
@@ -181,7 +185,10 @@ describe('Velero', { skip: !isOwnCluster() && 'runs programs of the node' }, () 
         .finally(() => velero.releaseVolumes()),
     ]);
     assert.equal(phase, 'PartiallyFailed');
-    assert.match((await inspectWaitingPod()).report, /If the restore has failed/);
+    assert.match(
+      (await inspectWaitingPod()).report,
+      quoting('src/shared/kube/volume-restore.ts', 'If the restore has failed'),
+    );
     await deleteDatabase('current');
     assert.equal((await velero.restore('again', ...flags)).phase, 'Completed');
     await readyPod('current', 'db');

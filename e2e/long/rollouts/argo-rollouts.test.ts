@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
 import { ServerProcess } from '../../../test/support/real/process/server-process.ts';
@@ -111,7 +112,10 @@ describe('Argo Rollouts', { skip: !isOwnCluster() && 'runs the controller on the
       assert.match(await app.kubectl('events', `--for=${app.target}`), /VaultRolloutComplete/);
       assert.doesNotMatch((await app.events()).join(), /VaultRolloutStuck|NotFollowed/);
       const doctor = `kubectl exec -n ${CONTROLLERS} deploy/kubernetes-vault -- kubernetes-vault doctor`;
-      assert.match(await reader.typed(`${doctor} || true`), /dry run on the Rollout/);
+      assert.match(
+        await reader.typed(`${doctor} || true`),
+        quoting('src/cli/doctor/cluster/rollouts.ts', 'dry run on the', / Rollout/),
+      );
     });
 
     test('a wrong value stops at the preview of a blue-green Rollout from inject, and the advice leads out', async () => {

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { CREATE_SHOP, type Postgres, startPostgres } from '../../../test/support/real/postgres.ts';
 import { until } from '../../../test/support/until.ts';
@@ -130,7 +131,10 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
       await loseSandbox('shop', metadata.name);
       const pod = await readyPod(restarts);
       await logIn(await environmentOf(pod));
-      assert.doesNotMatch(await logOf(pod, { container: 'kubernetes-vault' }), /the old values/);
+      assert.doesNotMatch(
+        await logOf(pod, { container: 'kubernetes-vault' }),
+        quoting('src/pod/secrets/refresh/app-variables.ts', 'the old values'),
+      );
       await until('the pod has one lease', async () => (await leasesOfWeb()).length === 1);
     }
     await vault.request('POST', ROLE, { creation_statements: data.creation_statements });
