@@ -195,7 +195,10 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await reader.typed('vault kv put secret/apps/billing/later key=first');
     await applyObjects(later('later'));
     await kubectl('wait', '--for=condition=Ready', 'externalsecret/later', '--namespace=billing');
-    await assert.rejects(move.follow('Convert'), /Converted 1 of 2 /);
+    await assert.rejects(
+      move.follow('Convert'),
+      quoting('src/cli/convert/report.ts', 'Converted ', /1 of 2 /),
+    );
     await reader.typed('vault kv put secret/apps/billing/later key=second');
     for (const step of STEPS.slice(0, 2)) await move.follow(step, 'billing');
     await statusSays(

@@ -107,7 +107,11 @@ test('once the guide’s rules are added, it serves all pods without a restart, 
     await old.vault.requestAs(token, 'GET', 'auth/token/lookup-self');
   }
   assert.equal(new Set(tokens.map(({ token }) => token)).size, replicas);
-  assert.doesNotMatch(controller.printed, /"level":"error".*(?:destroy|fatal error)/);
+  assert.doesNotMatch(controller.printed, /"level":"error".*destroy/);
+  assert.doesNotMatch(
+    controller.printed,
+    quoting('src/bin/kubernetes-vault.ts', /"level":"error".*/, 'fatal error'),
+  );
 });
 
 test('the original’s series continue, and those of gossip exist without samples', async () => {
