@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { passage, Reader } from '../../support/reader.ts';
@@ -57,7 +58,16 @@ describe('a team of a shared writer leaves', {
     const before = [await writerState(), await history()];
     await assert.rejects(
       follow('Remove a namespace', ['shop/settings', 'billing/next', 'gone/settings'], TEAMS),
-      /gone \(not found\).*remove gone from the namespaces of the entry common\n.*remove the entry gone\.settings\n/s,
+      quoting(
+        'deploy/helm/vault-secrets/templates/_namespaces.tpl',
+        /gone \(/,
+        'not found',
+        /\).*remove gone /s,
+        'from the namespaces of the entry',
+        / common\n.*/,
+        'remove the entry',
+        / gone\.settings\n/,
+      ),
     );
     assert.deepEqual([await writerState(), await history()], before);
     await teamsHave('shop/settings', 'billing/settings');

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { admitDeveloper } from '../../support/developer.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -127,8 +128,14 @@ describe('a leaked secret', { skip: !isOwnCluster() && 'runs Vault on the node' 
         (await valueIn(namespace, 'rolling').catch(String)) === 'new-value';
       await eventually('the rollout delivers the new value', hasRolled, 120_000, 2_000);
       assert.ok(found.includes(`(Secret ${namespace}/api)`), found);
-      assert.match(users, /Deployment\/web .* in a new pod /);
-      assert.match(users, /Deployment\/rolling .* by a rollout /);
+      assert.match(
+        users,
+        quoting('src/cli/uses/run-uses.ts', /Deployment\/web .* /, 'in a new pod', / /),
+      );
+      assert.match(
+        users,
+        quoting('src/cli/uses/run-uses.ts', /Deployment\/rolling .* /, 'by a rollout', / /),
+      );
       assert.doesNotMatch(found + users, /leaked|new-value/);
       // A regular refresh comes after 48 s at the earliest.
       if (writerIn === namespace) assert.ok(seconds < 40, 'the request reaches the writer');
