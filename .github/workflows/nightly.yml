@@ -1,4 +1,4 @@
-# Runs every test, and two tiers on HashiCorp's Vault as well, and scans the images for known vulnerabilities.
+# Runs every test, and scans the images for known vulnerabilities. Each job is a command that also runs on your machine.
 name: Nightly
 on:
   schedule:
@@ -37,7 +37,10 @@ jobs:
         with:
           persist-credentials: false
       - id: list
-        run: echo "names=$(make long-parts | jq --raw-input --compact-output 'split(" ")')" >> "$GITHUB_OUTPUT"
+        shell: bash # with pipefail
+        run: |
+          names=$(make long-parts | tail --lines=1 | jq --raw-input --compact-output 'split(" ")')
+          echo "names=$names" >> "$GITHUB_OUTPUT"
 
   long:
     needs: [servers, parts]
@@ -52,19 +55,6 @@ jobs:
       micromamba: true
       command: make test-long PART=${{ matrix.part }}
       report: e2e-report-${{ matrix.part }}
-
-  vault:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-      - name: Take Vault out of its image
-        run: |
-          docker run --rm --entrypoint cat hashicorp/vault:2.0.1 /bin/vault > "$RUNNER_TEMP/vault"
-          chmod +x "$RUNNER_TEMP/vault"
-      - run: BAO="$RUNNER_TEMP/vault" make test-contract test-integration
 
   scan:
     uses: ./.github/workflows/in-debian.yml

@@ -22,7 +22,7 @@ export function requireNode(): void {
 
 export function requireNodeAndInjector(): void {
   requireNode();
-  for (const name of groups['peers'] ?? []) findBinary(name);
+  for (const name of groups.peers) findBinary(name);
 }
 
 /**

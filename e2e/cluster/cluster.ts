@@ -80,5 +80,5 @@ export function requirements(): void {
       'a cluster takes root: run this as root, or set E2E_KUBECONFIG for an existing cluster',
     );
   }
-  for (const name of groups['e2e'] ?? []) findBinary(name);
+  for (const name of groups.e2e) findBinary(name);
 }

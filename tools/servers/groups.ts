@@ -2,9 +2,20 @@ import type { ServerName } from './table.ts';
 
 const FLUX = ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'] as const;
 
+function clusterOf(version: 'minimum' | 'newer'): ServerName[] {
+  const programs = [
+    'kube-apiserver',
+    'kube-controller-manager',
+    'kube-scheduler',
+    'kubelet',
+    'kube-proxy',
+  ] as const;
+  return programs.map((name) => `${version}-${name}` as const);
+}
+
 /** Groups of servers that are obtained together, the fastest first. */
-export const groups: Readonly<Record<string, readonly ServerName[]>> = {
-  /** For `make test-real-main`. */
+export const groups = {
+  /** For the tests on a real API server. */
   real: [
     'openbao',
     'prometheus',
@@ -22,9 +33,9 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'kubectl',
     'helm',
   ],
-  /** For the rest of `make test-real`: HashiCorp's Raft and gossip, as peers of ours. */
+  /** For their long tests: HashiCorp's Raft and gossip, as peers of ours. */
   'hashicorp-raft': ['serf', 'raft-member', 'old-raft-member'],
-  /** For `make e2e`, in addition: the programs of a whole cluster on one machine. */
+  /** For the end-to-end tests: the programs of a whole cluster on one machine. */
   e2e: [
     'openbao',
     'prometheus',
@@ -50,24 +61,12 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
     'coredns',
     'helm',
   ],
-  /** For `make e2e-older`: Kubernetes 1.34 and Helm 3, which need micromamba. */
-  older: [
-    'older-kube-apiserver',
-    'older-kube-controller-manager',
-    'older-kube-scheduler',
-    'older-kubelet',
-    'older-kube-proxy',
-    'older-kubectl',
-    'older-helm',
-  ],
-  /** For `make e2e-newer`: Kubernetes 1.38. */
-  newer: [
-    'newer-kube-apiserver',
-    'newer-kube-controller-manager',
-    'newer-kube-scheduler',
-    'newer-kubelet',
-    'newer-kube-proxy',
-  ],
+  /** Kubernetes 1.36. */
+  minimum: clusterOf('minimum'),
+  /** Kubernetes 1.38. */
+  newer: clusterOf('newer'),
+  /** For the tests of faults. */
+  faults: ['openbao', 'nft', 'etcd', 'kube-apiserver'],
   /** For the long tests and `make bench`: the Vault Agent Injector, and a shell for its image. */
   peers: ['busybox-static', 'vault-k8s'],
   flux: FLUX,
@@ -88,4 +87,6 @@ export const groups: Readonly<Record<string, readonly ServerName[]>> = {
   backups: ['velero-restore-helper', 'velero', 'velero-folder-plugin'],
   /** For `make images`. */
   images: ['buildah'],
-};
+} as const satisfies Record<string, readonly ServerName[]>;
+
+export type GroupName = keyof typeof groups;

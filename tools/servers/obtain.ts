@@ -33,8 +33,9 @@ try {
 
 function wanted(names: readonly string[]): Server[] {
   const table = new Map<string, Server>(Object.entries(servers));
+  const members = new Map(Object.entries(groups));
   const all = (names.length > 0 ? names : ['real']).flatMap(
-    (name): readonly string[] => groups[name] ?? [name],
+    (name): readonly string[] => members.get(name) ?? [name],
   );
   return [...new Set(all)].map((name) => {
     const server = table.get(name);

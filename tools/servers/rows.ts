@@ -43,10 +43,17 @@ export function ofKubernetes(name: string, takes: string, how: Partial<GoSource>
   });
 }
 
-/** A newer version of a program, for `make e2e-newer`. Its variable has a prefix: `NEWER_KUBELET`. */
-export function ofNewerCluster(name: string, takes = 'a few minutes after kube-apiserver'): Server {
-  const server = ofKubernetes(name, takes, { folder: 'kubernetes-newer', isUnoptimized: true });
-  return { ...server, env: `NEWER_${server.env}` };
+/** Another version of a program, for the long tests. Its variable has a prefix: `NEWER_KUBELET`. */
+export function ofOtherCluster(version: 'minimum' | 'newer', name: string): Server {
+  const takes =
+    name === 'kube-apiserver'
+      ? 'about 10 minutes the first time'
+      : 'a few minutes after kube-apiserver';
+  const server = ofKubernetes(name, takes, {
+    folder: `kubernetes-${version}`,
+    isUnoptimized: true,
+  });
+  return { ...server, env: `${version.toUpperCase()}_${server.env}` };
 }
 
 export function ofContainerd(name: string): Server {
@@ -215,7 +222,7 @@ export function ofConda(
   return { name, version, env, file, takes: 'about half a minute', needsMegabytes: 600, source };
 }
 
-/** An older version of a program, for `make e2e-older`. Its variable has a prefix: `OLDER_KUBELET`. */
+/** An older version of a program, for the long tests. Its variable has a prefix: `OLDER_KUBELET`. */
 export function ofOlderCluster(name: CondaSource['pin'], condaPackage: string): Server {
   return {
     name,

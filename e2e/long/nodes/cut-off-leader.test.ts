@@ -1,4 +1,4 @@
-/** The one fault of a node that `make e2e-ipv6` tries too. broken-nodes.test.ts has the others. */
+/** The one fault of a node that the part `platforms` also tries on IPv6. broken-nodes.test.ts has the others. */
 
 import assert from 'node:assert/strict';
 import { isIPv6 } from 'node:net';

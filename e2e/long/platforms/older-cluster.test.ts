@@ -1,4 +1,4 @@
-/** `make e2e-older` runs this file on a cluster of Kubernetes 1.34, with Helm 3. */
+/** This file runs on a cluster of Kubernetes 1.34, with Helm 3. */
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';

@@ -1,4 +1,4 @@
-/** `make e2e-older` runs this file with a kubelet of 1.34 under the usual API server, and with Helm 3. */
+/** This file runs with a kubelet of 1.34 under the usual API server, and with Helm 3. */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';

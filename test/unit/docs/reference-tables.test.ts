@@ -1,11 +1,11 @@
 /** The tables that are written by hand list the names that the programs have. What they say about a name is not tested. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { CAUSES } from '../../../src/controller/freshness/causes.ts';
 import { WRITER_MISSING } from '../../../src/controller/freshness/writers/report.ts';
 import { USAGE } from '../../../src/pod/settings/usage.ts';
+import { FEATURES } from '../../../tools/tests/table.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 import { alertRules } from '../../support/telemetry/monitoring-files.ts';
 
@@ -42,12 +42,7 @@ test('the reference lists every variable that users can give the init container,
   assert.deepEqual(found(section, /^\| `([A-Z_]+)` \|/gm), variables);
 });
 
-test('test/README.md says when to run each long part', () => {
-  const cwd = new URL('../../..', import.meta.url);
-  const parts = execFileSync('make', ['--no-print-directory', 'long-parts'], {
-    cwd,
-    encoding: 'utf8',
-  });
-  const table = sectionOf(read('test/README.md'), 'The long parts');
-  assert.deepEqual(firstColumn(table), parts.trim().split(' '));
+test('test/README.md says when to run the long tests of each feature', () => {
+  const table = sectionOf(read('test/README.md'), 'The long tests');
+  assert.deepEqual(firstColumn(table), Object.keys(FEATURES).sort());
 });

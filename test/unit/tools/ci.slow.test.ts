@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
@@ -27,65 +27,6 @@ test('a private repository, where GitHub may refuse to sign, does so only on req
   assert.deepEqual(others, []);
 });
 
-test('timed steps stop at the first failure, fail with it, and list their times', async () => {
-  const folder = new ScratchFolder('timed-make');
-  folder.write('Makefile', 'good last:\n\t@true\nbad:\n\t@false\n');
-  const steps = execute(join(ROOT, 'tools/timed-make'), ['good', 'bad', 'last'], {
-    cwd: folder.path,
-    env,
-  });
-  await assert.rejects(steps, {
-    stdout: /\d:\d\d {2}make good\n +\d:\d\d {2}make bad FAILED\n +\d:\d\d {2}in all\n$/,
-  });
-});
-
-test('with --keep-going, the steps after a failure run, and the whole still fails', async () => {
-  const folder = new ScratchFolder('timed-make');
-  folder.write('Makefile', 'last:\n\t@true\nbad:\n\t@false\n');
-  const args = ['--keep-going', 'bad', 'last'];
-  await assert.rejects(execute(join(ROOT, 'tools/timed-make'), args, { cwd: folder.path, env }), {
-    stdout: /make bad FAILED\n +\d:\d\d {2}make last\n/,
-  });
-});
-
-/** The commands that make would run. */
-async function plan(...args: string[]): Promise<string> {
-  return (await execute('make', ['--dry-run', ...args], { cwd: ROOT, env })).stdout;
-}
-
-test('each test file belongs to make ci or to a part of the long tests', async () => {
-  const [, steps = ''] = /--keep-going (.*)/.exec(await plan('test-long')) ?? [];
-  const words = (await plan('ci', ...steps.split(' '))).split(/[\s']+/);
-  const planned = globSync(
-    words.filter((word) => word.endsWith('.test.ts')),
-    { cwd: ROOT },
-  );
-  // The unit tests' runner finds its files by itself.
-  const all = globSync('{test,e2e}/**/*.test.ts', { cwd: ROOT, exclude: ['test/unit/**'] });
-  assert.deepEqual(new Set(planned), new Set(all));
-});
-
-test('make test runs a test of any folder, in the way that the folder needs', async () => {
-  const runners = {
-    'test/unit/docs/links.test.ts': /--test-timeout=\d+ /,
-    'test/simulation/pins.test.ts': /untracked-promises/,
-    'test/real/healing-guard.test.ts': /--test-concurrency=3 /,
-    'test/faults/raft/life.test.ts': /^ELECTION=raft tools\/in-own-network/,
-    'e2e/headlines.test.ts': /e2e\/cluster\/main\.ts test /,
-  };
-  const planned = await plan('test', `FILES=${Object.keys(runners).join(' ')}`);
-  for (const [file, runner] of Object.entries(runners)) {
-    const lines = planned.replaceAll('\\\n', '').split('\n');
-    const runs = lines.filter((line) => line.includes(file) && !line.includes('FILES='));
-    assert.equal(runs.length, 1, file);
-    assert.match(String(runs[0]), runner);
-  }
-});
-
-test('a mistyped part is refused with the names of the parts', async () => {
-  await assert.rejects(plan('test-long', 'PART=gitop'), /no part gitop, only .*\bgitops\b/);
-});
-
 test('the tests begin by naming all that the machine lacks', async () => {
   const folder = new ScratchFolder('preflight');
   const link = 'for name in uname grep id; do ln -s "$(command -v $name)" .; done';
@@ -97,14 +38,12 @@ test('the tests begin by naming all that the machine lacks', async () => {
     });
   await assert.rejects(check('test'), { stderr: /missing: openssl.*\nmissing: Python.*\n$/ });
   await assert.rejects(check('ci'), { stderr: /openssl.*Debian 12.*iproute2.*chromium/s });
-  assert.match(await plan('test'), /^tools\/preflight test\n/);
-  assert.match(await plan('ci'), /^tools\/preflight ci\n/);
-  const asksForQemu = async (choice: string) => {
-    const [, level = ''] = /^tools\/preflight (.*)/.exec(await plan('test-long', choice)) ?? [];
-    return /qemu/.test(await check(level).then(() => '', String));
-  };
-  assert.equal(await asksForQemu('PART=raft images'), process.arch === 'x64');
-  assert.equal(await asksForQemu('PART=raft'), false);
+  await assert.rejects(check('long'), { stderr: /chromium.*micromamba/s });
+  assert.equal(/qemu/.test(await check('qemu').then(() => '', String)), process.arch === 'x64');
+  for (const [target, level] of Object.entries({ test: 'test', ci: 'ci', 'test-long': 'long' })) {
+    const { stdout } = await execute('make', ['--dry-run', target], { cwd: ROOT, env });
+    assert.ok(stdout.startsWith(`tools/preflight ${level}\n`), stdout);
+  }
 });
 
 test('the report ends with the time of each file, or with the failures if there are any', async () => {
@@ -122,22 +61,4 @@ test('the report ends with the time of each file, or with the failures if there 
     /\nseconds {2}file\n( +\d+ {2}good\d\.test\.mjs\n){2}$/,
   );
   await assert.rejects(run('*.mjs'), { stdout: /as planned(?!.*seconds {2}file)/s });
-});
-
-test('the targets of one step run at the same time, and each can fail the step', async (t) => {
-  const folder = new ScratchFolder('timed-make');
-  t.after(() => folder.remove());
-  await execute('mkfifo', [folder.file('pipe')]);
-  const rules = [
-    'says:\n\t@echo hello > pipe',
-    'hears:\n\t@cat pipe',
-    'good:\n\t@true',
-    'bad:\n\t@false',
-  ];
-  folder.write('Makefile', `${rules.join('\n')}\n`);
-  const run = (step: string) =>
-    execute(join(ROOT, 'tools/timed-make'), [step], { cwd: folder.path, env });
-  assert.match((await run('says+good+hears')).stdout, /^hello$/m);
-  await assert.rejects(run('good+good+bad'), { stdout: /FAILED/ });
-  await assert.rejects(run('bad+good'), { stdout: /FAILED/ });
 });

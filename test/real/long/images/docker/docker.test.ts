@@ -14,7 +14,7 @@ const CHECKOUT = join(import.meta.dirname, '../../../../..');
 const AS_ROOT = { skip: process.getuid?.() !== 0 && 'dockerd needs root' };
 
 test('make push finds Docker and its login, and a pushed image runs', AS_ROOT, async () => {
-  for (const name of groups['docker'] ?? []) await obtained(name, process.env);
+  for (const name of groups.docker) await obtained(name, process.env);
   const folder = new ScratchFolder('base');
   const platform = platformOf(undefined, process.arch);
   // The daemon's network has no way out, so it can't pull the base image.

@@ -37,7 +37,7 @@ await command('mount', '-t', 'tmpfs', 'run', '/run');
 
 const folder = new ScratchFolder('docker');
 await using registry = await startRegistry();
-const programs = (groups['docker'] ?? []).map((name) => dirname(findBinary(name)));
+const programs = groups.docker.map((name) => dirname(findBinary(name)));
 const cliPluginsExtraDirs = [dirname(findBinary('buildx'))];
 Object.assign(process.env, {
   PATH: [...programs, process.env['PATH']].join(':'),
