@@ -156,7 +156,9 @@ test('a sealed Vault and a misspelt Vault namespace each get their own remedy', 
   await using vault = await startOpenBao();
   const login = { VAULT_ADDR: vault.addr, VAULT_TOKEN: vault.rootToken };
   const misspelt = await check([elsewhere], '--vault', { ...login, VAULT_NAMESPACE: 'taem' });
-  assert.match(misspelt, /correct VAULT_NAMESPACE/);
+  // A Vault without namespaces ignores the variable, and only lacks the engine.
+  const verb = (await vault.hasNamespaces()) ? 'correct' : 'check';
+  assert.match(misspelt, new RegExp(`${verb} VAULT_NAMESPACE`));
   await vault.seal();
   assert.match(await check([elsewhere], '--vault', login), /sealed.*unseal it/s);
 });

@@ -85,7 +85,8 @@ test('the controller logs in with an AppRole', async () => {
 });
 
 // Proves: vault.namespace
-test('the controller works in a Vault namespace, and tells the pods', async () => {
+test('the controller works in a Vault namespace, and tells the pods', async (t) => {
+  if (!(await vault.hasNamespaces())) return t.skip('this Vault has no namespaces');
   await vault.request('POST', 'sys/namespaces/team');
   const request: typeof vault.request = (method, path, body) =>
     vault.request(method, `team/${path}`, body);
