@@ -43,6 +43,7 @@ export const REDIRECTS: Readonly<Record<string, string>> = {
   'how-to/raft-key.md': 'how-to/raft.md#rotate-the-raft-key',
   'how-to/remove-operator.md': 'how-to/from-external-secrets.md#remove-the-operator',
   'how-to/restore-vault.md': 'how-to/restore.md#recover-after-a-restore-of-vault',
+  'how-to/setup-script.md': 'how-to/access.md#apply-a-change',
   'how-to/shared-secrets.md': 'how-to/access.md',
   'how-to/stuck-in-init.md': 'how-to/troubleshooting.md#fix-a-pod-that-is-stuck-in-init',
   'how-to/teams.md': 'how-to/access.md#add-or-remove-a-team',
