@@ -88,9 +88,17 @@ test('the programs, the chart and the manifests name current pages and headings'
 });
 
 test('the contents list every page once', () => {
-  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md');
+  const pages = filesIn('docs/{start,how-to,reference,explanation}/*.md', 'docs/adr/README.md');
   const listed = linksOf(read('docs/README.md'))
     .filter((link) => !link.includes('#') && !link.startsWith('../'))
     .map((link) => `docs/${link}`);
   assert.deepEqual(listed.toSorted(), pages.toSorted());
+});
+
+test('the index lists every decision record once, with its title', () => {
+  const records = filesIn('docs/adr/[0-9]*.md').map(
+    (page) => `- [${/^# (.*)/.exec(read(page))?.[1]}](${page.replace('docs/adr/', '')})`,
+  );
+  const listed = read('docs/adr/README.md').match(/^- .*/gm) ?? [];
+  assert.deepEqual(listed.toSorted(), records.toSorted());
 });
