@@ -8,6 +8,8 @@ import type { Passage, Reader } from './reader.ts';
 import { guide, installBySetup, shownIn } from './shop.ts';
 
 export const TEAMS = ['shop', 'billing', 'gone'];
+/** Argo CD retries a failed sync for over five minutes before it applies the next commit. */
+export const AFTER_RETRIES_MS = 480_000;
 
 export function step(heading: string): Passage {
   return guide('how-to/shared-writer', heading);
@@ -45,7 +47,7 @@ export async function teamsHave(...paths: readonly string[]): Promise<void> {
     const namespace = `--namespace=${path.split('/')[0]}`;
     const hasIt = async () =>
       (await kubectlJson<KubeObject>('get', 'secret/settings', namespace)).data.path === btoa(path);
-    await eventually(`a Secret has ${path}`, hasIt, 300_000, 1_000);
+    await eventually(`a Secret has ${path}`, hasIt, AFTER_RETRIES_MS, 1_000);
   }
 }
 

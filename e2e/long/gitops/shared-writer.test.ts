@@ -4,14 +4,16 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
+import { eventually } from '../../support/eventually.ts';
 import type { Files } from '../../support/git-server.ts';
 import { afterSync, edited, GitOpsCluster, ORDER } from '../../support/gitops-cluster.ts';
 import { ARGO_CD, FLUX, type GitOpsTool } from '../../support/gitops-tools.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { passage, Reader } from '../../support/reader.ts';
-import { existingVault, shownIn, uninstall } from '../../support/shop.ts';
+import { existingVault, uninstall } from '../../support/shop.ts';
 import {
+  AFTER_RETRIES_MS,
   createNamespaces,
   installForTeams,
   step,
@@ -36,7 +38,6 @@ function writerOnly(tool: GitOpsTool, files: Files): Files {
     if (tool === ARGO_CD) {
       object.spec.destination.namespace = NAMESPACE;
       object.spec.syncPolicy.syncOptions.push('ServerSideApply=true');
-      Object.assign(object.spec.syncPolicy, shownIn(SECTION));
     }
     return object.metadata.name === 'shop-secrets';
   });
@@ -111,6 +112,8 @@ function testsWith(tool: GitOpsTool): void {
 
   test("the release recovers once the team's entry is removed", async () => {
     await cluster.commit(valuesFile('shop/settings', 'billing/next'));
+    const isRemoved = async () => !JSON.stringify(await writerState()).includes('gone');
+    await eventually('the entry is removed', isRemoved, AFTER_RETRIES_MS, 1_000);
     await teamsHave('shop/settings', 'billing/next');
     await cluster.isHealthy();
   });
