@@ -175,10 +175,11 @@ test('a damaged or unlisted archive fails the verification', async () => {
 });
 
 test("the CI guide's workflow installs the command outside of the repository", async () => {
-  const { steps } = parse(blocksIn(ciGuide, 'yaml')[1] ?? '').jobs.check;
+  const [, workflow = '', download = ''] = blocksIn(ciGuide, 'yaml');
+  const { steps } = parse(workflow).jobs.check;
   const runner = aLaptop();
   const variables = { GITHUB_PATH: scratch.file('path'), TMPDIR: scratch.path };
-  await runner.type(steps[1].run.replace('amd64', platform.architecture), variables);
+  await runner.type(parse(download)[0].run.replace('amd64', platform.architecture), variables);
   assert.deepEqual(readdirSync(runner.home.path), ['web.yaml']);
   const check = `PATH=$(cat "$GITHUB_PATH"):$PATH; ${steps.at(-1).run}`;
   assert.match(await runner.type(check, variables), /shop\/web/);
