@@ -1,5 +1,5 @@
 # Publishes the version of a tag such as v1.0.0: images and charts to ghcr.io, and all files to a GitHub release.
-# SECURITY.md says how to verify them. If GitHub makes a new package private, change that in its settings.
+# RELEASING.md says what to set on GitHub, and how to verify the result.
 name: Release
 on:
   push:
