@@ -63,7 +63,10 @@ test('on a phone, no page of the manual is wider than the screen, and none loads
 test('the navigation has every page of the manual', async () => {
   const { page } = await windowOf(1400);
   await page.goto('/');
-  assert.equal(await page.locator('.VPSidebar a[href^="/docs/"]').count(), manual.length);
+  assert.equal(
+    await page.locator('.VPSidebar a[href^="/docs/"]').count(),
+    [...manual, 'docs/adr/README.md'].length,
+  );
 });
 
 for (const base of ['', '/a/folder']) {
