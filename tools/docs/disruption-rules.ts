@@ -62,16 +62,16 @@ function cellOf({ except = {} }: Rule, column: Column): string {
     return part === undefined ? [] : { part, note: `(${NOTES.indexOf(why) + 1})` };
   });
   const whole = exceptions.find(({ part }) => part === WHOLE);
-  if (whole) return `**No** ${whole.note}`;
+  if (whole) return `**Skipped** ${whole.note}`;
   const list = new Intl.ListFormat('en', { type: 'disjunction' });
-  // In a list after "Not for", this exception would be a double negative.
+  // In a list after "Skipped for", this exception would be hard to read.
   const only = exceptions.find(({ part }) => part === ALL_BUT_PARALLEL);
   const parts = exceptions.filter((one) => one !== only).map(({ part, note }) => `${part} ${note}`);
   const sentences = [
-    ...(only ? [`**Only for** a parallel StatefulSet ${only.note}`] : []),
-    ...(parts.length > 0 ? [`**Not for** ${list.format(parts)}`] : []),
+    ...(only ? [`**Applies only to** a parallel StatefulSet ${only.note}`] : []),
+    ...(parts.length > 0 ? [`**Skipped for** ${list.format(parts)}`] : []),
   ];
-  return sentences.join('. ') || 'Yes';
+  return sentences.join('. ') || 'Applies';
 }
 
 function ifRequestFails({ needs, reasons }: Rule): string {
