@@ -14,6 +14,9 @@ try {
   if (goal === 'parts') console.log(PARTS.join(' '));
   else if (goal === 'test' || goal === 'ci' || goal === 'long') {
     const steps = plan(goal, process.env);
+    // Steps and tests run make too, where these would mean something else.
+    for (const name of ['FILES', 'ALL', 'PART', 'FEATURE', 'WITHOUT', 'MAKEFLAGS'])
+      delete process.env[name];
     if (process.env['DRY_RUN'])
       for (const { name, commands } of steps) print(`== ${name}\n${commands.map(lineOf).join('')}`);
     else if (!(await runSteps(steps, { keepsGoing: goal === 'long', print }))) process.exitCode = 1;

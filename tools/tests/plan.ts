@@ -31,13 +31,17 @@ export const PARTS: readonly string[] = [...new Set(SUITES.map(({ when }) => whe
  */
 export function plan(goal: Goal, env: Environment): Step[] {
   const all = globSync('{test,e2e}/**/*.test.ts').sort();
-  const chosen = goal === 'test' && env['FILES'] ? filesIn(wordsOf(env['FILES']), all) : undefined;
-  const without = wordsOf(env['WITHOUT']);
+  const pattern = all.find((file) => /[*?[\]{}]/.test(file));
+  if (pattern)
+    throw new Failure(`rename ${pattern}, because Node would take its name for a pattern`);
+  if (env['FILES'] && goal !== 'test')
+    throw new Failure('to run single files, use make test FILES=…');
+  const chosen = env['FILES'] ? filesIn(wordsOf(env['FILES']), all) : undefined;
+  const without = wordsOf(env['WITHOUT']).map((one) => one.replace(/\/$/, ''));
   const candidates = chosen ? suitesForFiles(env) : suitesFor(goal, env);
-  const suites = candidates.filter(
-    ({ when, tests = [] }) =>
-      !without.some((one) => one === when || tests.some((path) => isUnder(one, path))),
-  );
+  const mistyped = without.find((one) => !SUITES.some((suite) => isNamedBy(one, suite)));
+  if (mistyped) throw new Failure(`WITHOUT: there is no part or folder of suites ${mistyped}`);
+  const suites = candidates.filter((suite) => !without.some((one) => isNamedBy(one, suite)));
   const steps = suites.flatMap((suite): Step[] => {
     const files = (chosen ?? all).filter((file) => runs(suite, file));
     return chosen && files.length === 0 ? [] : [stepFor(suite, files, chosen === undefined, env)];
@@ -53,6 +57,8 @@ export function plan(goal: Goal, env: Environment): Step[] {
 
 const wordsOf = (text = ''): string[] => text.split(/\s+/).filter(Boolean);
 const isUnder = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
+const isNamedBy = (name: string, { when, tests = [] }: Suite): boolean =>
+  name === when || tests.some((path) => isUnder(name, path));
 
 function suitesFor(goal: Goal, env: Environment): readonly Suite[] {
   if (goal === 'long') {

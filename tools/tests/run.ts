@@ -1,6 +1,7 @@
 /** Runs the steps of a plan in turn, and ends with the time that each took. */
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { messageOf } from '../../src/shared/base/errors.ts';
 import type { Command, Step } from './plan.ts';
 
 interface Options {
@@ -49,7 +50,11 @@ function row(start: number, name: string): string {
 
 function started({ words, env }: Command, stdio: StdioOptions, detached = false): ChildProcess {
   const [program = '', ...args] = words;
-  return spawn(program, args, { env: { ...process.env, ...env }, stdio, detached });
+  const child = spawn(program, args, { env: { ...process.env, ...env }, stdio, detached });
+  // A terminal sends its signals to the whole foreground, but `kill` reaches only this process.
+  const passOn = (): void => void child.kill();
+  process.prependOnceListener('SIGTERM', passOn);
+  return child.once('close', () => process.off('SIGTERM', passOn));
 }
 
 async function inTurn(
@@ -57,7 +62,10 @@ async function inTurn(
   start: (command: Command) => ChildProcess,
 ): Promise<boolean> {
   for (const command of commands) {
-    const [code] = await once(start(command), 'close');
+    const [code] = await once(start(command), 'close').catch((error: unknown) => {
+      console.error(`tests: ${messageOf(error)}`);
+      return [1];
+    });
     if (code !== 0) return false;
   }
   return true;

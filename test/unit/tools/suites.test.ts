@@ -22,7 +22,12 @@ test('each test file runs in make ci or in a part of the long tests', () => {
     .flatMap((line) => line.split(' '));
   // The unit tests' runner finds its files by itself.
   const all = globSync('{test,e2e}/**/*.test.ts', { exclude: ['test/unit/**'] });
-  assert.deepEqual(new Set(words.filter((word) => word.endsWith('.test.ts'))), new Set(all));
+  const withoutRow = [...new Set(all).difference(new Set(words))];
+  assert.deepEqual(
+    withoutRow,
+    [],
+    `add a row to tools/tests/table.ts for ${withoutRow.join(', ')}`,
+  );
 });
 
 test('each path in the table has a test', () => {
@@ -94,6 +99,8 @@ test('a mistyped name is refused', () => {
     () => plan('long', { FEATURE: 'rollout' }),
     /no feature rollout, only .*\brollouts\b/,
   );
+  assert.throws(() => plan('long', { WITHOUT: 'rotatoin' }), /no part or folder/);
+  assert.throws(() => plan('ci', { FILES: 'test/unit' }), /use make test FILES/);
   assert.throws(() => plan('test', { FILES: 'test/unit/nothing' }), /found no test at/);
 });
 
@@ -119,6 +126,15 @@ test('the steps stop at the first failure, unless they keep going, and list thei
     /^false .*\d:\d\d {2}good\n +\d:\d\d {2}bad FAILED\n +\d:\d\d {2}in all\n$/s,
   );
   assert.match(await run(steps, true), /^false .*bad FAILED\n +\d:\d\d {2}last\n/s);
+});
+
+test('a missing program fails only its own step', async (t) => {
+  t.mock.method(console, 'error', () => undefined);
+  const missing = { name: 'missing', commands: [{ words: ['/nonexistent'] }] };
+  assert.match(
+    await run([missing, step('last', 'true')], true),
+    /^false .*missing FAILED\n.*last\n/s,
+  );
 });
 
 test('a step in the background runs beside the one before it, and either can fail both', async (t) => {
