@@ -19,9 +19,17 @@ const home = await sharedInstallation({
   tls: true,
 });
 
-test('the former version is the last one in the changelog, and its programs have that version', async () => {
-  const changelog = readFileSync(new URL('../../../CHANGELOG.md', import.meta.url), 'utf8');
-  const released = [...changelog.matchAll(/^## \[(\d.*?)\]/gm)].map(([, one]) => one);
+function headingsIn(page: string, pattern: RegExp): string[] {
+  const text = readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8');
+  return [...text.matchAll(pattern)].map(([, one = '']) => one);
+}
+
+test('the former version is the last one that the documents list, and its programs have that version', async () => {
+  const candidates = headingsIn('docs/how-to/upgrade-candidate.md', /^## From (rc\.\d+)$/gm);
+  const released = [
+    ...headingsIn('CHANGELOG.md', /^## \[(\d.*?)\]/gm),
+    ...candidates.map((candidate) => `1.0.0-${candidate}`),
+  ];
   const former = released.find((one) => one !== version());
   assert.equal(FORMER_VERSION, former);
   for (const name of ['kubernetes-vault', 'kubernetes-vault-init'] as const) {

@@ -48,6 +48,14 @@ const RELEASED = `
   reference/revocation.md#which-leases-the-leader-watches reference/rollouts.md#install-the-guard reference/setup.md
   reference/terraform.md reference/terraform.md#remove-everything reference/versions-and-limits.md`;
 
+/** The changelog's former sections, which now lead to the page for earlier versions. Released manifests name the first one. */
+const IN_CHANGELOG = [
+  'upgrade-from-a-single-policy',
+  'upgrade-steps',
+  'which-versions-work-together',
+  'remove-leftover-database-users',
+].map((heading) => `CHANGELOG.md#${heading}`);
+
 /** Where the site sends a reader. As in the browser, a heading in the address wins over that of the redirect. */
 function followed(address: string): string {
   const [page = '', heading] = address.split('#');
@@ -55,7 +63,7 @@ function followed(address: string): string {
   return heading === undefined ? target : target.replace(/(#.*)?$/, `#${heading}`);
 }
 
-const printed = RELEASED.trim().split(/\s+/).map(followed);
+const printed = [...RELEASED.trim().split(/\s+/).map(followed), ...IN_CHANGELOG];
 
 test('the addresses that released versions print still lead somewhere on the site', () => {
   assert.deepEqual(deadAmong(printed), []);
