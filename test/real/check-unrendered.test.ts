@@ -53,7 +53,7 @@ const LAYOUTS: Record<string, (line: string) => Files> = {
   }),
   "helmfile's template": (line) => ({
     'helmfile.yaml': 'releases: [{ name: web, values: [prod.yaml.gotmpl] }]',
-    'prod.yaml.gotmpl': `{{ if eq .Environment.Name "prod" }}\nreplicas: {{ .Values.replicas }}\n{{ end }}\n${values(line)}`,
+    'prod.yaml.gotmpl': `command: echo \${#list}\n{{ if eq .Environment.Name "prod" }}\nreplicas: {{ .Values.replicas }}\n{{ end }}\n${values(line)}`,
   }),
   'a HelmRelease': (line) => ({ 'web.yaml': release(line) }),
   'a HelmRelease outside the directory of its overlay': (line) => ({

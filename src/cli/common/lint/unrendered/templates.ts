@@ -16,7 +16,7 @@ const FIELD = /^( *(?:- +)?)["']?([\w./-]+)["']? *:(?:\s+(.*))?$/;
 /** A line that begins with an action of Go, Jinja, Terraform or ERB. */
 const ACTION = /^\s*(\{[{%#]|[%$]\{|<%)/;
 const INLINE_ACTION = /\{\{.*?\}\}|\{%.*?%\}|[%$]\{.*?\}|<%.*?%>/g;
-const COMMENT = /\{\{-?\s*\/\*.*?(\*\/|$)|\{#.*?(#\}|$)/gs;
+const COMMENT = /\{\{-?\s*\/\*.*?(\*\/|$)|\{#[-\s].*?(#\}|$)/gs;
 
 /** Whether a text that isn't valid YAML is broken, whatever a tool puts in place of its actions. */
 export function isBeyondRepair(text: string): boolean {
