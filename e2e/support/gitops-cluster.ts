@@ -105,7 +105,7 @@ export class GitOpsCluster implements AsyncDisposable {
   /** Waits until the tool has applied the last commit, and calls everything healthy. */
   async isHealthy(): Promise<void> {
     await afterSync(`${this.#tool.name} is content`, async () => {
-      assert.equal(await this.#complaints(), '');
+      assert.equal(await this.complaints(), '');
       return true;
     });
   }
@@ -113,12 +113,12 @@ export class GitOpsCluster implements AsyncDisposable {
   /** Waits until the tool reports this. */
   async complains(text: RegExp): Promise<void> {
     await afterSync(`${this.#tool.name} reports ${text.source}`, async () => {
-      assert.match(await this.#complaints(), text);
+      assert.match(await this.complaints(), text);
       return true;
     });
   }
 
-  async #complaints(): Promise<string> {
+  async complaints(): Promise<string> {
     return (await this.#tool.complaints(this.#head)).join('\n');
   }
 

@@ -77,6 +77,15 @@ function testsWith(tool: GitOpsTool): void {
   );
   after(() => running.disposeAsync());
 
+  /** Argo CD restores a Role with `kubectl auth reconcile`, which recreates a namespace that disappears at that moment. */
+  async function teamLeaves(): Promise<void> {
+    await afterSync('the tool reports the deleted namespace', async () => {
+      await kubectl('delete', 'namespace', 'gone', '--ignore-not-found', '--wait=false');
+      const left = await kubectl('get', 'namespace', 'gone', '--ignore-not-found');
+      return left.trim() === '' && NOT_FOUND.test(await cluster.complaints());
+    });
+  }
+
   test('each team gets its Secret', async () => {
     const paths = TEAMS.map((team) => `${team}/settings`);
     await cluster.commit({ ...writerOnly(tool, cluster.files()), ...valuesFile(...paths) });
@@ -85,8 +94,7 @@ function testsWith(tool: GitOpsTool): void {
   });
 
   test("a deleted namespace is reported, and a new one with its name gets the former team's secret without a commit", async () => {
-    await deleteNamespaces('gone');
-    await cluster.complains(NOT_FOUND);
+    await teamLeaves();
     await createNamespaces('gone');
     await teamsHave('gone/settings');
     await cluster.isHealthy();
@@ -94,8 +102,7 @@ function testsWith(tool: GitOpsTool): void {
 
   const effect = tool === FLUX ? 'changes nothing' : 'takes effect';
   test(`a commit for another team fails, and ${effect}`, async () => {
-    await deleteNamespaces('gone');
-    await cluster.complains(NOT_FOUND);
+    await teamLeaves();
     const before = await writerState();
     await cluster.commit(valuesFile('shop/settings', 'billing/next', 'gone/settings'));
     if (tool === FLUX) {
