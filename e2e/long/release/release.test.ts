@@ -1,4 +1,4 @@
-/** A tag is published, and someone without a clone installs from its files by typing the manual's commands. */
+/** A tag is published, and someone without a clone installs, upgrades and uninstalls from its files by typing the manual's commands. */
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
@@ -6,21 +6,41 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { version } from '../../../src/shared/base/version.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
+import {
+  FORMER_COMMIT,
+  FORMER_VERSION,
+  formerCheckout,
+  formerDist,
+  formerImages,
+} from '../../../test/support/former/former-dist.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { type Registry, startRegistry } from '../../../test/support/real/registry.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
+import { importImages } from '../../cluster/import-images.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
 import { kubectl } from '../../support/kubectl.ts';
+import { nothingLeft, objectsOfCluster } from '../../support/leftovers.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
+import type { PodSeen } from '../../support/pods.ts';
 import { passage, Reader } from '../../support/reader.ts';
-import { existingVault, guide, SHOP, uninstall } from '../../support/shop.ts';
+import {
+  environmentOf,
+  existingVault,
+  guide,
+  readyPod,
+  SHOP,
+  tagImages,
+  uninstall,
+} from '../../support/shop.ts';
+import { deleteNamespaces, restart } from '../../support/users.ts';
 import { ARCHITECTURE, FAKE_GITHUB, GH, runBuildJob, runPublishJob } from './workflow.ts';
 
 const VERSION = version();
 const ARCHIVE = `kubernetes-vault-${VERSION}-linux-${ARCHITECTURE}.tar.gz`;
 const PUBLISHED = join(FAKE_GITHUB, `v${VERSION}`, 'published');
+const INSTALL = commandsIn(passage(guide('how-to/from-release', 'Install')));
 
 const reader = new Reader();
 let vault: OpenBao;
@@ -120,11 +140,52 @@ function follow(page: string, heading: string): Promise<string> {
   return type(commandsIn(passage(guide(page, heading))));
 }
 
+async function deployFirstApp(): Promise<string> {
+  const app = guide('start/first-app', 'The first app');
+  reader.saves(app);
+  const [prepare = '', deploy = ''] = blocksIn(passage(app), 'sh');
+  await type(prepare);
+  await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
+  await follow('how-to/private-registry', 'Add a pull secret');
+  return await type(deploy);
+}
+
+/** Installs the last release from its clone, and copies the configuration files from there. */
+async function installLastRelease(): Promise<void> {
+  const clone = await formerCheckout(
+    { version: FORMER_VERSION, commit: FORMER_COMMIT },
+    reader.path(),
+  );
+  for (const archive of await formerImages()) await importImages(archive);
+  await tagImages(`${registry.host}/team`, FORMER_VERSION);
+  const login = commandsIn(
+    passage(guide('start/install', 'Your registry requires authentication')),
+  );
+  reader.installs(
+    'kubernetes-vault',
+    `'${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs'`,
+  );
+  await type(`cd ${clone}\n${login}${INSTALL}cp access.yaml values.own.yaml values.setup.yaml ..`);
+  await reader.typed('rm bin/kubernetes-vault');
+}
+
+function controllersImage(): Promise<string> {
+  const image = '--output=jsonpath={.spec.template.spec.containers[0].image}';
+  return kubectl('get', 'deployment/kubernetes-vault', '-n', CONTROLLERS, image);
+}
+
+async function initVersionOf({ metadata }: PodSeen): Promise<string | undefined> {
+  const image = '--output=jsonpath={.spec.initContainers[0].image}';
+  return (await kubectl('get', SHOP, `pod/${metadata.name}`, image)).split(':').at(-1);
+}
+
 describe('a user without a clone', {
   skip: !isOwnCluster() && 'needs the registry on the node',
 }, () => {
+  let emptyCluster: readonly string[];
   afterEach(reportIfFailed);
   before(async () => {
+    emptyCluster = await objectsOfCluster();
     vault = await existingVault(reader);
     await reader.typed('rm -r bin/kubernetes-vault deploy');
     reader.installs('gh', `'${GH}'`);
@@ -150,10 +211,9 @@ describe('a user without a clone', {
     await follow('how-to/install-cli', 'Verify');
     await follow('how-to/install-cli', 'Install');
     await follow('start/install', 'Your registry requires authentication');
-    const commands = commandsIn(passage(guide('how-to/from-release', 'Install')));
-    const printed = await type(commands);
+    const printed = await type(INSTALL);
     assert.match(printed, /\D0 failed/);
-    for (const command of commands.replace(/\\\n */, '').match(/^helm .*\n/gm) ?? assert.fail()) {
+    for (const command of INSTALL.replace(/\\\n */, '').match(/^helm .*\n/gm) ?? assert.fail()) {
       assert.ok(printed.includes(command), command);
     }
     const id = '--output=jsonpath={.items[0].status.containerStatuses[0].imageID}';
@@ -162,13 +222,7 @@ describe('a user without a clone', {
   });
 
   test('gives the first app and the sample chart their secrets', async () => {
-    const app = guide('start/first-app', 'The first app');
-    reader.saves(app);
-    const [prepare = '', deploy = ''] = blocksIn(passage(app), 'sh');
-    await type(prepare);
-    await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
-    await follow('how-to/private-registry', 'Add a pull secret');
-    assert.match(await type(deploy), /DB_PASSWORD: +7 characters/);
+    assert.match(await deployFirstApp(), /DB_PASSWORD: +7 characters/);
     reader.saves(guide('how-to/charts', 'Try a sample chart'));
     assert.match(await follow('how-to/charts', 'Try a sample chart'), /^password\nusername$/m);
   });
@@ -182,16 +236,44 @@ describe('a user without a clone', {
       helm install secrets ${chart('vault-secrets')} ${SHOP} --wait \\
         --set secrets.db.from=secret/apps/shop/db --set 'imagePullSecrets[0].name=registry'`);
     assert.doesNotMatch(await type('cat values.*.yaml'), /imageRegistry/);
-    const image = '--output=jsonpath={.spec.template.spec.containers[0].image}';
-    assert.equal(
-      await kubectl('get', 'deployment/kubernetes-vault', '-n', CONTROLLERS, image),
-      `${registry.host}/team/kubernetes-vault:${VERSION}`,
-    );
+    assert.equal(await controllersImage(), `${registry.host}/team/kubernetes-vault:${VERSION}`);
     const password = await kubectl('get', SHOP, 'secret/db', '--output=jsonpath={.data.password}');
     assert.equal(atob(password), 'example');
     for (const page of printed.match(/docs\/\S+(?=\.md)/g) ?? assert.fail()) {
       assert.ok(existsSync(reader.path(`${page}.md`)), page);
       assert.ok(existsSync(reader.path(`site/${page}.html`)), page);
     }
+  });
+
+  test('uninstalls, which leaves nothing in the cluster, and only the secrets in Vault', async () => {
+    await type(`helm uninstall secrets ${SHOP}`);
+    await deleteNamespaces('shop');
+    await follow('how-to/uninstall', 'Remove the chart');
+    await follow('reference/rollouts', 'Remove the guard');
+    await follow('reference/healing', 'The guard');
+    await nothingLeft(emptyCluster);
+    await follow('how-to/uninstall', 'Remove the setup from Vault');
+    assert.deepEqual(Object.keys(JSON.parse(await type('vault auth list -format=json'))), [
+      'token/',
+    ]);
+    assert.equal(await type('vault policy list'), 'default\nroot\n');
+    assert.equal(await type('vault kv get -field=password secret/apps/shop/db'), 'example');
+  });
+
+  test('upgrades the last release, whose app keeps its pod, and gets the new init container with its next one', async () => {
+    await installLastRelease();
+    await deployFirstApp();
+    const former = await readyPod();
+    assert.equal(await initVersionOf(former), FORMER_VERSION);
+
+    await follow('how-to/upgrading', 'Update Vault');
+    assert.match(await follow('how-to/upgrading', 'Upgrade the controllers'), /\D0 failed/);
+    assert.equal(await controllersImage(), `${registry.host}/team/kubernetes-vault:${VERSION}`);
+    assert.equal((await readyPod()).metadata.uid, former.metadata.uid);
+
+    await restart('shop', 'deployment/web');
+    const next = await readyPod();
+    assert.equal(await initVersionOf(next), VERSION);
+    assert.equal((await environmentOf(next)).DB_PASSWORD, 'example');
   });
 });
