@@ -39,6 +39,7 @@ export const groups = {
   e2e: [
     'openbao',
     'prometheus',
+    'promtool',
     'nft',
     'postgres',
     'initdb',

@@ -35,6 +35,7 @@ export const FEATURES: Readonly<Record<string, readonly string[]>> = {
 };
 
 const TERRAFORM = ['opentofu', 'terraform', 'terraform-provider-vault'] as const;
+const POSTGRES = ['postgres', 'initdb', 'pgbench'] as const;
 const ON_VAULT = { repeats: "on HashiCorp's Vault", programs: { BAO: 'vault-2' } } as const;
 const POLICY_TESTS = [
   'test/real/injection',
@@ -68,10 +69,10 @@ export const SUITES: readonly Suite[] = [
   // Compares `check` and `run` with a node. ROWS=helm: chooses rows of its table by a pattern.
   { when: 'check', tests: ['e2e/long/check'], ...onNode() },
   // What `setup`, its script and its Terraform file allow, `cleanup`, and the doctor's checks of Vault.
-  { when: 'claims', tests: ['test/integration/long/claims'], ...onOpenBao(CORES) },
+  { when: 'claims', tests: ['test/integration/long/claims'], ...onOpenBao(CORES, ...TERRAFORM, ...POSTGRES) },
   { when: 'claims', tests: ['test/terraform'], ...onOpenBao(CORES, ...TERRAFORM) },
   { when: 'claims', tests: ['test/integration/setup'], ...onOpenBao(CORES), repeats: 'as in CI' },
-  { when: 'claims-vault', tests: ['test/integration/long/claims', 'test/terraform', 'test/integration/setup'], ...onOpenBao(CORES, ...TERRAFORM), ...ON_VAULT },
+  { when: 'claims-vault', tests: ['test/integration/long/claims', 'test/terraform', 'test/integration/setup'], ...onOpenBao(CORES, ...TERRAFORM, ...POSTGRES), ...ON_VAULT },
   // The wire formats, and all that the Go program or an earlier release relies on.
   { when: 'compatibility', tests: ['test/real/long/compatibility'], ...ON_API_SERVERS },
   // The controllers' requests to the API server, their own token, and their rights.
