@@ -12,9 +12,16 @@ import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
-import { podsOf } from '../../support/pods.ts';
+import { isReady, podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
-import { existingVault, guide, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
+import {
+  existingVault,
+  guide,
+  installBySetup,
+  UPGRADE,
+  uninstall,
+  warningOf,
+} from '../../support/shop.ts';
 
 const UNUSABLE = messageFor('VaultSecretFailed', 'init-image-unavailable', '9.9.9');
 
@@ -65,6 +72,9 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
   test('without the check, no running pod is stopped, and everything names our container', async () => {
     await apps.upgrade(`${MISSING_IMAGE} ${WITHOUT_CHECK}`);
     await apps.keepServingWith('third');
+    // Until the kubelet reports the failed pull, the Deployment's rollout looks like any other.
+    const newPod = (await podsOf('shop', 'app=front')).find((pod) => !isReady(pod));
+    await warningOf(newPod ?? assert.fail(), 'VaultSecretFailed', /9\.9\.9/);
     const status = await reader.typed('kubernetes-vault status');
     assert.match(status.replace(/\s+/g, ' '), UNUSABLE);
     assert.doesNotMatch(status, /rollout undo/);
