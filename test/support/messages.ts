@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';
 import { hasCause, partsOf, phrasesOf } from '../../tools/messages/phrases.ts';
+import { literally } from './quoting.ts';
 
 const PAGE = readFileSync(new URL('../messages.md', import.meta.url), 'utf8');
 const ENTRIES = [...PAGE.matchAll(/^(?:Normal|Warning) (\w+) \((.*)\)\n(.*)/gm)];
@@ -45,7 +46,7 @@ function lineWith(sentences: readonly string[], named: Named): RegExp {
       .join('.*');
   const parts = [
     [...new Set(sentences.map(patternOf))].join('|'),
-    ...named.map((one) => (typeof one === 'string' ? one.replace(/\W/g, '\\$&') : one.source)),
+    ...named.map((one) => (typeof one === 'string' ? literally(one) : one).source),
   ];
   return new RegExp(`^${parts.map((part) => `(?=.*(?:${part}))`).join('')}`, 'im');
 }
