@@ -243,3 +243,78 @@ test('a terminal shows the progress, which is erased before the report', async (
     /^0 \rRendering.* 0 of 2.* 1 of 2.*\r.\[KChecked/s,
   );
 });
+
+const ENV = 'pod.boostport.com/vault-env';
+const lines = (indent: string) => `|\n${indent}OK = ./db#ok\n${indent}${WRONG}\n`;
+const annotatedBy = (annotations: string) =>
+  `apiVersion: v1\nkind: Pod\nmetadata:\n  name: api\n  annotations:${annotations}\nspec: { containers: [{ name: app, image: app }] }\n`;
+const FROM_VALUES = annotatedBy(' {{ toJson .Values.podAnnotations }}');
+const chartWith = (files: Files): Files => ({
+  'Chart.yaml': chartFile('api'),
+  '.helmignore': '.git/',
+  ...files,
+});
+
+for (const [place, location, files] of [
+  [
+    'a base',
+    'base/web.yaml:6',
+    {
+      ...OVERLAYS,
+      'base/web.yaml': pod('web', WRONG),
+      'a/kustomization.yaml': 'resources: [../base]',
+    },
+  ],
+  ['a patch', 'overlays/prod/patch.yaml:6', { ...OVERLAYS, ...overlay('prod', WRONG) }],
+  [
+    'a JSON patch',
+    'patch.yaml:5',
+    {
+      'kustomization.yaml':
+        '{ resources: [web.yaml], patchesJson6902: [{ path: patch.yaml, target: { version: v1, kind: Pod, name: web } }] }',
+      'web.yaml': pod('web', RIGHT),
+      'patch.yaml': `- op: add\n  path: /metadata/annotations/${ENV.replace('/', '~1')}\n  value: ${lines('    ')}`,
+    },
+  ],
+  [
+    "a chart's values",
+    'values.yaml:4',
+    chartWith({
+      'templates/api.yaml': FROM_VALUES,
+      'values.yaml': `podAnnotations:\n  ${ENV}: ${lines('    ')}`,
+    }),
+  ],
+  [
+    "a subchart's values",
+    'charts/db/values.yaml:4',
+    chartWith({
+      'charts/db/Chart.yaml': chartFile('db'),
+      'charts/db/templates/api.yaml': FROM_VALUES,
+      'charts/db/values.yaml': `podAnnotations:\n  ${ENV}: ${lines('    ')}`,
+    }),
+  ],
+  [
+    'a line that Helm computes',
+    'templates/api.yaml:8',
+    chartWith({
+      'templates/api.yaml': annotatedBy(
+        `\n    ${ENV}: |\n      OK = ./db#ok\n      DB = ./{{ .Release.Name }}`,
+      ),
+    }),
+  ],
+  [
+    'one of two templates that compute the annotation',
+    undefined,
+    chartWith({
+      'templates/api.yaml': pod('api', 'DB = ./{{ .Release.Name }}'),
+      'templates/web.yaml': pod('web', 'DB = ./{{ .Release.Name }}#password'),
+    }),
+  ],
+] as const) {
+  test(`an error in ${place} is ${location ? 'reported with its file and line' : 'given no line, which could be wrong'}`, async () => {
+    const output = await check(files, '-R .');
+    const found = /^ {2}(?:(\S+): )?the annotation vault-env.*\[invalid-line\]$/m.exec(output);
+    assert.ok(found, output);
+    assert.equal(found[1], location);
+  });
+}

@@ -6,12 +6,15 @@ import { excused } from '../common/lint/excuses.ts';
 import type { Finding } from '../common/lint/finding.ts';
 import { unusedValues } from '../common/lint/rules/annotations.ts';
 import { lossesInYaml } from '../common/lint/rules/yaml.ts';
+import { childOf, nodeOf } from '../common/lint/unrendered/nodes.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { fileOf, type Origin, originOf } from '../common/manifests/origins.ts';
+import type { ManifestObject } from '../common/manifests/shapes.ts';
 import { distinct, locationOf, printable, type WorkloadResult } from './model.ts';
 import type { ScopedInput } from './scoped-inputs.ts';
 import type { CheckedFile } from './unrendered-files.ts';
 import type { UnrenderedObject } from './unrendered-values.ts';
+import { type LineFinder, lineFinderFor } from './written-lines.ts';
 
 interface SectionOptions {
   readonly namespace: string;
@@ -60,7 +63,8 @@ export function sectionsFor(
         ]
       : [],
   );
-  return [...workloads.map(subjectOf), ...others].flatMap((subject) => {
+  const withLines = lineFinderFor(sources);
+  return [...workloads.map((one) => subjectOf(one, withLines)), ...others].flatMap((subject) => {
     const more = further.get(keyOf(subject.title, subject.origin.file)) ?? [];
     const findings = [subject, ...more].flatMap((one) => one.findings);
     if (findings.length === 0 && !subject.isListed) return [];
@@ -80,14 +84,22 @@ export function sectionsOfFile(
 }
 
 /** A pod that rolls out for a real Secret gets values from Vault, although it has no init container. */
-function subjectOf(checked: CheckedWorkload): Subject {
+function subjectOf(checked: CheckedWorkload, withLines: LineFinder): Subject {
   const { metadata, spec } = checked.workload.pod;
   const followsRealSecret = asksForRollouts(metadata ?? {}) && namedSecrets(spec).length > 0;
   return {
     ...checked,
     origin: originOf(checked.original),
+    findings: checked.findings.map((one) => withWrittenLine(one, checked.original, withLines)),
     isServed: checked.isServed || followsRealSecret,
   };
+}
+
+function withWrittenLine(finding: Finding, object: ManifestObject, withLines: LineFinder): Finding {
+  const field = finding.origin?.field;
+  if (field === undefined) return finding;
+  const node = withLines(field.steps.reduce(childOf, nodeOf(object)), object);
+  return { ...finding, origin: node.originAt([], field.line) };
 }
 
 function sectionFor(subject: Subject, { accept, strict }: SectionOptions): Section {

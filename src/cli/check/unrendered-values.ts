@@ -4,7 +4,6 @@ import type { Finding } from '../common/lint/finding.ts';
 import { annotationsWithoutPod } from '../common/lint/rules/annotations.ts';
 import { nodeOf, nodesUnder } from '../common/lint/unrendered/nodes.ts';
 import { checkSyntax } from '../common/lint/unrendered/syntax.ts';
-import { lineFinderFor } from '../common/lint/unrendered/written-lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { type Origin, originOf } from '../common/manifests/origins.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
@@ -13,6 +12,7 @@ import { titleOf } from '../common/model/workloads.ts';
 import { NEARLY_PREFIX } from '../common/references/places.ts';
 import { installsWriter, isRelease, releasesReading } from '../common/references/releases.ts';
 import type { ScopedInput } from './scoped-inputs.ts';
+import { lineFinderFor } from './written-lines.ts';
 
 /** An object that requests secrets for pods that a chart or an operator creates. */
 export interface UnrenderedObject {

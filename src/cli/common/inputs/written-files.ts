@@ -3,13 +3,22 @@ import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { elements, fields, listOf, text } from '../../../shared/base/json.ts';
 import { readTextSync } from '../../../shared/base/user-text.ts';
+import { ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
 import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Source } from '../manifests/origins.ts';
 import { parseDocuments } from '../manifests/yaml/kubectl-values.ts';
+import { filesUnder } from './discovery/tree.ts';
 import { KUSTOMIZATION_FILES } from './kustomize.ts';
-import { shown } from './paths.ts';
+import { isFile, shown } from './paths.ts';
 
-const LISTS = ['resources', 'bases', 'components', 'patchesStrategicMerge', 'patches'];
+const LISTS = [
+  'resources',
+  'bases',
+  'components',
+  'patchesStrategicMerge',
+  'patchesJson6902',
+  'patches',
+];
 
 /** The paths that `-f` names. */
 export function valuesFilesIn(flags: readonly string[]): string[] {
@@ -18,6 +27,15 @@ export function valuesFilesIn(flags: readonly string[]): string[] {
 
 export function valuesOf(chart: string, flags: readonly string[]): Source[] {
   return [join(chart, 'values.yaml'), ...valuesFilesIn(flags)].flatMap(readIfFile);
+}
+
+/** Only those with one of our annotations. The list is empty for a remote or packaged chart. */
+export function templatesAndSubchartsOf(chart: string): Source[] {
+  return ['charts', 'templates']
+    .flatMap((folder) => filesUnder(join(chart, folder)))
+    .filter((file) => /\.(ya?ml|tpl)$/.test(file) && isFile(file))
+    .flatMap(readIfFile)
+    .filter((source) => source.text.includes(ANNOTATION_PREFIX));
 }
 
 /** Follows the resources, components and patches, and the generators' YAML files. A base that several overlays share is read once. */

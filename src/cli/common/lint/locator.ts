@@ -34,7 +34,13 @@ export class Locator {
   annotation(key: string, line?: number): Origin {
     const steps: Step[] = [...this.#workload.podPath, 'metadata', 'annotations', key];
     const blankLines = /^\s*/.exec(this.#valueOf(key))?.[0].match(/\n/g)?.length ?? 0;
-    return originOf(this.#original, steps, line && line + blankLines);
+    return this.field(steps, line && line + blankLines);
+  }
+
+  /** @param steps the path from the object to an annotation, which may be misplaced */
+  field(steps: readonly Step[], line?: number): Origin {
+    const origin = originOf(this.#original, steps, line);
+    return origin.input ? { ...origin, field: { steps, line } } : origin;
   }
 
   /** The policies and the init container report only sentences. This finds the first of the pod's annotations in one. */
@@ -44,7 +50,9 @@ export class Locator {
       const key = [ANNOTATION_PREFIX + word, word].find((one) => Object.hasOwn(annotations, one));
       if (key && /[/_-]/.test(word)) return this.annotation(key, Number(line) || undefined);
     }
-    return undefined;
+    const isAboutList =
+      message.includes('has no container') && ANNOTATION.containers in annotations;
+    return isAboutList ? this.annotation(ANNOTATION.containers) : undefined;
   }
 
   /** @param problem may name a line of the template */

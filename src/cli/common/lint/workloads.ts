@@ -34,6 +34,7 @@ import {
   ownInitContainer,
   policyRemarks,
   unknownAnnotations,
+  unusablePorts,
 } from './rules/annotations.ts';
 import {
   blockedConnections,
@@ -81,6 +82,7 @@ const RULES: readonly Rule[] = [
   unknownAnnotations,
   helmExpressions,
   invalidAnnotations,
+  unusablePorts,
   ({ mistakes }) => mistakes,
   ignoredAnnotations,
   injectorAnnotations,

@@ -25,9 +25,11 @@ export interface Origin {
   readonly input?: RenderedInput | undefined;
   readonly file?: string | undefined;
   readonly line?: number | undefined;
+  /** Set instead of `file` for an annotation of a rendered workload, so that the report can search the input's files. */
+  readonly field?: { readonly steps: readonly Step[]; readonly line: number | undefined };
 }
 
-interface Recorded extends Omit<Origin, 'line'> {
+interface Recorded extends Pick<Origin, 'input' | 'file'> {
   /** The lines of the file's documents. */
   readonly lines?: () => LineTree;
   /** The path to the object, which begins with the index of its document. */

@@ -123,6 +123,11 @@ expectHeading('has errors', [
   ['a misspelt prefix', annotated('pod.bostport.com/vault-env', env), /unknown-annotation/],
   ['a misspelt request', webWith({ template: 'files' }), /unknown-annotation/],
   [
+    'swapped letters in a request',
+    webWith({ tempaltes: 'files' }),
+    /nearest name is \S+-templates /,
+  ],
+  [
     "a bad line beside a setting's placeholder",
     webWith({ env: 'A', refresh: '$EVERY' }),
     /invalid-line/,
@@ -210,6 +215,8 @@ expectHeading('has warnings', [
     /misplaced/,
   ],
   ['a misspelt setting', webWith({ env, foldr: '/etc/a' }), /unknown-annotation/],
+  ['a missing letter in a setting', webWith({ env, refesh: '9m' }), /nearest name is \S+-refresh /],
+  ['an impossible port', webWith({ env, 'init-port': '610010' }), /from 1024 to 65535/],
   ['a setting without a request', webWith({ renew: 'true' }), /ignored-annotation/],
   [
     "an operator's resource",

@@ -73,6 +73,14 @@ for (const lines of [
   '{{ .Values.name -}}\n = ./db#a',
   `{{ if .Values.a }}\n${VALID}\n{{ else }}\nA = ./db#b\n{{ end }}`,
   'A = {{`{{ with secret "./db" }}{{ .Data.data.a }}{{ end }}`}}',
+  'A = {{ with $db := secret "./$(POD_NAME)" }}{{ $db.Data.data.a }}{{ end }}',
+  'A = {{ with secret "./db" }}{{ .Data.data.a }}@{{path.basename}}{{ end }}',
+  'A = {{ with secret "./db" }}{{ .Data.data.$FIELD }}{{ end }}',
+  'A = {{`{{ with secret "./db" }}`}}{{ .Values.url | upper }}{{`{{ end }}`}}',
+  'A = {{`{{ with secret "./db" }}`}}\n{{- .Values.url -}}\n{{`{{ end }}`}}',
+  `A = {{ '{{ with secret "./db" }}' }}{{ '{{ .Data.data.a }}{{ end }}' }}`,
+  'A = {{ coalesce .Values.secret "./db" }}#a',
+  '{{/*\nA = {{ with secret "./db" }}\n*/}}',
 ]) {
   test(`${JSON.stringify(lines)} passes, and doesn't hide a broken line after it`, () => {
     assert.equal(inRelease(lines), '');
@@ -82,6 +90,27 @@ for (const lines of [
     );
   });
 }
+
+for (const [template, problem] of [
+  ['{{ with secret "./db" }}{{ .Data.data.a }}', /end/],
+  ['{{ with secrte "./db" }}{{ .Data.data.a }}{{ end }}', /no function secrte/],
+  ['{{ with secret "./db" }}{{ .Data.data.a | upper }}{{ end }}', /no function upper/],
+] as const) {
+  test(`${template} is an error, also in Helm's wrapper`, () => {
+    for (const source of [template, `{{\`${template}\`}}`]) {
+      const found = inRelease(`${VALID}\nB = ${source}`);
+      assert.match(found, /^invalid-template: .*, line 2: in its template, column \d+: .*$/);
+      assert.match(found, problem);
+    }
+  });
+}
+
+test('a port that the controllers refuse is a warning', () => {
+  const warningFor = (port: string) =>
+    findings('HelmRelease', { values: valuesWith(port, 'vault-init-port') }, 'warning');
+  for (const port of ['80', '65536', 'http']) assert.match(warningFor(port), /from 1024 to 65535/);
+  for (const port of ['1024', '65535', '$PORT', 'CHANGEME']) assert.equal(warningFor(port), '');
+});
 
 test('values that reach no pod pass', () => {
   assert.equal(inApplication({ values: stringify(broken), valuesObject: {} }), '');

@@ -1,9 +1,11 @@
 /** The rules for the names, places and values of annotations. */
 
 import { isPresent, text } from '../../../../shared/base/json.ts';
+import { nearestName } from '../../../../shared/base/nearest-name.ts';
 import {
   ANNOTATION,
   ANNOTATION_PREFIX,
+  AUTHORS_ANNOTATIONS,
   annotationsAskingFor,
 } from '../../../../shared/wire/annotations.ts';
 import type { StringMap } from '../../../../shared/wire/kubernetes.ts';
@@ -14,6 +16,7 @@ import { annotationsOf } from '../../model/workloads.ts';
 import { type Place, placesIn } from '../../references/places.ts';
 import { isRelease, VALUES_FIELDS } from '../../references/releases.ts';
 import { type Finding, mistake, note, unchecked, warning } from '../finding.ts';
+import { MAY_CHANGE } from '../unrendered/placeholders.ts';
 import { isServed, type PlannedPod, type WrittenPod, withOwnExample } from './rule.ts';
 
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
@@ -55,7 +58,7 @@ function requestsIn(
 }
 
 export function misplacedAnnotations(planned: PlannedPod): Finding[] {
-  const { original, pod, warnings } = planned;
+  const { original, pod, warnings, locate } = planned;
   const podPath = podPathOf(original);
   // In a custom resource, they may belong to another of its pods.
   if (podPath === undefined) return [];
@@ -75,7 +78,7 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
     return (mayBeMeant ? warning : mistake)(
       'misplaced-annotation',
       `${key} is misplaced, and has no effect ${path ? `in ${path}` : 'beside metadata'}: move it to the map ${rightPath}`,
-      originOf(original, steps),
+      locate.field(steps),
     );
   });
 }
@@ -140,19 +143,40 @@ export function unknownAnnotations(planned: PlannedPod): Finding[] {
   );
 }
 
-/** @param message the policy's warning, which begins with the key */
+/** @param remark the policy's warning, which begins with the key */
 export function unknownAnnotation(
-  message: string,
+  remark: string,
   annotations: StringMap,
   hasRequest: boolean,
 ): Finding {
-  const [key = ''] = message.split(' ', 1);
-  if (FOREIGN_KEY.test(key)) return note(message);
+  const [key = ''] = remark.split(' ', 1);
+  if (FOREIGN_KEY.test(key)) return note(remark);
+  const message = remark.replace(/(?<=is unknown: )use .*/, (list) => typoAdvice(key) ?? list);
   const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
   const hasLines = /=.*[/{]/.test(text(annotations[key]) ?? '');
   const losesRequest = nearest && REQUESTS.includes(nearest) && !hasRequest;
   if (hasLines || losesRequest) return mistake('unknown-annotation', message);
   return nearest ? warning('unknown-annotation', message) : note(message);
+}
+
+/** The policy has only patterns for the usual misspellings, because CEL can't compute an edit distance. */
+function typoAdvice(key: string): string | undefined {
+  const withoutPrefix = (name: string): string => name.replace(/^(.*\/)?(vault-)?/, '');
+  const names = AUTHORS_ANNOTATIONS.map(({ name }) => withoutPrefix(name));
+  const nearest = nearestName(withoutPrefix(key), names);
+  return nearest && `the nearest name is ${ANNOTATION_PREFIX}vault-${nearest}`;
+}
+
+export function unusablePorts({ pod }: PlannedPod): Finding[] {
+  return unusablePort(String(annotationsOf(pod)[ANNOTATION.initPort] ?? ''));
+}
+
+/** The policy falls back to the default port, but the controllers refuse the pod. One that needs no push still works. */
+export function unusablePort(value: string): Finding[] {
+  const port = value.trim();
+  const isUsable = /^\d+$/.test(port) && Number(port) >= 1_024 && Number(port) <= 65_535;
+  if (isUsable || port === '' || MAY_CHANGE.test(port)) return [];
+  return [warning('invalid-annotation', 'vault-init-port must be a port from 1024 to 65535')];
 }
 
 export function invalidAnnotations({ policy, folder }: PlannedPod): Finding[] {

@@ -69,6 +69,10 @@ function attempt(parse: () => Node[]): Node[] | InputError {
   }
 }
 
+export function keyOf({ path }: Node): string {
+  return String(path.at(-1) ?? '');
+}
+
 export function childOf(node: Node, step: Step): Node {
   return {
     value: Reflect.get(Object(node.value), step),
@@ -131,7 +135,7 @@ function decoded(data: Node): Node {
 
 /** A string can hold values or a patch. In a ConfigMap, only the key's extension shows whether it does. */
 function documentsInString(node: Node, content: string): Node[] {
-  const key = String(node.path.at(-1) ?? '');
+  const key = keyOf(node);
   const isYaml = /^(|patch|\d+|\w*values|\w*template)$/i.test(key) || isYamlOrTemplateName(key);
   if (!(isYaml && MAY_CONCERN_US.test(content))) return [];
   const { nodes, error } = parseNodes(content, 'the text', (line) => node.originAt([], line));

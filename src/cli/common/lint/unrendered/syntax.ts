@@ -1,5 +1,6 @@
 /** Checks what can be checked without a pod: in values, in patches, and in templates that weren't rendered. */
 import { parseAnnotation } from '../../../../pod/secrets/plan/annotations.ts';
+import { parseTemplate, TemplateError } from '../../../../pod/secrets/template/template.ts';
 import { isObject, text } from '../../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import {
@@ -15,10 +16,10 @@ import { DEFAULT_LAYOUT } from '../../model/target.ts';
 import { workloadsIn } from '../../model/workloads.ts';
 import { NEARLY_PREFIX, namesSecret } from '../../references/places.ts';
 import { type Finding, mistake, note, unchecked } from '../finding.ts';
-import { notAString, unknownAnnotation } from '../rules/annotations.ts';
+import { notAString, unknownAnnotation, unusablePort } from '../rules/annotations.ts';
 import { withOwnExample } from '../rules/rule.ts';
-import type { Node } from './nodes.ts';
-import { MAY_CHANGE } from './placeholders.ts';
+import { keyOf, type Node } from './nodes.ts';
+import { finalLinesOf, MAY_CHANGE } from './placeholders.ts';
 import { entriesIn } from './writer-values.ts';
 
 const WITH_LINES = ['vault-env', 'vault-secrets', 'vault-as-secret'] as const;
@@ -27,8 +28,6 @@ const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
 
 /** A value that an overlay or another values file replaces, such as CHANGEME, or a policy's pattern, such as `?*`. */
 const STAND_IN = /^\s*([A-Z_]*|[?*]+)\s*$/;
-
-const keyOf = ({ path }: Node): string => String(path.at(-1) ?? '');
 
 /**
  * Returns at least a note for everything that requests secrets.
@@ -110,6 +109,7 @@ function unknownKey(key: string, value: string, isServed: boolean): Finding[] {
 }
 
 function invalidFormat(name: string, value: string, where: string): Finding[] {
+  if (name === 'vault-init-port') return unusablePort(value);
   const format = AUTHORS_ANNOTATIONS.find((one) => one.name === name)?.format;
   const trimmed = value.trim();
   if (
@@ -125,33 +125,42 @@ function invalidFormat(name: string, value: string, where: string): Finding[] {
 
 function invalidLines(node: Node, name: string, value: string, where: string): Finding[] {
   const syntax = WITH_LINES.find((one) => one === name);
+  // A single word is no attempt at a line, but a stand-in such as set-by-overlay.
+  if (syntax === undefined || !/[^\w-]/.test(value.trim())) return [];
   // The messages number the lines from the first one that isn't blank.
   const blankLines = value.split('\n').findIndex((line) => line.trim() !== '');
-  // A single word is no attempt at a line, but a stand-in such as set-by-overlay.
-  return (syntax && /[^\w-]/.test(value.trim()) ? problemsIn(syntax, value) : []).map((problem) =>
+  const located = (finding: string, problem: string): Finding =>
     mistake(
-      'invalid-line',
+      finding,
       withOwnExample(`${where}, ${problem}`, '.'),
       node.originAt([], blankLines + Number(/\d+/.exec(problem))),
+    );
+  const lines = finalLinesOf(value.trimStart());
+  // The branches of a condition can define the same name.
+  const hasBranches = /\{[{%]-?\s*(if|else|with|range)\b/.test(value);
+  return [
+    ...parseAnnotation(syntax, lines.join('\n'), {})
+      .problems.filter((one) => !(hasBranches && /is a duplicate|there are more than/.test(one)))
+      .map((problem) => located('invalid-line', problem)),
+    ...lines.flatMap((line, index) =>
+      templateProblemsIn(syntax, line).map((problem) =>
+        located('invalid-template', `line ${index + 1}: in its template, ${problem}`),
+      ),
     ),
-  );
+  ];
 }
 
-/** A template action or a substitution, which can span lines. `{{-` and `-}}` also join the adjacent line. */
-const EXPRESSION = /(?:(?<!\s)\s+(?=\{\{-))?\{\{.*?(?:-\}\}\s*|\}\}|$)|\$\{[^}]*/gs;
-
-/** Skips each line that another tool may still change. The others keep their numbers. */
-function problemsIn(name: (typeof WITH_LINES)[number], annotation: string): readonly string[] {
-  const lines = annotation
-    .trimStart()
-    .replace(/\$\((POD_\w+|HOST_IP)\)/g, '$1')
-    .replace(EXPRESSION, (expression) => expression.replace(/^/gm, '{'))
-    .split('\n')
-    .map((line) => (MAY_CHANGE.test(line) ? '' : line));
-  const { problems } = parseAnnotation(name, lines.join('\n'), {});
-  // The branches of a condition can define the same name.
-  const hasBranches = /\{[{%]-?\s*(if|else|with|range)\b/.test(annotation);
-  return problems.filter((one) => !(hasBranches && /is a duplicate|there are more than/.test(one)));
+function templateProblemsIn(name: (typeof WITH_LINES)[number], line: string): string[] {
+  if (!line.includes('{{')) return [];
+  return parseAnnotation(name, line, {}).files.flatMap(({ source }) => {
+    try {
+      if (source.kind === 'template') parseTemplate(source.text);
+      return [];
+    } catch (error) {
+      if (error instanceof TemplateError) return error.inLine;
+      throw error;
+    }
+  });
 }
 
 /** Only the chart knows whether a virtual Secret works in this place. But a name that no Secret can have never does. */
