@@ -432,7 +432,7 @@ test('the removal waits for the pods’ tokens, and then leaves nothing of ours 
     message,
     quoting('src/cli/setup/script/remove.sh', 'pods still have tokens of', / auth\/gone-pods: 1\./),
   );
-  await new Administrator(vault).types(adviceIn(message));
+  await remover.types(adviceIn(message));
   assert.match(
     await changesNothing(() => remover.removes(plan, '--dry-run')),
     quoting('src/cli/setup/script/remove.sh', 'entities of these logins', /: 2\n/),
