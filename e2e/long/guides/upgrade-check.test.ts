@@ -1,4 +1,4 @@
-/** docs/how-to/upgrading.md, when the images haven't been pushed. The nodes reach no registry, so only a tagged image can start. */
+/** docs/how-to/upgrading.md, when an upgrade fails. The nodes reach no registry, so only a tagged image can start. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -95,6 +95,22 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
   test('a rollback to the last revision that worked passes over the failed attempts', async () => {
     await reader.typed(`helm rollback kubernetes-vault 1 -n ${CONTROLLERS} --wait`);
     assert.deepEqual(await imagesInUse(), installed);
+    await readyControllers(1);
+  });
+
+  test('a change by hand leaves half an upgrade, which can be undone or completed', async () => {
+    const upgradeAfterScaling = async () => {
+      await kubectl('scale', '-n', CONTROLLERS, 'deployment/kubernetes-vault', '--replicas=2');
+      assert.match(await reader.typed(`! ${UPGRADE} 2>&1`), /conflict occurred while applying/);
+      assert.deepEqual(await imagesInUse(), [installed[0], INIT]);
+    };
+    await upgradeAfterScaling();
+    await reader.typed(`helm rollback kubernetes-vault -n ${CONTROLLERS} --wait --force-conflicts`);
+    assert.deepEqual(await imagesInUse(), installed);
+
+    await upgradeAfterScaling();
+    await reader.types(guide('how-to/upgrading', 'If Helm reports a conflict'));
+    assert.deepEqual(await imagesInUse(), [CONTROLLER, INIT]);
     await readyControllers(1);
   });
 });
