@@ -40,3 +40,11 @@ export function changedSince(commit: string, checkout = '.'): string[] {
 function git(cwd: string, ...args: string[]): string[] {
   return execFileSync('git', args, { cwd, encoding: 'utf8' }).split('\n').filter(Boolean);
 }
+
+/**
+ * `v1.37` for `v1.37.3`. The report names no patch release of Kubernetes, so that an update doesn't require all scenarios
+ * to be repeated in one run. Each section's commit determines the exact version.
+ */
+export function minorVersionOf(version: string): string {
+  return version.split('.', 2).join('.');
+}

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { ADDRESSES, API_SERVER, files } from '../../e2e/cluster/layout.ts';
 import { kubectlJson } from '../../e2e/support/kubectl.ts';
 import { type OpenBao, startOpenBao } from '../../test/support/real/openbao.ts';
+import { minorVersionOf } from '../machine.ts';
 import type { ApiAccess } from '../rig/api.ts';
 import type { Rig } from '../rig/rig.ts';
 import { installBoth } from './install.ts';
@@ -54,7 +55,7 @@ export async function versionsOn(vault: OpenBao): Promise<Rig['versions']> {
   const { kubeletVersion, containerRuntimeVersion } = items[0].status.nodeInfo;
   const { version } = await vault.request<{ version: string }>('GET', 'sys/health');
   return [
-    ['kubelet', kubeletVersion],
+    ['kubelet', minorVersionOf(kubeletVersion)],
     ['container runtime', containerRuntimeVersion],
     ['OpenBao', version],
   ];

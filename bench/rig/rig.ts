@@ -6,6 +6,7 @@ import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { freePort } from '../../test/support/real/process/free-port.ts';
 import { provisionKube } from '../../test/support/real/provision-kube.ts';
 import { provisionVault } from '../../test/support/real/provision-vault.ts';
+import { minorVersionOf } from '../machine.ts';
 import type { ControllerEnvironment } from '../subjects/subject.ts';
 import { createApi } from './api.ts';
 import { createKubelet, type Kubelet } from './kubelet.ts';
@@ -70,7 +71,7 @@ export async function versionsOf(plane: ControlPlane, bao: OpenBao): Promise<Rig
   const { version } = await bao.request<{ version: string }>('GET', 'sys/health');
   const etcd = execFileSync(findBinary('etcd'), ['--version'], { encoding: 'utf8' });
   return [
-    ['kube-apiserver', gitVersion],
+    ['kube-apiserver', minorVersionOf(gitVersion)],
     ['etcd', /^etcd Version: (.*)$/m.exec(etcd)?.[1] ?? 'unknown'],
     ['OpenBao', version],
   ];
