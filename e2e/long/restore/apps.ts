@@ -85,17 +85,19 @@ export function podWithOwnReference(namespace: string): KubeObject {
   return named(pod, namespace, 'db-0');
 }
 
-/** An empty volume, as a provisioner would create it. Velero doesn't copy one of the type `hostPath`. */
-export function emptyVolume(name: string): KubeObject {
+/** An empty volume for the namespace's database, as a provisioner would create it. Velero doesn't copy one of the type `hostPath`. */
+export function emptyVolume(namespace: string): KubeObject {
   const { path } = new ScratchFolder('volume');
   chmodSync(path, 0o777);
   const node = { key: 'kubernetes.io/hostname', operator: 'In', values: [FIRST_NODE.name] };
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
-    metadata: { name },
+    metadata: { name: namespace },
     spec: {
       ...STORAGE,
+      // Otherwise, another namespace's claim could get it.
+      claimRef: { namespace, name: `${DATA.name}-db-0` },
       capacity: SIZE,
       local: { path },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [node] }] } },
