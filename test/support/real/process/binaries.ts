@@ -11,6 +11,6 @@ export function findBinary(name: ServerName): string {
   const found = pathOfObtained(server, process.env);
   if (found) return found;
   const path = cachedPath(server, process.env);
-  const advice = `run 'make servers', or name one in ${server.env}`;
+  const advice = `run 'tools/node tools/servers/obtain.ts ${name}', or name one in ${server.env}`;
   throw new Error(`${name} ${server.version} is missing (no ${path}): ${advice}`);
 }
