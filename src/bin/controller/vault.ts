@@ -52,6 +52,8 @@ export interface ControllerVault extends Disposable {
   chains(): Pick<OwnChains, 'vault' | 'client'>;
   /** NaN without a valid token. */
   tokenLeftMs(): number;
+  /** The token's full TTL. Undefined without a valid token. */
+  tokenLifetimeMs(): number | undefined;
   /**
    * Resolves when there is a token for the first time.
    * @throws CaFetchError, InvalidTokenError
@@ -130,6 +132,7 @@ export function openVault(context: ControllerContext): ControllerVault {
     ca: () => trust.pem(),
     chains: () => ({ vault: served.current(), client: clientChain() }),
     tokenLeftMs: () => keeper.status().leftMs || Number.NaN,
+    tokenLifetimeMs: () => keeper.lifetimeMs(),
     ready,
     check: { name: 'vault-token', state: () => readiness(trust, keeper) },
     contact,

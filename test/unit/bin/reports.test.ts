@@ -193,4 +193,5 @@ test("a shorter period becomes the token's lifetime, so that no alert fires", as
   granting(600)(rig.vault);
   await rig.advanceMs(1_800_000);
   assert.equal(sampleOf(await rig.metrics.expose(), 'vault_token_lifetime_seconds'), 600);
+  assert.equal(rig.keeper.lifetimeMs(), 600_000);
 });

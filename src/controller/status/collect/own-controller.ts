@@ -6,7 +6,6 @@ import { podOfHolder } from '../../../shared/kube/leader-lease.ts';
 import type { ReadinessCheck } from '../../../shared/telemetry/health.ts';
 import type { MemoryMonitor } from '../../../shared/telemetry/memory-monitor.ts';
 import type { OwnChains } from '../../../shared/telemetry/metrics/certificate-expiry.ts';
-import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
 import { UNFIT_REASONS, type UnfitReason } from '../../../shared/wire/unfit.ts';
 import { type ControllerStatus, type Leadership, type OwnCredential, timeText } from '../status.ts';
 
@@ -17,7 +16,6 @@ interface Fitness {
 
 export interface OwnController {
   readonly clock: Clock;
-  readonly metrics: Metrics;
   readonly election: {
     leader():
       | { readonly identity: string; readonly isUs: boolean; readonly since: number }
@@ -31,7 +29,7 @@ export interface OwnController {
     /** The identities of the last two leaders. */
     readonly leaders: readonly string[];
   };
-  readonly vault: { tokenLeftMs(): number };
+  readonly vault: { tokenLeftMs(): number; tokenLifetimeMs(): number | undefined };
   readonly chains: () => OwnChains;
 }
 
@@ -64,10 +62,10 @@ export function ownStatus(own: OwnController, node: string | undefined): Control
   };
 }
 
-function ownToken({ vault, metrics, clock }: OwnController): OwnCredential[] {
+function ownToken({ vault, clock }: OwnController): OwnCredential[] {
   const leftMs = vault.tokenLeftMs();
   if (Number.isNaN(leftMs)) return [];
-  const lifetimeMs = (metrics.credentials.tokenLifetime.samples()[0]?.[1] ?? 0) * 1_000;
+  const lifetimeMs = vault.tokenLifetimeMs() ?? 0;
   const expires = leftMs === Infinity ? null : timeText(clock.wallClock() + leftMs);
   return [{ name: 'Vault token', expires, expiresSoon: leftMs <= noticePeriod(lifetimeMs) }];
 }

@@ -57,6 +57,7 @@ export class HeldToken {
   readonly #running: Disposable;
   /** Its TTL when it was created or last renewed. */
   #grantedMs: number;
+  #lifetimeMs = 0;
   #isExhausted: boolean;
   #renewAt: number;
   #expiresAt = 0;
@@ -74,7 +75,7 @@ export class HeldToken {
     this.#token = token;
     this.#sleeper = new Sleeper(deps.clock);
     this.#grantedMs = lifetimeOf(facts);
-    deps.metrics.tokenLifetime.set(this.#grantedMs / 1_000);
+    this.#setLifetime(this.#grantedMs);
     this.#isExhausted = !facts.token.renewable;
     this.#validUntil(askedAt + facts.token.ttlSeconds * 1_000);
     this.#renewAt = this.#expiresAt - this.#grantedMs / 2;
@@ -89,6 +90,11 @@ export class HeldToken {
     const { since, detail } = this.#trouble;
     const reason = `${valid}, but renewals have been failing since ${wallTime(clock, since)}: ${detail}`;
     return { kind: 'valid', reason, leftMs };
+  }
+
+  /** The full TTL, with which the alert and the status compare the remaining one. */
+  lifetimeMs(): number {
+    return this.#lifetimeMs;
   }
 
   /** The check follows a request that is under way, whose answer may be older than the doubt. */
@@ -151,10 +157,15 @@ export class HeldToken {
     this.#renewAt = askedAt + ttlMs / 2;
     this.#validUntil(askedAt + ttlMs);
     // The alert compares the TTL with this lifetime. If both shrank, a token that nothing replaces would expire unannounced.
-    if (!isAtMaxTtl || source.kind !== 'token') metrics.tokenLifetime.set(ttlSeconds);
+    if (!isAtMaxTtl || source.kind !== 'token') this.#setLifetime(ttlMs);
     const renewed = `renewed the controller's token for ${formatDuration(ttlMs)}`;
     if (shrinks) logger.warn({ ttlMs }, `${renewed}, less than usual: it is close to its max TTL`);
     else logger.debug({ ttlMs }, renewed);
+  }
+
+  #setLifetime(ms: number): void {
+    this.#lifetimeMs = ms;
+    this.#deps.metrics.tokenLifetime.set(ms / 1_000);
   }
 
   #renewLater({ message, retryable }: VaultError): void {

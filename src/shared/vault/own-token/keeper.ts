@@ -108,6 +108,11 @@ export class TokenKeeper {
     return this.#held?.status() ?? { kind, reason, leftMs: 0 };
   }
 
+  /** The full TTL of the token in use; undefined without one. */
+  lifetimeMs(): number | undefined {
+    return this.#held?.lifetimeMs();
+  }
+
   /** Updates the metric of the remaining TTL. It has no value before the first token. */
   measure(): void {
     const { kind, leftMs } = this.status();
