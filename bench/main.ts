@@ -84,7 +84,7 @@ async function measureAll(options: Options, scenarios: readonly Scenario[], fold
   announce(scenarios, subjects, options);
 
   const sections: Section[] = [];
-  const failures = await forEachScenario(scenarios, lab, async (scenario) => {
+  const failures = await forEachScenario(scenarios, async (scenario) => {
     const [runs, load] = [runsOf(scenario, options), loadAverage()];
     const lines = await measureScenario(scenario, subjects, lab, runs);
     const one = { scenario, runs, load, lines, beside: options.beside };
@@ -115,10 +115,7 @@ function announce(scenarios: readonly Scenario[], subjects: Subjects, options: O
     const allRuns = scenario.runSeconds * runsOf(scenario, options) * programs;
     return (scenario.prepareSeconds ?? 0) + allRuns;
   };
-  const seconds = scenarios.reduce(
-    (sum, scenario) => Math.max(sum, scenario.backgroundSeconds ?? 0) + secondsOf(scenario),
-    0,
-  );
+  const seconds = scenarios.reduce((sum, scenario) => sum + secondsOf(scenario), 0);
   const each = scenarios.map((scenario) => `${scenario.name} ${secondsOf(scenario)} s`);
   console.log(`about ${Math.ceil(seconds / 60)} minutes: ${each.join(', ')}`);
   const load = loadAverage();

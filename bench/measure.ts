@@ -14,34 +14,20 @@ export interface Subjects {
 
 /**
  * Calls `work` for each scenario in turn, also after one has failed, because a complete run takes about two hours.
- * Those that wait in the background are prepared before all others.
  * @returns the error of each scenario that failed, by its name
  */
 export async function forEachScenario(
   scenarios: readonly Scenario[],
-  lab: Lab,
   work: (scenario: Scenario) => Promise<void>,
 ): Promise<Map<string, unknown>> {
-  await using background = new AsyncDisposableStack();
-  const begun: Scenario[] = [];
-  for (const scenario of scenarios) {
-    begun.push(scenario.backgroundSeconds ? await begin(scenario, lab, background) : scenario);
-  }
   const failures = new Map<string, unknown>();
-  for (const scenario of begun) {
+  for (const scenario of scenarios) {
     await work(scenario).catch((error: unknown) => {
       console.log(`${scenario.name} has failed: ${messageOf(error)}`);
       failures.set(scenario.name, error);
     });
   }
   return failures;
-}
-
-/** Prepares the scenario now. A failure is reported when it is the scenario's turn. */
-async function begin(scenario: Scenario, lab: Lab, undo: AsyncDisposableStack): Promise<Scenario> {
-  const trial = scenario.prepare(lab).then((prepared) => undo.use(prepared));
-  await Promise.allSettled([trial]);
-  return { ...scenario, prepare: () => trial };
 }
 
 /** Runs one scenario: the floor, where it can take part, and ours in turns, so that both meet the machine in the same moods. */

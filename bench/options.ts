@@ -26,14 +26,14 @@ export const USAGE = `Measures the controller and the init container on real ser
 Usage: tools/node bench/main.ts [OPTION ...]
 A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMARY},
 and the figures in ${README}. With --runs, --quick, --subject or --beside, it does not.
-  --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, init, burst1000, closed1000, idle,
+  --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, burst1000, closed1000, idle,
                     mix2000, mix20000, mix75000, mix150000, shared-writer, external-secrets,
-                    admission, keep-alive, failover, failover-raft, token-life, init-cpu, quota)
+                    admission, keep-alive, failover, failover-raft, init-cpu, quota)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours
   --beside FOLDER   compare with the version that is built in this checkout, instead of the floor
-                    (init, burst1000, quota, idle and the mixes). With --subject floor, only that version runs
+                    (init-cpu, burst1000, quota, idle and the mixes). With --subject floor, only that version runs
   --init-port PORT  the port that pushes go to (default ${DEFAULT_INIT_PORT})
   --out FILE        the file for the report (default ${LAST_RUN})
   --help            this text`;

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { PodSeen } from '../../e2e/support/pods.ts';
 import { linesOf, type VaultLine } from '../../test/faults/rig/read-audit.ts';
-import { memoryOf } from '../rig/memory-maps.ts';
+import { privateMbOf } from '../rig/memory-maps.ts';
 
 /** What each pod has cost. */
 export interface Costs {
@@ -53,7 +53,7 @@ export function memoryBesideApps(uids: readonly string[]): number {
     const isOfPod = uids.some((uid) => cgroups.includes(`pod${uid}`));
     return isOfPod && read(pid, 'comm').trim() !== PAUSE;
   });
-  return beside.reduce((sum, pid) => sum + memoryOf(Number(pid)).ownMb, 0);
+  return beside.reduce((sum, pid) => sum + privateMbOf(Number(pid)), 0);
 }
 
 /** Empty if the process has ended meanwhile, as others on the node do all the time. */

@@ -7,7 +7,7 @@ import { linesOf, type VaultLine } from '../../test/faults/rig/read-audit.ts';
 import { machineCpuMs } from '../node/costs.ts';
 import type { Values } from '../report/figure.ts';
 import { median } from '../report/statistics.ts';
-import { memoryOf } from '../rig/memory-maps.ts';
+import { privateMbOf } from '../rig/memory-maps.ts';
 import { usageOf } from '../rig/process-usage.ts';
 import type { Program } from '../rig/program.ts';
 import type { Copies } from './copies.ts';
@@ -66,7 +66,7 @@ async function usageOver(
   for (let sample = 1; sample <= MEMORY_SAMPLES; sample += 1) {
     const dueAt = startedAt + (sample / MEMORY_SAMPLES) * seconds * 1_000;
     await sleep(Math.max(0, dueAt - performance.now()));
-    memory.push(total((pid) => memoryOf(pid).ownMb));
+    memory.push(total(privateMbOf));
   }
   return { [`${group}-cpu`]: (cpuMs() - cpuBefore) / seconds, [`${group}-memory`]: median(memory) };
 }

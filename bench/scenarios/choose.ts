@@ -5,7 +5,6 @@ import { externalSecrets } from './external-secrets.ts';
 import { failover } from './failover.ts';
 import { idle } from './idle.ts';
 import { initCpu } from './init-cpu.ts';
-import { initStart } from './init-start.ts';
 import { keepAlive } from './keep-alive.ts';
 import { mix } from './mix.ts';
 import { peers } from './peers.ts';
@@ -15,10 +14,9 @@ import { recovery } from './recovery.ts';
 import { rotation } from './rotation.ts';
 import type { Scenario } from './scenario.ts';
 import { sharedWriter } from './shared-writer.ts';
-import { tokenLife } from './token-life.ts';
 
 /** These scenarios start the programs that they are given. The others use this checkout. */
-const OF_ANY_VERSION = /^(init|burst|quota|idle|mix)/;
+const OF_ANY_VERSION = /^(init-cpu|burst|quota|idle|mix)/;
 
 type Choice = Pick<Options, 'only' | 'quick' | 'subject' | 'beside'>;
 
@@ -50,7 +48,6 @@ export function wholeScenarios(): Scenario[] {
     sharedWriter({ namespaces: 300, secretsEach: 5, intervalSeconds: 60, intervals: 4 }),
     externalSecrets({ namespaces: 20, secretsEach: 100, intervalSeconds: 60, intervals: 2 }),
     rotation,
-    initStart,
     initCpu,
     burst(1_000),
     closedBurst(1_000),
@@ -64,7 +61,6 @@ export function wholeScenarios(): Scenario[] {
     keepAlive,
     failover('lease'),
     failover('raft'),
-    tokenLife({ minutes: 25, probes: 1_000 }),
   ];
 }
 
@@ -74,7 +70,6 @@ function quickScenarios(): Scenario[] {
     recovery({ pods: 3, waitSeconds: 60, spreadSeconds: 20 }),
     sharedWriter({ namespaces: 8, secretsEach: 5, intervalSeconds: 30, intervals: 2 }),
     externalSecrets({ namespaces: 2, secretsEach: 20, intervalSeconds: 30, intervals: 2 }),
-    initStart,
     initCpu,
     burst(1_000),
     closedBurst(1_000),
@@ -85,6 +80,5 @@ function quickScenarios(): Scenario[] {
     keepAlive,
     failover('lease'),
     failover('raft'),
-    tokenLife({ minutes: 2, probes: 100 }),
   ];
 }

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { existsSync, readFileSync, watch, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodePush } from '../../src/shared/wire/push.ts';
@@ -117,6 +118,7 @@ async function cpuOfSidecar(
     WAIT_FOR_SECRETS: 'true',
     LOG_LEVEL: 'info',
   };
+  assert.ok(subject.startInit, `${subject.name} has no init container`);
   await using sidecar = subject.startInit({ address: ADDRESS, port, folder, settings });
   const pushed = until('the push is answered', () => post({ host: ADDRESS, port, body }));
   const [cpuMs] = await Promise.all([cpuUntilWritten(sidecar, folder), pushed]);

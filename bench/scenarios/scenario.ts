@@ -17,8 +17,6 @@ export interface Scenario {
   readonly runSeconds: number;
   /** About how long `prepare` takes, in seconds, if that matters. */
   readonly prepareSeconds?: number;
-  /** How long its first run has to wait after `prepare`, which is therefore called before all other scenarios. */
-  readonly backgroundSeconds?: number;
   /**
    * Looks, before anything is measured, whether what it takes is there.
    * @throws Failure or Error in one line, saying what to do

@@ -1,18 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { transformSync } from 'esbuild';
-import { entryPointOf } from '../../test/support/images/entry-point.ts';
 import { startProgram } from '../rig/program.ts';
 import type { Subject } from './subject.ts';
 
 /**
- * The floor's programs, which run as plain JavaScript, as ours do once they are built: reading
- * TypeScript would cost them time and memory at the start. `folder` takes the JavaScript.
+ * The floor's controller, which runs as plain JavaScript, as ours does once it is built: reading
+ * TypeScript would cost it time and memory at the start. `folder` takes the JavaScript.
  */
 export function floorSubject(folder: string): Subject {
-  const [controller, init] = [plain('floor', folder), plain('floor-init', folder)];
-  const { options, variables } = entryPointOf('init');
+  const source = readFileSync(new URL('../floor.ts', import.meta.url), 'utf8');
+  const controller = join(folder, 'floor.mjs');
+  writeFileSync(controller, transformSync(source, { loader: 'ts', target: 'node24' }).code);
   return {
     name: 'floor',
     role: 'floor',
@@ -30,20 +29,5 @@ export function floorSubject(folder: string): Subject {
         },
         log: join(environment.folder, 'floor.log'),
       }),
-    startInit: ({ address, port, folder: own }) =>
-      startProgram({
-        name: 'the floor of an init container',
-        command: process.execPath,
-        args: [...options, init],
-        env: { ...variables, LISTEN_ADDRESS: address, LISTEN_PORT: String(port) },
-        log: join(own, 'floor-init.log'),
-      }),
   };
-}
-
-function plain(name: string, folder: string): string {
-  const source = readFileSync(fileURLToPath(new URL(`../${name}.ts`, import.meta.url)), 'utf8');
-  const file = join(folder, `${name}.mjs`);
-  writeFileSync(file, transformSync(source, { loader: 'ts', target: 'node24' }).code);
-  return file;
 }

@@ -93,12 +93,6 @@ function configuration(environment: ControllerEnvironment): object {
   };
 }
 
-const ONLY_LISTENING = {
-  VAULT_ROLE_ID: 'bench',
-  VAULT_ADDR: 'http://127.0.0.1:8200',
-  VAULT_SECRETS: 'greeting = secret/data/sample-app#greeting',
-};
-
 function startInit(file: string, { address, port, folder, settings }: InitEnvironment): Program {
   const { options, variables } = entryPointOf('init');
   return startProgram({
@@ -107,7 +101,7 @@ function startInit(file: string, { address, port, folder, settings }: InitEnviro
     args: [...options, file],
     env: {
       ...variables,
-      ...(settings ?? ONLY_LISTENING),
+      ...settings,
       CREDENTIALS_PATH: folder,
       LISTEN_ADDRESS: address,
       LISTEN_PORT: String(port),

@@ -27,16 +27,17 @@ export interface InitEnvironment {
   readonly address: string;
   readonly port: number;
   readonly folder: string;
-  /** The variables for its login and its secrets, if it is to do more than listen. */
-  readonly settings?: Readonly<Record<string, string>>;
+  /** The variables for its login and its secrets. */
+  readonly settings: Readonly<Record<string, string>>;
 }
 
-/** A pair of programs that is measured. */
+/** The programs that are measured: ours, those of another version, or the floor. */
 export interface Subject {
   readonly name: string;
   readonly role: 'floor' | 'ours';
   /** Whether its configuration has a key of this name. */
   hasKey?(name: string): boolean;
   startController(environment: ControllerEnvironment): Promise<Program>;
-  startInit(environment: InitEnvironment): Program;
+  /** The floor has no init container. */
+  startInit?(environment: InitEnvironment): Program;
 }

@@ -5,8 +5,8 @@ import { text } from 'node:stream/consumers';
 import { InitContainer } from './init-container.ts';
 import { secretsVault } from './secrets-vault.ts';
 
-/** Two KV secrets and a certificate, by the names of their files. Vault Agent understands the same templates. */
-export const TYPICAL_TEMPLATES = {
+/** Two KV secrets and a certificate, by the names of their files. */
+const TYPICAL_TEMPLATES = {
   'api-key': '{{ with secret "secret/data/shop/api" }}{{ .Data.data.key }}{{ end }}',
   'database-url':
     '{{ with secret "secret/data/shop/db" }}postgres://{{ .Data.data.user }}:{{ .Data.data.password }}@db{{ end }}',
@@ -14,7 +14,7 @@ export const TYPICAL_TEMPLATES = {
     '{{ with secret "pki/issue/web" "common_name=shop.test" }}{{ .Data.certificate }}{{ .Data.private_key }}{{ end }}',
 } as const;
 
-export type TypicalVault = Awaited<ReturnType<typeof typicalVault>>;
+type TypicalVault = Awaited<ReturnType<typeof typicalVault>>;
 
 /** Starts a real Vault with TLS that has the secrets of `TYPICAL_TEMPLATES`. */
 export async function typicalVault() {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { memoryOf } from '../../../../bench/rig/memory-maps.ts';
+import { privateMbOf } from '../../../../bench/rig/memory-maps.ts';
 import { asInImage } from '../../../support/init/init-image.ts';
 import {
   probeReadiness,
@@ -20,9 +20,9 @@ for (const [how, variables] of [
 ] as const) {
   test(`probes do not make a sidecar grow, ${how}`, async () => {
     await using sidecar = await typicalSidecar(vault, variables);
-    const atFirst = memoryOf(sidecar.pid).ownMb;
+    const atFirst = privateMbOf(sidecar.pid);
     for (let probe = 0; probe < PROBES; probe += 1) await probeReadiness(sidecar);
-    const atLast = memoryOf(sidecar.pid).ownMb;
+    const atLast = privateMbOf(sidecar.pid);
     assert.ok(atLast <= 1.05 * atFirst, `${atFirst} MB at first, and ${atLast} MB at last`);
     // V8 prints a line for each option that it does not know.
     assert.doesNotMatch(sidecar.printed.trimEnd(), /^[^{]/m);
