@@ -1,19 +1,26 @@
-/** The real controllers of Flux, as processes beside the node. Only for long tests. */
+/** The real controllers of Flux, as processes beside the node, and what its users ask of it. Only for long tests. */
 
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { findBinary } from '../../test/support/real/process/binaries.ts';
 import { freePort } from '../../test/support/real/process/free-port.ts';
 import { ServerProcess } from '../../test/support/real/process/server-process.ts';
 import { replaceFile, ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 import { inState } from '../cluster/layout.ts';
-import { established, kubectl } from './kubectl.ts';
+import { eventually } from './eventually.ts';
+import { applyObjects, established, kubectl, kubectlJson } from './kubectl.ts';
 import { deleteNamespaces } from './users.ts';
 
 const NAMESPACE = 'flux-system';
+const IN_FLUX = `--namespace=${NAMESPACE}`;
 const CONTROLLERS = ['source-controller', 'kustomize-controller', 'helm-controller'] as const;
 /** By default, Flux looks at a dependency every 30 s, and waits up to 15 minutes after a failure. */
 const IMPATIENT = ['--requeue-dependency=2s', '--max-retry-delay=3s'];
+const WITHIN_MS = 180_000;
+const PAUSE_MS = 1_000;
 
 /**
  * Installs Flux's CRDs and the namespace `flux-system`, and runs its three controllers. Their logs are beside those of
@@ -69,4 +76,56 @@ async function uninstall(crds: readonly string[]): Promise<void> {
   }
   await kubectl('delete', ...crds);
   await deleteNamespaces(NAMESPACE);
+}
+
+/**
+ * Creates a GitRepository and a Kustomization that applies it, both with this name.
+ * @param interval how often Flux fetches the branch `main`
+ * @param spec the rest of the Kustomization's `spec`
+ */
+export async function followRepository(
+  name: string,
+  url: string,
+  interval: string,
+  spec: object,
+): Promise<void> {
+  const metadata = { name, namespace: NAMESPACE };
+  await applyObjects(
+    {
+      apiVersion: 'source.toolkit.fluxcd.io/v1',
+      kind: 'GitRepository',
+      metadata,
+      spec: { url, ref: { branch: 'main' }, interval },
+    },
+    {
+      apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
+      kind: 'Kustomization',
+      metadata,
+      spec: { sourceRef: { kind: 'GitRepository', name }, ...spec },
+    },
+  );
+}
+
+/**
+ * Like `flux reconcile kustomization NAME --with-source`: waits for a sync of this commit that began after the call.
+ * @throws AssertionError with Flux's message if that sync has failed
+ */
+export async function reconcile(name: string, commit: string): Promise<void> {
+  const request = randomUUID();
+  const annotation = `reconcile.fluxcd.io/requestedAt=${request}`;
+  const objects = [`gitrepository/${name}`, `kustomization/${name}`] as const;
+  await kubectl('annotate', IN_FLUX, '--overwrite', ...objects, annotation);
+  const probe = async () => {
+    const { status = {} } = await kubectlJson<KubeObject>('get', IN_FLUX, objects[1]);
+    const ready = status.conditions?.find(({ type }: KubeObject) => type === 'Ready');
+    const hasEnded =
+      status.lastHandledReconcileAt === request &&
+      status.lastAttemptedRevision?.endsWith(commit) &&
+      ready?.status !== 'Unknown';
+    if (!hasEnded) throw new Error(JSON.stringify(status));
+    return ready;
+  };
+  const what = `the Kustomization ${name} has ended its sync`;
+  const { status, message } = await eventually(what, probe, WITHIN_MS, PAUSE_MS);
+  assert.equal(status, 'True', message);
 }

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../test/support/chart/rendered-chart.ts';
 import { startArgoCd } from './argo-cd.ts';
-import { startFlux } from './flux-controllers.ts';
+import { followRepository, startFlux } from './flux-controllers.ts';
 import { applyObjects, kubectlJson } from './kubectl.ts';
 
 export interface GitOpsTool {
@@ -31,22 +31,12 @@ export const FLUX: GitOpsTool = {
   async start(url, SSL_CERT_FILE) {
     const flux = await startFlux({ SSL_CERT_FILE });
     // `flux bootstrap` creates these two.
-    const metadata = { name: 'flux-system', namespace: 'flux-system' };
-    const sourceRef = { kind: 'GitRepository', name: metadata.name };
-    await applyObjects(
-      {
-        apiVersion: 'source.toolkit.fluxcd.io/v1',
-        kind: 'GitRepository',
-        metadata,
-        spec: { url, ref: { branch: 'main' }, interval: '2s' },
-      },
-      {
-        apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
-        kind: 'Kustomization',
-        metadata,
-        spec: { sourceRef, path: 'cluster', prune: true, interval: '10m', retryInterval: '2s' },
-      },
-    );
+    await followRepository('flux-system', url, '2s', {
+      path: 'cluster',
+      prune: true,
+      interval: '10m',
+      retryInterval: '2s',
+    });
     return flux;
   },
   // The intervals stay, so what happens in a test was caused by a commit or by a retry.

@@ -1,6 +1,6 @@
 import type { ServerName } from './table.ts';
 
-const FLUX = ['flux-sync', 'source-controller', 'kustomize-controller', 'helm-controller'] as const;
+const FLUX = ['source-controller', 'kustomize-controller', 'helm-controller'] as const;
 
 function clusterOf(version: 'minimum' | 'newer'): ServerName[] {
   const programs = [

@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { stringify } from 'yaml';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
-import { fluxSync } from '../../support/flux.ts';
+import { followRepository, reconcile, startFlux } from '../../support/flux-controllers.ts';
+import { type GitServer, startGitServer } from '../../support/git-server.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
@@ -28,8 +30,19 @@ const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
 const namespaces: string[] = [];
+const running = new AsyncDisposableStack();
+/** Each app has a repository of its own, and a Kustomization with the name of its namespace. */
+const repositories = new Map<TeamApp, GitServer>();
+const lastCommits = new Map<TeamApp, string>();
 
-const sync = (app: TeamApp) => fluxSync(JSON.stringify(app.manifest));
+async function commit(app: TeamApp): Promise<void> {
+  const git = repositories.get(app) ?? assert.fail(app.namespace);
+  lastCommits.set(app, await git.commit({ 'web.yaml': stringify(app.manifest) }));
+}
+
+function sync(app: TeamApp): Promise<void> {
+  return reconcile(app.namespace, lastCommits.get(app) ?? assert.fail(app.namespace));
+}
 
 async function start(namespace: string, kind?: string, prepare = 'true'): Promise<TeamApp> {
   namespaces.push(namespace);
@@ -40,6 +53,11 @@ async function start(namespace: string, kind?: string, prepare = 'true'): Promis
   app.manifest.spec.template.spec.containers[0].envFrom = [
     { configMapRef: { name: 'database', optional: true } },
   ];
+  const git = running.use(await startGitServer());
+  repositories.set(app, git);
+  await commit(app);
+  // No interval ends during a test, so each test decides when Flux corrects drift.
+  await followRepository(namespace, git.url, '24h', { interval: '24h', prune: true });
   await sync(app);
   await app.isRecorded();
   return app;
@@ -50,6 +68,7 @@ async function release(app: TeamApp, env: Record<string, string>): Promise<void>
     name,
     value,
   }));
+  await commit(app);
   await sync(app);
 }
 
@@ -78,18 +97,30 @@ async function lastsAsVersion(app: TeamApp, value: string, version: number): Pro
 
 describe('Flux', {
   concurrency: 5,
-  skip: !isOwnCluster() && 'needs a Vault beside the node',
+  skip: !isOwnCluster() && 'needs a Vault and Flux beside the node',
 }, () => {
   before(
     diagnosed(async () => {
       vault = await existingVault(reader);
       await installBySetup(reader);
       await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+      running.use(await startFlux());
     }),
   );
   after(async () => {
+    await running.disposeAsync();
     await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
     await vault[Symbol.asyncDispose]();
+  });
+
+  // Without this, the other tests would also pass if a sync did nothing.
+  test('a sync removes a field that kubectl has added', async () => {
+    const app = await start('drifted');
+    const template = () => app.kubectl('get', app.target, '-o=jsonpath={.spec.template}');
+    await app.kubectl('set', 'env', app.target, 'DRIFT=true');
+    assert.match(await template(), /DRIFT/);
+    await sync(app);
+    assert.doesNotMatch(await template(), /DRIFT/);
   });
 
   for (const kind of ['Deployment', 'StatefulSet']) {
