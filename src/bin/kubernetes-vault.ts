@@ -13,7 +13,6 @@ import { standardOutput } from '../shared/telemetry/standard-output.ts';
 import { complain, print } from './command-line/output.ts';
 import { type CommandLine, parseCommandLine } from './command-line/parse.ts';
 import { loadRaft } from './controller/election.ts';
-import { startController } from './controller/start-controller.ts';
 
 const EXIT = { stopped: 0, failed: 1, badConfiguration: 2 } as const;
 
@@ -68,6 +67,8 @@ async function run(
   const logger = createLog(command.logLevel, systemClock, standardOutput());
   logStart(logger, command.configName, loaded);
   try {
+    // The other commands load neither the controller nor prom-client.
+    const { startController } = await import('./controller/start-controller.ts');
     const deps = {
       variables,
       logger,

@@ -1,12 +1,23 @@
-import type { Metric } from '../../src/shared/telemetry/metrics/metric-kit.ts';
+import * as z from 'zod';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { replacePart } from './replace-part.ts';
 
 const USAGE = { residentBytes: () => 0, cpuSeconds: () => 0, openFiles: () => 0, startedAt: 0 };
 
+/** A metric keeps the options that it was created with. prom-client's types omit `labelNames`, and declare `type` as a number. */
+const METRIC = z
+  .object({
+    name: z.string(),
+    help: z.string(),
+    type: z.enum(['counter', 'gauge', 'histogram']),
+    labelNames: z.array(z.string()),
+  })
+  .transform(({ labelNames, ...metric }) => ({ ...metric, labels: labelNames }));
+
 /** Every metric that the controller has. */
-export function listedMetrics(): readonly Metric[] {
-  return createMetrics({ version: '', runtime: '' }, USAGE).all;
+export function listedMetrics(): readonly z.output<typeof METRIC>[] {
+  const { registry } = createMetrics({ version: '', runtime: '' }, USAGE);
+  return registry.getMetricsAsArray().map((metric) => METRIC.parse(metric));
 }
 
 /** The page with its table from the current code. */

@@ -30,8 +30,8 @@ export function registerFreshnessMetrics(
     const findings = monitor.findings();
     withProblems.reset();
     appMistakes.reset();
-    unchecked.reset();
-    stranded.reset();
+    unchecked.remove();
+    stranded.remove();
     notReplaced.reset();
     missingWriters.reset();
     if (findings === undefined) return;
@@ -75,8 +75,12 @@ function countNotReplaced(
     if (named.size < MAX_NAMED_WORKLOADS) named.add(key);
     const ending = impact === 'broken' ? 'expired' : 'expiring';
     const secret = CAUSES[reason].isRevoked ? 'revoked' : ending;
-    const names = named.has(key) ? { app_namespace: pod.namespace } : NO_NAMES;
-    notReplaced.inc({ ...obstacle, secret, ...names });
+    // A pod's ownerReferences and a budget's name can both contain commas, which could merge two series: see `Metrics`.
+    const workload = obstacle.workload.replaceAll(',', ' ');
+    const { subject, ...names } = named.has(key)
+      ? { app_namespace: pod.namespace, workload, subject: obstacle.subject }
+      : NO_NAMES;
+    notReplaced.inc({ ...names, secret, reason: obstacle.reason, subject });
   }
 }
 

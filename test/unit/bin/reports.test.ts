@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { startReporting } from '../../../src/bin/controller/delivery.ts';
 import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
 import type { LeaseReport } from '../../../src/controller/election/lease/messages.ts';
 import { reportLease } from '../../../src/controller/election/lease/reporter.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/shared/kube/api/kube-error.ts';
 import type { PodWatchReport } from '../../../src/shared/kube/follow-pods.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
+import { SECTIONS } from '../../../tools/messages/sections.ts';
+import { atTheEnd } from '../../support/config/config-text.ts';
+import { settingsOf } from '../../support/config/load.ts';
+import { inMemoryKube } from '../../support/kube/in-memory-kube.ts';
 import { sampleOf } from '../../support/telemetry/read-metrics.ts';
 import { recordedLog } from '../../support/telemetry/recorded-log.ts';
 import { answering, ownTokenRig, tokenOf } from '../../support/vault/own-token-rig.ts';
@@ -49,6 +54,22 @@ test('S40 the metrics show the leader, whether this controller leads, and why', 
   report({ kind: 'term-ended', end: 'taken' });
   assert.equal(await of('election_acting'), 0);
   assert.equal(await of('election_terms_ended_total', { end: 'taken' }), 1);
+});
+
+test('a value that the metrics reject is logged, and the delivery still gets its Event', ({
+  mock,
+}) => {
+  const { logger, lines } = recordedLog();
+  const { client: kube, clock } = inMemoryKube();
+  const settings = settingsOf(atTheEnd(''));
+  const context = { settings, variables: {}, logger, kube, clock, random: () => 0 };
+  using reporting = startReporting({ ...context, metrics: newMetrics() });
+  const reports = SECTIONS.flatMap(({ messages }) => messages).map(({ report }) => report);
+  const delivered = reports.find((report) => report?.kind === 'delivered') ?? assert.fail();
+  const record = mock.method(reporting.history, 'record');
+  reporting.report({ ...delivered, containerStartedAt: Number.NaN });
+  assert.equal(lines.at(-1), 'error: cannot count a delivery in the metrics');
+  assert.equal(record.mock.calls[0]?.arguments[1].reason, 'VaultSecretDelivered');
 });
 
 const ANSWERED = 'from https://vault.test:8200';

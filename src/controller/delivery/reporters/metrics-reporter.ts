@@ -124,6 +124,7 @@ export function measureWaiting(
   canUseVault: () => boolean,
 ): void {
   const { waiting, oldestWait, ineligible, withoutContainer, stuck } = metrics.delivery;
+  const [waitReasons, ineligibleReasons] = [new Set<string>(), new Set<string>()];
   metrics.onScrape(async () => {
     const now = clock.now();
     controller.confirmLead();
@@ -138,16 +139,28 @@ export function measureWaiting(
     });
 
     const labelOf = namespaceLabeler();
-    for (const gauge of [waiting, oldestWait, ineligible]) gauge.zero();
+    for (const reason of waitReasons) {
+      waiting.set({ reason }, 0);
+      oldestWait.set({ reason }, 0);
+    }
+    for (const reason of ineligibleReasons) ineligible.set({ reason }, 0);
     withoutContainer.set(0);
     stuck.reset();
+    const hasOldest = new Set<string>();
     // The oldest come first, so that a new pod can't take the label from a namespace whose alert is firing.
     for (const group of [...groups.values()].sort((a, b) => a.sinceMs - b.sinceMs)) {
       const { waiting: reason, appNamespace, count } = group;
-      const isOldest = reason !== undefined && waiting.inc({ reason }, count) === count;
-      if (isOldest) oldestWait.set({ reason }, (now - group.sinceMs) / 1_000);
-      if (group.ineligible) ineligible.inc({ reason: group.ineligible }, count);
-      if (group.lacksContainer) withoutContainer.inc({}, count);
+      if (reason !== undefined) {
+        waitReasons.add(reason);
+        waiting.inc({ reason }, count);
+        if (!hasOldest.has(reason)) oldestWait.set({ reason }, (now - group.sinceMs) / 1_000);
+        hasOldest.add(reason);
+      }
+      if (group.ineligible) {
+        ineligibleReasons.add(group.ineligible);
+        ineligible.inc({ reason: group.ineligible }, count);
+      }
+      if (group.lacksContainer) withoutContainer.inc(count);
       if (group.stuck === undefined) continue;
       const team = appNamespace
         ? { fixed_by: 'app', app_namespace: labelOf(appNamespace) }

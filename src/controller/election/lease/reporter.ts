@@ -68,7 +68,7 @@ function reportHolder(outputs: Outputs, leader: string | undefined, isUs: boolea
   // Prometheus would miss a term whose series begins at 1.
   for (const cause of Object.keys(BEGAN)) election.terms.inc({ cause }, 0);
   election.leader.reset();
-  election.leaderSince.reset();
+  election.leaderSince.remove();
   if (leader === undefined) return logger.info({}, 'no controller holds the Lease');
   cluster.raftLeaderChanges.inc();
   election.leader.set({ leader }, 1);

@@ -47,7 +47,7 @@ const POD_DOWN_REASONS: readonly Reason[] = [
   'pod-to-delete',
 ];
 
-const NO_NAMES = { app_namespace: '', workload: '', secret: '', command: '' };
+const NO_NAMES = { app_namespace: '', workload: '', secret: '' };
 
 /**
  * Counts the workloads by rollout state at each scrape. A workload with several conditions counts only under the first.
@@ -99,7 +99,7 @@ function countOutages(
     outages.inc(
       outage
         ? { ...namesOf(workload), ...outageLabels(workload, outage) }
-        : { ...NO_NAMES, reason: '', check: '' },
+        : { ...NO_NAMES, reason: '', command: '', check: '' },
     );
   }
 }
@@ -112,7 +112,11 @@ function countHeld({ held }: Metrics['rollouts'], workloads: readonly TrackedWor
     .sort((a, b) => b.status.changes.length - a.status.changes.length);
   for (const [index, one] of inTurns(halted).entries()) {
     const secret = index < MAX_NAMED_WORKLOADS && haltedSecrets(one);
-    held.inc(secret ? { ...namesOf(one), secret, command: restartCommand(one) } : NO_NAMES);
+    held.inc(
+      secret
+        ? { ...namesOf(one), secret, command: restartCommand(one) }
+        : { ...NO_NAMES, command: '' },
+    );
   }
 }
 

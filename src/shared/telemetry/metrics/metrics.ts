@@ -1,14 +1,12 @@
-import {
-  counter,
-  exposition,
-  gauge,
-  histogram,
-  type Metric,
-  standard,
-  unknownGauge,
-} from './metric-kit.ts';
+import { Counter, Gauge, Histogram, type Metric, Registry } from 'prom-client';
 
-/** All metrics. docs/reference/metrics.md lists them. */
+/**
+ * All metrics. docs/reference/metrics.md lists them.
+ *
+ * prom-client identifies a series by the text `name:value,name:value,` with the names in alphabetical order, and escapes
+ * nothing in it. Two series can therefore merge if two of their labels hold arbitrary text. A metric with such labels needs
+ * others that tell its series apart, at the start and the end of that text, and without commas: `app_namespace` and `workload`.
+ */
 export type Metrics = Readonly<ReturnType<typeof createMetrics>>;
 
 interface BuildInfo {
@@ -36,16 +34,21 @@ export function createMetrics(build: BuildInfo, usage: ProcessUsage) {
   ]);
   info.set({ version: build.version, node_version: build.runtime }, 1);
   const grouped = Object.values(groups).flatMap((group) => Object.values<Metric>(group));
-  const all: readonly Metric[] = [...grouped, info, ...processMetrics(usage)];
+  const registry = new Registry();
+  for (const metric of [...grouped, info, ...processMetrics(usage)])
+    registry.registerMetric(metric);
   return {
     ...groups,
-    all,
-    /** Calls `measure` before each scrape, to update gauges. */
+    registry,
+    /**
+     * Calls `measure` before each scrape, to update gauges. A metric's own `collect()` doesn't fit here, because one pass over
+     * the pods or workloads fills several gauges, which must agree with each other.
+     */
     onScrape: (measure: Measure): void => void measures.push(measure),
     /** The response to a scrape. */
     async expose() {
       await Promise.all(measures.map(async (measure) => await measure()));
-      return all.map(exposition).join('\n');
+      return await registry.metrics();
     },
   };
 }
@@ -384,7 +387,10 @@ function clusterMetrics() {
   };
 }
 
-/** Scrapes can overlap, so a measure that takes time must set all its gauges at its end. */
+/**
+ * Scrapes can overlap, so a measure that takes time must set all its gauges at its end, with no `await` in between. It must
+ * `reset()` or `set()` a series before it calls `inc()`, which would change a sample that another scrape has yet to format.
+ */
 type Measure = () => void | Promise<void>;
 
 /** Read at each scrape. */
@@ -396,22 +402,68 @@ interface ProcessUsage {
   readonly startedAt: number;
 }
 
-/** The standard process metrics that dashboards use. */
-function processMetrics({
-  cpuSeconds,
-  residentBytes,
-  openFiles,
-  startedAt,
-}: ProcessUsage): Metric[] {
+/**
+ * The standard process metrics that dashboards use. prom-client's default metrics have these names too, but enabling
+ * them adds many others, and starts to monitor the event loop and each garbage collection.
+ */
+function processMetrics(usage: ProcessUsage): Metric[] {
+  const sampled = (name: string, help: string, read: () => number) =>
+    new Gauge({
+      name,
+      help,
+      registers: [],
+      collect() {
+        this.set(read());
+      },
+    });
   return [
-    standard('counter', 'process_cpu_seconds_total', 'CPU time, in seconds', cpuSeconds),
-    standard('gauge', 'process_resident_memory_bytes', 'Resident memory, in bytes', residentBytes),
-    standard('gauge', 'process_open_fds', 'Open file descriptors', openFiles),
-    standard(
-      'gauge',
+    new Counter({
+      name: 'process_cpu_seconds_total',
+      help: 'CPU time, in seconds',
+      registers: [],
+      collect() {
+        this.reset();
+        this.inc(usage.cpuSeconds());
+      },
+    }),
+    sampled('process_resident_memory_bytes', 'Resident memory, in bytes', usage.residentBytes),
+    sampled('process_open_fds', 'Open file descriptors', usage.openFiles),
+    sampled(
       'process_start_time_seconds',
       'When the process started (Unix time)',
-      () => startedAt,
+      () => usage.startedAt,
     ),
   ];
+}
+
+/** `registers` is empty to keep the metric out of prom-client's global registry: tests run many controllers in one process. */
+function options<Label extends string>(name: string, help: string, labelNames: readonly Label[]) {
+  return { name: `kubernetesvault_${name}`, help, labelNames, registers: [] };
+}
+
+function counter<Label extends string = never>(name: string, help: string, labels: Label[] = []) {
+  return new Counter(options(name, help, labels));
+}
+
+function gauge<Label extends string = never>(name: string, help: string, labels: Label[] = []) {
+  return new Gauge(options(name, help, labels));
+}
+
+/**
+ * A gauge without a sample until it is set, because 0 would be a wrong value. To make it unknown again, call `remove()`:
+ * `reset()` sets a gauge without labels to 0.
+ */
+function unknownGauge(name: string, help: string) {
+  const metric = gauge(name, help);
+  metric.remove();
+  return metric;
+}
+
+function histogram<Label extends string = never>(
+  name: string,
+  help: string,
+  buckets: number[],
+  labels: Label[] = [],
+) {
+  return new Histogram({ ...options(name, help, labels), buckets });
 }

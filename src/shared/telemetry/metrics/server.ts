@@ -2,11 +2,11 @@ import { constants } from 'node:crypto';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { Server as HttpsServer } from 'node:https';
 import type { TLSSocket } from 'node:tls';
+import { prometheusContentType } from 'prom-client';
 import type { Logger } from '../../base/logger.ts';
 import type { KeyPair } from '../../base/pem.ts';
 import { trustIntermediatesOfClients } from '../../base/trust.ts';
 import { SERVER_LIMITS, textHandler } from '../http-server.ts';
-import { CONTENT_TYPE } from './metric-kit.ts';
 import type { Metrics } from './metrics.ts';
 
 type Exposed = Pick<Metrics, 'expose'>;
@@ -14,7 +14,7 @@ type Exposed = Pick<Metrics, 'expose'>;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 function scrapeHandler({ expose }: Exposed, logger: Logger): RequestListener {
-  const scrape = async () => ({ status: 200, type: CONTENT_TYPE, text: await expose() });
+  const scrape = async () => ({ status: 200, type: prometheusContentType, text: await expose() });
   const onFault = (error: unknown) => logger.error({ error }, 'cannot collect the metrics');
   return textHandler({ '/metrics': scrape }, onFault);
 }

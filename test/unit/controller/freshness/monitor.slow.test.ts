@@ -349,6 +349,24 @@ test('only 50 workloads with kept pods are named in the metric', async () => {
   );
 });
 
+test("names that look like labels don't merge the series of two workloads", async () => {
+  const rig = new FreshnessRig([aPodWithRollouts('web-0'), aPodWithRollouts('web-1')]);
+  const obstacles = [
+    { reason: 'budget', subject: 'a,workload:deployment/b', workload: 'deployment/c' },
+    { reason: 'budget', subject: 'a', workload: 'deployment/b,workload:deployment/c' },
+  ];
+  let made = 0;
+  Object.defineProperty(rig, 'replacement', {
+    get: () => ({ ...keptFor('budget', ['database/creds/web']), obstacle: obstacles[made++ % 2] }),
+  });
+  rig.leads();
+  const samples = (await rig.samples()).filter((line) => line.startsWith('not_replaced'));
+  assert.deepEqual(samples.map((line) => line.replace(/^.*?workload=/, '')).sort(), [
+    '"deployment/b workload:deployment/c",secret="revoked",reason="budget",subject="a"} 1',
+    '"deployment/c",secret="revoked",reason="budget",subject="a,workload:deployment/b"} 1',
+  ]);
+});
+
 test("a node's slow clock doesn't make a new pod's secret look expired", async () => {
   const pod: KubeObject = aPodWithRollouts('web-0').build();
   pod.status.initContainerStatuses[0].state.terminated.finishedAt = '2025-01-01T00:00:00Z';

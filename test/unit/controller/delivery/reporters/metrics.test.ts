@@ -13,10 +13,11 @@ import { VIRTUAL_EPOCH as EPOCH } from '../../../../support/virtual-clock.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
+const USAGE = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
+
 /** A leader with its metrics. Its wall clock starts at EPOCH. */
 async function measured(canUseVault = true) {
-  const usage = { residentBytes: () => 1, cpuSeconds: () => 1, openFiles: () => 1, startedAt: 1 };
-  const metrics = createMetrics({ version: '1', runtime: 'v24' }, usage);
+  const metrics = createMetrics({ version: '1', runtime: 'v24' }, USAGE);
   const rig: Rig = await leading([], { onReport: (report) => count(report) });
   const count = metricsReporter(metrics.delivery, rig.clock);
   measureWaiting(metrics, rig.controller, rig.clock, () => canUseVault);
@@ -171,6 +172,32 @@ test('a reason without waiting pods stays as a series with 0', async () => {
   await rig.loses(web);
   assert.equal(await value('pods_waiting', { reason: 'pin-mismatch' }), 0);
   assert.equal(await value('oldest_wait_seconds', { reason: 'pin-mismatch' }), 0);
+});
+
+test('scrapes that overlap each show the gauges of one moment', async () => {
+  const { rig } = await measured();
+  await rig.lists(...manyPods(20, (at) => aPod().named(`p-${at}`).asking('bad role')));
+  const all = [...rig.controller.waitingPods()];
+  const metrics = createMetrics({ version: '1', runtime: 'v24' }, USAGE);
+  let passes = 0;
+  const waitingPods = () => all.slice(0, ++passes);
+  measureWaiting(metrics, { waitingPods, confirmLead: () => true }, rig.clock, () => true);
+  // Each scrape starts one microtask after the previous one, so one starts at every `await` of another.
+  const scrapes: Promise<string>[] = [];
+  while (scrapes.length < all.length) {
+    scrapes.push(metrics.expose());
+    await Promise.resolve();
+  }
+  const reason = 'bad-role-name';
+  const counts = (await Promise.all(scrapes)).map((page) => ({
+    hindered: sampleOf(page, 'pods_hindered', { reason }),
+    stuck: sampleOf(page, 'pods_stuck', { reason, fixed_by: 'app', app_namespace: 'shop' }),
+  }));
+  for (const { hindered = 0, stuck } of counts) {
+    assert.ok(hindered > 0);
+    assert.equal(stuck, hindered);
+  }
+  assert.deepEqual(counts.at(-1), { hindered: 20, stuck: 20 });
 });
 
 test('a pod is counted in each stage of its delivery', async () => {
