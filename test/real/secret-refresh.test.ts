@@ -95,7 +95,12 @@ test('"Refresh now" waits too, also for a Secret that shows no paths', async () 
 test("the wait fails while the writer can't read the secret, and can be repeated", async () => {
   await vault.request('DELETE', 'secret/data/shop/api');
   await assert.rejects(types(...LEAK, '6s'), { stderr: /timed out/ });
+  // The first attempt has removed the Secret's list of sources, which stays away until the writer's next update.
+  await assert.rejects(types(...LEAK, '1s'), {
+    stdout: /Unresolved: Secret shop\/api/,
+    stderr: /timed out/,
+  });
   await put('shop/api', { key: 'new-value-4' });
-  assert.match(await types(...LEAK), /Unresolved: Secret shop\/api/);
+  assert.match(await types(...LEAK), /condition met\n1\n/);
   assert.equal(await valueIn('api'), 'new-value-4');
 });
