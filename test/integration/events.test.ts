@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
+import { heldClock } from '../support/init/held-clock.ts';
 import { freePorts } from '../support/installation/config.ts';
 import type { Image } from '../support/installation/image.ts';
-import { idle } from '../support/installation/image.ts';
+import { idle, initWithinOn } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { exchanging, receiver } from '../support/installation/receiver.ts';
@@ -84,7 +85,7 @@ test('S5 an Event reports an annotation that names no init container', async () 
 
 test('the Event about an init container that cannot reach Vault has the address', async () => {
   const nowhere = 'http://127.0.0.1:1';
-  const pod = await home.pod({ environment: { VAULT_ADDR: nowhere, TIMEOUT: '20s' } });
+  const pod = await home.pod({ environment: { VAULT_ADDR: nowhere } });
   const { message } = await eventOf(pod, messageFor('VaultSecretFailed', 'vault-unreachable'));
   assert.ok(message.includes(nowhere), message);
 });
@@ -104,8 +105,11 @@ test('S15 a pod whose first login meets a sealed node gets no warning', async (t
 });
 
 test('a repeated problem is counted in one Event, and the delivery after it has its own', async () => {
-  const pod = await home.pod({ environment: { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' } });
+  const clock = heldClock();
+  const environment = { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' };
+  const pod = await home.pod({ image: initWithinOn(clock), environment });
   await eventOf(pod, messageFor('VaultSecretFailed', 'login-refused'));
+  clock.start();
   for (let again = 0; again < 2; again += 1) {
     await pod.ended();
     await pod.start(failing);

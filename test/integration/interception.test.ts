@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodePush, type Push } from '../../src/shared/wire/push.ts';
+import { heldClock } from '../support/init/held-clock.ts';
 import { post } from '../support/init/post.ts';
 import { unwrap } from '../support/installation/exchange.ts';
-import { type Image, initWithin, startingWhen } from '../support/installation/image.ts';
+import {
+  type Image,
+  initWithin,
+  initWithinOn,
+  startingWhen,
+} from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import {
   EXCHANGED,
@@ -76,8 +82,11 @@ test('an answer from a container that then fails is reported', async () => {
 });
 
 test('a token that the init container used itself raises no alarm', async () => {
-  const pod = await home.pod({ environment: { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' } });
+  const clock = heldClock();
+  const environment = { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' };
+  const pod = await home.pod({ image: initWithinOn(clock), environment });
   await controller.says({ uid: pod.uid, reason: 'answered' });
+  clock.start();
   assert.equal(await pod.ended(), 1);
   await pod.start(exchanging().image);
   await pod.served();

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
+import { heldClock } from '../support/init/held-clock.ts';
+import { initWithinOn } from '../support/installation/image.ts';
 import { type PodWish, sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';
@@ -120,12 +122,15 @@ test('S8 an init container that runs again while the phase stays Running is serv
 });
 
 test('S12 an init container that failed and runs again is served again', async () => {
-  const pod = await home.pod({ environment: { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' } });
+  const clock = heldClock();
+  const environment = { VAULT_ROLE_ID: 'wrong', TIMEOUT: '1s' };
+  const pod = await home.pod({ image: initWithinOn(clock), environment });
   await controller.says({
     uid: pod.uid,
     reason: 'answered',
     msg: messageFor('VaultSecretFailed', 'login-refused'),
   });
+  clock.start();
   assert.equal(await pod.ended(), 1);
   await pod.start(exchanging().image);
   await pod.served();

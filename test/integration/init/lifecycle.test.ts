@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
+import { START_CLOCK, WITH_HELD_CLOCK } from '../../support/init/held-clock.ts';
 import { InitContainer, type InitOptions } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { goodPush, scriptedVault } from '../../support/init/scripted-vault.ts';
@@ -87,18 +88,27 @@ test('S28 without a push before TIMEOUT, it exits with 1, and lists what to chec
 
 test('S28 if all pushes before TIMEOUT failed, it says why the last one did', async () => {
   await using vault = await scriptedVault();
-  const environment = { VAULT_ADDR: vault.origin, VAULT_APPROLE: 'another', TIMEOUT: '2s' };
+  const environment = {
+    VAULT_ADDR: vault.origin,
+    VAULT_APPROLE: 'another',
+    TIMEOUT: '2s',
+    ...WITH_HELD_CLOCK,
+  };
   await using container = await InitContainer.listening({ environment });
   await container.push(goodPush(vault.origin));
+  container.signal(START_CLOCK);
   assert.equal(await container.ended(), 1);
   assert.match(container.log.at(-1)?.msg ?? '', /pushes: 1, the last answered with pin-mismatch: /);
 });
 
 test('S28 if Vault does not answer before TIMEOUT, it answers the push, and the log says why', async () => {
   await using vault = await answeringServer(() => json({}), { https: true });
-  const environment = { VAULT_ADDR: vault.origin, TIMEOUT: '4s' };
+  const environment = { VAULT_ADDR: vault.origin, TIMEOUT: '4s', ...WITH_HELD_CLOCK };
   await using container = await InitContainer.listening({ environment });
-  const reply = await container.push(goodPush(vault.origin));
+  const answered = container.push(goodPush(vault.origin));
+  await until('its first request has failed', () => container.says(/^could not look up a token/));
+  container.signal(START_CLOCK);
+  const reply = await answered;
   assert.equal(await container.ended(), 1);
   const why = /the certificate of https:\S+ is self-signed, and not among the CA certificates/;
   assert.ok(reply.kind === 'answered' && reply.result === 'vault-unreachable', reply.kind);
@@ -139,7 +149,8 @@ test('S22 during an exchange, it answers other pushes with busy', async () => {
 });
 
 test('S28 it finishes an exchange that is under way at TIMEOUT', async () => {
-  await using rig = await exchanging({ TIMEOUT: '2s' });
+  await using rig = await exchanging({ TIMEOUT: '2s', ...WITH_HELD_CLOCK });
+  rig.container.signal(START_CLOCK);
   await until('TIMEOUT is over', () => rig.container.says(/^TIMEOUT has passed/));
   rig.vault.release();
   assert.equal(await rig.answer, 'exchanged');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { FROM_LEADER_HEADER } from '../../../src/shared/wire/expiry.ts';
 import { PROBE_WARNING_STATUS } from '../../../src/shared/wire/secret-problem.ts';
+import { START_CLOCK, WITH_HELD_CLOCK } from '../../support/init/held-clock.ts';
 import { InitContainer } from '../../support/init/init-container.ts';
 import { post } from '../../support/init/post.ts';
 import { secretsVault } from '../../support/init/secrets-vault.ts';
@@ -116,9 +117,12 @@ test('it keeps asking a Vault that is unavailable for longer than a push can wai
 test('if Vault is unavailable until TIMEOUT, it exits with 1, and no token stays valid', async () => {
   const before = await rig.tokens();
   await using proxy = await awayForSecrets();
-  const environment = { VAULT_ADDR: proxy.url, TIMEOUT: '2s' };
+  const environment = { VAULT_ADDR: proxy.url, TIMEOUT: '2s', ...WITH_HELD_CLOCK };
   await using container = await containerFor(ONE_SECRET, environment);
-  const reply = await container.push(await rig.approle.push('shop'));
+  const answered = container.push(await rig.approle.push('shop'));
+  await until('Vault has refused a read', () => container.says(/^could not read a secret/));
+  container.signal(START_CLOCK);
+  const reply = await answered;
   assert.match(
     reply.kind === 'answered' ? reply.reason : '',
     messageFor('VaultSecretFailed', 'vault-unavailable, sealed'),

@@ -96,7 +96,7 @@ test('S24 without pins, the push names the Vault, and the log explains the risk'
 });
 
 test('S24 a pod with a pin for another role keeps waiting, and the controller says why', async () => {
-  const pod = await home.pod({ environment: { VAULT_APPROLE: 'office', TIMEOUT: '2s' } });
+  const pod = await home.pod({ environment: { VAULT_APPROLE: 'office' } });
   const line = await controller.says({ pod: pod.name, reason: 'answered' });
   assert.match(line.msg, /the token is for .*\/web\/secret-id/);
   assert.match(String(line['remedy']), /VAULT_\* variables/);

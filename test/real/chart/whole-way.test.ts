@@ -37,7 +37,7 @@ test('what the chart installs is enough for the controllers: no check of the doc
 test('S9 with the rights and the configuration of the chart, a controller serves a pod, but none that no rule allows', async () => {
   const controller = await home.controller(config);
   await home.servedPod({ environment: { VAULT_ROLE_ID: roleIds.get('web') } });
-  await home.pod({ role: 'billing', environment: { TIMEOUT: '5s' } });
+  await home.pod({ role: 'billing' });
   await controller.says({ msg: messageFor('VaultSecretFailed', 'not-authorized', '"billing"') });
 });
 

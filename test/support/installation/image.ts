@@ -45,30 +45,35 @@ const idleClock: Clock = {
   },
 };
 
+/** The program's code in this process, on this clock. */
+export function initWithinOn(clock: Clock): Image {
+  return ({ name, environment }, printed) => {
+    const lines: string[] = [];
+    let termination: string | undefined;
+    printed.add(name, () => lines.join(''));
+    const ended = run({
+      environment,
+      clock,
+      random: systemRandom,
+      files: nodeFiles,
+      readFile: (path) => readFileSync(path, 'utf8'),
+      ownAddresses: () => ['127.0.0.1'],
+      writeLine: (line) => void lines.push(line),
+      startServer,
+      connect: createVaultClient,
+      catchStopSignal: () => new Promise(() => {}),
+      keepMemorySmall() {},
+      planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
+      writeTermination(message) {
+        termination = message;
+      },
+    });
+    return { ended, message: () => termination };
+  };
+}
+
 /** The program's code in this process, for many pods. */
-export const initWithin: Image = ({ name, environment }, printed) => {
-  const lines: string[] = [];
-  let termination: string | undefined;
-  printed.add(name, () => lines.join(''));
-  const ended = run({
-    environment,
-    clock: idleClock,
-    random: systemRandom,
-    files: nodeFiles,
-    readFile: (path) => readFileSync(path, 'utf8'),
-    ownAddresses: () => ['127.0.0.1'],
-    writeLine: (line) => void lines.push(line),
-    startServer,
-    connect: createVaultClient,
-    catchStopSignal: () => new Promise(() => {}),
-    keepMemorySmall() {},
-    planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
-    writeTermination(message) {
-      termination = message;
-    },
-  });
-  return { ended, message: () => termination };
-};
+export const initWithin: Image = initWithinOn(idleClock);
 
 /** A container that runs, but does nothing before `begin`. */
 export function startingWhen(begin: Promise<void>, image: Image): Image {
