@@ -81,10 +81,10 @@ test('the controller accepts a certificate for vault.tls.serverName at an addres
   const tls = { caCert: caFile, clientCert, clientKey, serverName: 'vault.vault' };
   // The two controllers would use the same ports.
   await controller.stop();
-  // This resolves only when the controller is ready, for which it must have reached Vault.
-  await home.controller(
+  const other = await home.controller(
     { vault: { addr: 'https://service.example:8200', tls } },
     { environment: variables },
   );
+  await other.says({ msg: /^the controller's token is valid/ });
   assert.ok(proxy.asked.includes('CONNECT service.example:8200'));
 });

@@ -32,8 +32,12 @@ test('S7 the controller is ready once pods are listed, not while they cannot be 
   const { health, metrics } = home.endpoints;
   const { plane } = home.servers;
   await home.controller();
-  const ready = await scrape(`${health}/readyz?verbose`);
-  assert.equal(ready.status, 200);
+  assert.match((await scrape(`${health}/readyz?verbose`)).text, /^\[\+\]pods ok$/m);
+  // The controller lists the pods while it gets its token and reads the Lease, and any of these can end last.
+  const ready = await until('it is ready', async () => {
+    const answer = await scrape(`${health}/readyz?verbose`);
+    return answer.status === 200 && answer;
+  });
   assert.match(ready.text, /^\[\+\]config ok\n(.*\n)*\[\+\]pods ok\n(.*\n)*readyz check passed\n$/);
   assert.equal((await scrape(metrics)).status, 200);
 
