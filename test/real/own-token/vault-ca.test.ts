@@ -101,9 +101,13 @@ test('S32 a changed file of CAs is used without a restart', async () => {
   await using one = await start({ tls: { caCert } }, 'shop');
   await one.isReady();
   await servedWith(one, vault.caPem ?? '');
-  replaceFile(caCert, authority.toString());
-  await one.controller.says({ msg: /^vault\.tls\.caCert has changed/ });
+  const changes = () => one.controller.said({ msg: /^vault\.tls\.caCert has changed/ }).length;
+  // The controller checks Vault every few seconds, so it must trust both CAs while Vault changes its certificate.
+  replaceFile(caCert, `${vault.caPem}\n${authority.toString()}`);
+  await until('it trusts both CAs', () => changes() === 1);
   await show('own');
+  replaceFile(caCert, authority.toString());
+  await until('it trusts only the new CA', () => changes() === 2);
   await servedWith(one, authority.toString());
   assert.deepEqual(one.controller.said({ level: 'error' }), []);
 });
