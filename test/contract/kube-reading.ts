@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { expectStatus, type Item, type KubeFixture, names, spaceOf } from './kube-fixture.ts';
+import { expectStatus, type Item, type KubeFixture, names, spaceOf, told } from './kube-fixture.ts';
 
 /** Lists and their selectors. */
 export function reading(on: KubeFixture): void {
@@ -36,7 +36,11 @@ export function reading(on: KubeFixture): void {
 
   test('items of a list have no kind and no apiVersion, and version 0 ignores the limit', async () => {
     const pods = await on.freshPods();
+    const stream = await on.watch(pods, { resourceVersion: await on.versionOf(pods) });
     for (const name of ['a', 'b']) await on.create(pods, name);
+    // Version 0 is answered from the server's cache, which may lag behind a write. Watches come from the same cache.
+    assert.deepEqual([await told(stream), await told(stream)], ['ADDED a', 'ADDED b']);
+    stream.close();
     const list = (await on.ask('GET', `${pods}?limit=1&resourceVersion=0`)).json;
     assert.deepEqual([list.kind, list.apiVersion, names(list)], ['PodList', 'v1', ['a', 'b']]);
     assert.deepEqual([list.items[0].kind, list.items[0].apiVersion], [undefined, undefined]);

@@ -283,11 +283,12 @@ test('the right ends at the watched namespace, and the guard also holds where an
     ['create', 'rolebinding', 'all', '--clusterrole=cluster-admin', account],
     kube.laptop(),
   );
-  await until('it may delete', () =>
-    isAllowed(kube, ACCOUNT, { ...PATCH, verb: 'delete', namespace: 'default' }),
-  );
+  const mayDelete = () =>
+    isAllowed(kube, ACCOUNT, { ...PATCH, verb: 'delete', namespace: 'default' });
+  await until('it may delete', mayDelete);
   for (const attempt of attempts) await assert.rejects(attempt(), { detail: REFUSED });
   await kubectl(['delete', 'rolebinding', 'all'], kube.laptop());
+  await until('it may no longer delete', async () => !(await mayDelete()));
 });
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../chart/rendered-chart.ts';
+import { until } from '../until.ts';
 import type { Plane } from './plane.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
@@ -19,6 +20,15 @@ export async function teamMember(
     metadata,
     roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: role },
     subjects: [{ kind: 'ServiceAccount', name: role, namespace }],
+  });
+  // The API server authorizes from a cache, which learns of the role and of its binding a little later.
+  const spec = {
+    user: `system:serviceaccount:${namespace}:${role}`,
+    resourceAttributes: { namespace, verb: 'list', resource: 'pods' },
+  };
+  await until(`the role ${role} is in effect`, async () => {
+    const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+    return (await kube.request<KubeObject>('POST', reviews, { spec })).status.allowed;
   });
   return kube.laptop({ token: await kube.serviceAccountToken(namespace, role) });
 }
