@@ -69,9 +69,10 @@ export function watching(on: KubeFixture): void {
   test('at timeoutSeconds, a watch ends normally, after a bookmark to resume from if it allows them', async () => {
     const pods = await on.freshPods();
     const resourceVersion = await on.versionOf(pods);
-    const query = { allowWatchBookmarks: 'true', timeoutSeconds: '3', resourceVersion };
-    const stream = await on.watch(pods, query);
-    const plain = await on.watch(pods, { timeoutSeconds: '3', resourceVersion });
+    // kube-apiserver sends the bookmark 2 s before the end, and only if a pod has changed since the watch began.
+    const query = { timeoutSeconds: '8', resourceVersion };
+    const plain = await on.watch(pods, query);
+    const stream = await on.watch(pods, { ...query, allowWatchBookmarks: 'true' });
     await on.create(pods, 'a');
     const events = await stream.rest();
     const [first, ...later] = events.map(({ type }) => type);
