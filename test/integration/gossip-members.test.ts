@@ -216,10 +216,11 @@ test('joining a closed port is reported, and joining itself has no effect', asyn
 
 test('after the end nothing is reported', async (t) => {
   const { a, b } = await aPair(t);
-  const said = [...b.changes];
+  // A busy machine answers probes late, which may have been reported already.
+  const said = [[...b.changes], [...b.reports]];
   b.node.join(a.endpoint);
   b.node[Symbol.dispose]();
   await within('leaving is over at once', b.node.leave());
   await until('a has missed it', () => a.status(b.name) === 'failed');
-  assert.deepEqual([b.changes, b.reports], [said, []]);
+  assert.deepEqual([b.changes, b.reports], said);
 });
