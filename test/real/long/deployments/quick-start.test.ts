@@ -3,7 +3,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { KUBELET_ENV_FILE } from '../../../../src/pod/secrets/plan/annotations.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { heldClock } from '../../../support/init/held-clock.ts';
 import { prepareInitContainer } from '../../../support/inject/inject.ts';
+import { initWithinOn } from '../../../support/installation/image.ts';
 import { leaks } from '../../../support/installation/secrets.ts';
 import { RequestFailed } from '../../../support/real/admin-client.ts';
 import { until } from '../../../support/until.ts';
@@ -110,8 +112,10 @@ test('S18 no program has printed a secret', () => {
 /** A pod with a wrong pin: its secret_ids are destroyed, and an Event counts its failures. */
 async function aPodThatIsRefused(): Promise<void> {
   const environment = { VAULT_APPROLE: 'another-role', TIMEOUT: '1s' };
-  const pod = await overlay.pod({ environment });
+  const clock = heldClock();
+  const pod = await overlay.pod({ image: initWithinOn(clock), environment });
   await controller.says({ pod: pod.name, reason: 'answered' });
+  clock.start();
   await pod.ended();
   for (let again = 0; again < 2; again += 1) {
     await pod.start();

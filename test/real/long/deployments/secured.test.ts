@@ -96,8 +96,7 @@ test('S34 only clients with a certificate from Vault can read the metrics', asyn
 });
 
 test('the controllers’ policy allows only what they use, and their rights on pods are for all namespaces', async () => {
-  const environment = { VAULT_APPROLE: 'another-role', TIMEOUT: '1s' };
-  const pod = await overlay.pod({ environment });
+  const pod = await overlay.pod({ environment: { VAULT_APPROLE: 'another-role' } });
   await controller.says({ pod: pod.name, reason: 'answered' });
   await until('every path has been used', () => unusedPaths(vault, OVERLAY).length === 0);
   const granted = grantedRights(objects);
