@@ -135,10 +135,10 @@ for (const sync of [true, false]) {
     await using container = await sidecarWith(`db.json = ${path}`, { SECRETS_REFRESH: '1s' });
     const first = container.file('db.json');
     await vault.request('POST', `sys/leases/revoke-prefix/${path}`, { sync });
-    await until('the file changes', () => container.file('db.json') !== first);
-    assert.ok(
+    await until('the sidecar notices', () =>
       container.says(quoting('src/pod/secrets/refresh/refresher.ts', /^/, 'a lease was revoked')),
     );
+    await until('the file changes', () => container.file('db.json') !== first);
     await database.query(JSON.parse(container.file('db.json')), 'SELECT 1;', 1);
   });
 }
