@@ -71,6 +71,16 @@ export class TeamApp {
     this.manifest.spec.template.spec.containers[0].command = ['/bin/sh', '-c', script];
   }
 
+  /**
+   * Makes the app crash on the value of `REJECTS` in the optional ConfigMap `database`, which stands for a database that
+   * doesn't accept that value yet. Call it before `deploy`.
+   */
+  dependsOnDatabase(): void {
+    this.manifest.spec.template.spec.containers[0].envFrom = [
+      { configMapRef: { name: 'database', optional: true } },
+    ];
+  }
+
   /** Creates the namespace, and the secret with the value `first`. */
   async prepare(): Promise<void> {
     await Promise.all([kubectl('create', 'namespace', this.namespace), this.put('first')]);
@@ -93,6 +103,11 @@ export class TeamApp {
 
   pods(): Promise<readonly PodSeen[]> {
     return podsOf(this.namespace, 'app=web');
+  }
+
+  /** The pod template that the workload has in the cluster, as JSON. */
+  template(): Promise<string> {
+    return this.kubectl('get', this.target, '-o=jsonpath={.spec.template}');
   }
 
   /** Each change of the workload's `spec` raises it by one. */

@@ -39,22 +39,15 @@ import {
   stuckOn,
   UNDO,
 } from '../../support/rollout-advice.ts';
-import {
-  environmentOf,
-  existingVault,
-  guide,
-  IDLE_APP,
-  installBySetup,
-  shownIn,
-  UPGRADE,
-  uninstall,
-} from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces, rolledOut } from '../../support/users.ts';
+import { environmentOf, guide, IDLE_APP, shownIn } from '../../support/shop.ts';
+import type { TeamApp } from '../../support/team-app.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
+import { rolledOut } from '../../support/users.ts';
 
 const SELF_HEAL = { automated: { selfHeal: true } };
 const EXITS = ['/usr/bin/node', '--version'];
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
 const running = new AsyncDisposableStack();
 /** Each Application has a repository of its own, and a namespace with its name. */
@@ -63,6 +56,7 @@ const repositories = new Map<string, GitServer>();
 async function createApplication(name: string, files: Files, more: object): Promise<void> {
   const git = running.use(await startGitServer());
   repositories.set(name, git);
+  installation.namespaces.add(name);
   await git.commit(files);
   await applyObjects({
     apiVersion: 'argoproj.io/v1alpha1',
@@ -91,12 +85,9 @@ async function syncs(name: string, request?: object): Promise<void> {
 const filesOf = (app: TeamApp): Files => ({ 'web.yaml': stringify(app.manifest) });
 
 async function start(name: string, kind?: string, syncOptions: string[] = []): Promise<TeamApp> {
-  const app = new TeamApp(reader, name, kind);
+  const app = installation.app(name, kind);
   await app.prepare();
-  // An app crashes on the value that this ConfigMap names, which stands for a database that doesn't accept it yet.
-  app.manifest.spec.template.spec.containers[0].envFrom = [
-    { configMapRef: { name: 'database', optional: true } },
-  ];
+  app.dependsOnDatabase();
   await createApplication(name, filesOf(app), { syncPolicy: { ...SELF_HEAL, syncOptions } });
   await app.isRecorded();
   return app;
@@ -115,12 +106,11 @@ async function release(app: TeamApp, name: string, value: string): Promise<void>
 
 /** The app gets this value, self-heal finds nothing to do, and a sync replaces no pod. */
 async function lasts(app: TeamApp, value: string): Promise<void> {
-  const template = () => app.kubectl('get', app.target, '-o=jsonpath={.spec.template}');
   await app.serves(value);
-  const before = await template();
+  const before = await app.template();
   assert.equal((await refresh(app.namespace)).status.sync.status, 'Synced');
   await syncs(app.namespace);
-  assert.equal(await template(), before);
+  assert.equal(await app.template(), before);
   await app.serves(value);
 }
 
@@ -208,15 +198,10 @@ describe('Argo CD', {
 }, () => {
   before(
     diagnosed(async () => {
-      running.use(await existingVault(reader));
-      running.defer(async () => {
-        await Promise.all([
-          uninstall(reader),
-          deleteNamespaces('shop', 'pre-install', 'pre-upgrade', ...repositories.keys()),
-        ]);
-      });
-      await installBySetup(reader);
-      await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+      running.use(installation);
+      for (const name of ['pre-install', 'pre-upgrade']) installation.namespaces.add(name);
+      await installation.install();
+      await installation.hurryRollouts();
       running.use(await startArgoCd());
     }),
   );

@@ -5,7 +5,6 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { followRepository, reconcile, startFlux } from '../../support/flux-controllers.ts';
 import { type GitServer, startGitServer } from '../../support/git-server.ts';
@@ -22,14 +21,13 @@ import {
   stuckOn,
   UNDO,
 } from '../../support/rollout-advice.ts';
-import { existingVault, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces, rolledOut } from '../../support/users.ts';
+import type { TeamApp } from '../../support/team-app.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
+import { rolledOut } from '../../support/users.ts';
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
-let vault: OpenBao;
-const namespaces: string[] = [];
 const running = new AsyncDisposableStack();
 /** Each app has a repository of its own, and a Kustomization with the name of its namespace. */
 const repositories = new Map<TeamApp, GitServer>();
@@ -45,14 +43,10 @@ function sync(app: TeamApp): Promise<void> {
 }
 
 async function start(namespace: string, kind?: string, prepare = 'true'): Promise<TeamApp> {
-  namespaces.push(namespace);
-  const app = new TeamApp(reader, namespace, kind);
+  const app = installation.app(namespace, kind);
   await reader.typed(prepare);
   await app.prepare();
-  // An app crashes on the value that this ConfigMap names, which stands for a database that doesn't accept it yet.
-  app.manifest.spec.template.spec.containers[0].envFrom = [
-    { configMapRef: { name: 'database', optional: true } },
-  ];
+  app.dependsOnDatabase();
   const git = running.use(await startGitServer());
   repositories.set(app, git);
   await commit(app);
@@ -82,10 +76,9 @@ async function failingRelease(app: TeamApp, REJECTS: string): Promise<void> {
 /** The app gets this value, and three syncs replace no pod. */
 async function lasts(app: TeamApp, value: string, unready = 0): Promise<void> {
   await app.serves(value, 1, unready);
-  const template = () => app.kubectl('get', app.target, '-o=jsonpath={.spec.template}');
-  const before = await template();
+  const before = await app.template();
   for (let count = 0; count < 3; count += 1) await sync(app);
-  assert.equal(await template(), before);
+  assert.equal(await app.template(), before);
   await app.serves(value, 1, unready);
 }
 
@@ -101,26 +94,21 @@ describe('Flux', {
 }, () => {
   before(
     diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
-      await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+      running.use(installation);
+      await installation.install();
+      await installation.hurryRollouts();
       running.use(await startFlux());
     }),
   );
-  after(async () => {
-    await running.disposeAsync();
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
-    await vault[Symbol.asyncDispose]();
-  });
+  after(() => running.disposeAsync());
 
   // Without this, the other tests would also pass if a sync did nothing.
   test('a sync removes a field that kubectl has added', async () => {
     const app = await start('drifted');
-    const template = () => app.kubectl('get', app.target, '-o=jsonpath={.spec.template}');
     await app.kubectl('set', 'env', app.target, 'DRIFT=true');
-    assert.match(await template(), /DRIFT/);
+    assert.match(await app.template(), /DRIFT/);
     await sync(app);
-    assert.doesNotMatch(await template(), /DRIFT/);
+    assert.doesNotMatch(await app.template(), /DRIFT/);
   });
 
   for (const kind of ['Deployment', 'StatefulSet']) {

@@ -4,7 +4,6 @@ import { dirname, join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { findBinary } from '../../../test/support/real/process/binaries.ts';
 import { ServerProcess } from '../../../test/support/real/process/server-process.ts';
 import { replaceFile, ScratchFolder } from '../../../test/support/real/scratch-folder.ts';
@@ -15,9 +14,8 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, logOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import { FAILING_RELEASE, HELD_BACK, ROLLBACK, stuckOn } from '../../support/rollout-advice.ts';
-import { existingVault, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces } from '../../support/users.ts';
+import type { TeamApp } from '../../support/team-app.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
 
 const CANARY = { canary: { steps: [{ setWeight: 50 }, { pause: {} }] } };
 const ABORTED = messageFor('VaultRolloutBlocked', 'aborted');
@@ -27,8 +25,8 @@ const UNDO = /kubectl argo rollouts undo .*?\)/;
 const command = (verb: string) => new RegExp(`kubectl argo rollouts ${verb} web -n [\\w-]+`);
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
-const namespaces: string[] = [];
 const definitions = () =>
   ['rollout', 'experiment', 'analysis-run', 'analysis-template', 'cluster-analysis-template'].map(
     (kind) => `--filename=${join(dirname(findBinary('argo-rollouts')), `${kind}-crd.yaml`)}`,
@@ -45,8 +43,7 @@ async function startArgo(): Promise<ServerProcess> {
 }
 
 function rolloutIn(namespace: string, spec: object): TeamApp {
-  namespaces.push(namespace);
-  const app = new TeamApp(reader, namespace, 'Deployment', spec, 'rollout/web');
+  const app = installation.app(namespace, 'Deployment', spec, 'rollout/web');
   Object.assign(app.manifest, { apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' });
   return app;
 }
@@ -72,22 +69,19 @@ async function pausesWith(app: TeamApp, ...values: string[]): Promise<void> {
 }
 
 describe('Argo Rollouts', { skip: !isOwnCluster() && 'runs the controller on the node' }, () => {
-  let vault: OpenBao;
   let controller: ServerProcess | undefined;
   before(
     diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
+      await installation.install();
       controller = await startArgo();
       // The chart grants the right to Rollouts once it finds their CRD.
-      await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+      await installation.hurryRollouts();
     }),
   );
   after(async () => {
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
+    await installation[Symbol.asyncDispose]();
     await controller?.kill();
     await kubectl('delete', '--ignore-not-found', ...definitions());
-    await vault[Symbol.asyncDispose]();
   });
 
   describe('side by side', { concurrency: true }, () => {

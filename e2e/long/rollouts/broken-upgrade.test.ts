@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { PAUSE } from '../../cluster/node-images.ts';
 import { onEachNode } from '../../cluster/workers.ts';
 import { MISSING_IMAGE, ThreeApps, WITHOUT_CHECK } from '../../support/broken-upgrade.ts';
@@ -14,21 +13,15 @@ import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
-import {
-  existingVault,
-  guide,
-  installBySetup,
-  UPGRADE,
-  uninstall,
-  warningOf,
-} from '../../support/shop.ts';
+import { guide, UPGRADE, warningOf } from '../../support/shop.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
 
 const UNUSABLE = messageFor('VaultSecretFailed', 'init-image-unavailable', '9.9.9');
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 const apps = new ThreeApps(reader, 'shop');
 afterEach(reportIfFailed);
-let vault: OpenBao;
 
 /** Returns the report as one line. Helm keeps the failed pod, which `scrapeControllers` would take for a controller. */
 async function failedHelmTest(): Promise<string> {
@@ -50,16 +43,12 @@ async function stuckPodsAreCounted(reason: string): Promise<void> {
 describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(
     diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
+      await installation.install();
       await kubectl('create', 'namespace', 'shop');
       await apps.deploy('* * * * *');
     }),
   );
-  after(async () => {
-    await using _ = vault;
-    await uninstall(reader);
-  });
+  after(() => installation[Symbol.asyncDispose]());
 
   test('as the guide says, the upgrade to a missing init image changes nothing', async (t) => {
     await apps.failsToUpgrade();
@@ -90,7 +79,7 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
   test('a mistyped address takes down a pod that is replaced, and the correction repairs it', async (t) => {
     // The new controllers don't become ready, so Helm would wait in vain.
     await reader.typed(
-      `${UPGRADE.replace(' --wait', '')} --set vault.addr=${vault.addr.replace(/\d+$/, '999')}`,
+      `${UPGRADE.replace(' --wait', '')} --set vault.addr=${installation.vault.addr.replace(/\d+$/, '999')}`,
     );
     await apps.untilNewPodsGet(/:999/);
     await apps.kubectl('delete', 'pod/db-0');

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, type TestContext, test } from 'node:test';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { budgetFor } from '../../support/budget.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { applyObjects } from '../../support/kubectl.ts';
@@ -11,20 +10,17 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, logOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import { stuckOn } from '../../support/rollout-advice.ts';
-import { existingVault, installBySetup, uninstall } from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces } from '../../support/users.ts';
+import type { TeamApp } from '../../support/team-app.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
 
 const MAX_RECOVERY_SECONDS = 180;
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
-let vault: OpenBao;
-const namespaces: string[] = [];
 
 function appIn(namespace: string, check = ':'): TeamApp {
-  namespaces.push(namespace);
-  const app = new TeamApp(reader, namespace, 'StatefulSet');
+  const app = installation.app(namespace, 'StatefulSet');
   app.checksAtStart(check);
   return app;
 }
@@ -68,16 +64,8 @@ describe('an app’s only pod', {
   concurrency: true,
   skip: !isOwnCluster() && 'runs Vault on the node',
 }, () => {
-  before(
-    diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
-    }),
-  );
-  after(async () => {
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
-    await vault[Symbol.asyncDispose]();
-  });
+  before(diagnosed(() => installation.install()));
+  after(() => installation[Symbol.asyncDispose]());
 
   test('crashes with a typo, serves again after vault kv rollback, and gets the next good value', async (t) => {
     const app = await start(appIn('crashing'));

@@ -7,7 +7,6 @@ import { parse } from 'yaml';
 import type { WorkloadRevisions } from '../../../src/controller/status/status.ts';
 import { keyRef } from '../../../test/support/inject/references.ts';
 import { messageFor } from '../../../test/support/messages.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { rebootNode } from '../../cluster/harm.ts';
 import { CONTROLLERS, leader } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -26,21 +25,16 @@ import {
   stuckOn,
   UNDO,
 } from '../../support/rollout-advice.ts';
-import { existingVault, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces, rolledOut, scale } from '../../support/users.ts';
+import { UPGRADE } from '../../support/shop.ts';
+import type { TeamApp } from '../../support/team-app.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
+import { rolledOut, scale } from '../../support/users.ts';
 
 const INTERVAL_SECONDS = 5;
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
-let vault: OpenBao;
-const namespaces: string[] = [];
-
-function appIn(namespace: string, kind?: string, spec?: object): TeamApp {
-  namespaces.push(namespace);
-  return new TeamApp(reader, namespace, kind, spec);
-}
 
 async function start(app: TeamApp, replicas = 1, filter?: string): Promise<TeamApp> {
   await app.prepare();
@@ -72,8 +66,7 @@ async function replaceLeader(): Promise<void> {
 describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
   before(
     diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
+      await installation.install();
       const { loginMount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
       await reader.typed(`
         echo 'path "secret/data/apps/agents/*" { capabilities = ["read"] }' | vault policy write web -
@@ -83,16 +76,13 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
           --set injection.login.mount=${loginMount} --set injection.login.audience=vault`);
     }),
   );
-  after(async () => {
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
-    await vault[Symbol.asyncDispose]();
-  });
+  after(() => installation[Symbol.asyncDispose]());
 
   describe('a wrong value in a Deployment, a StatefulSet with from-vault.NAME, and a DaemonSet from inject with an existing role', () => {
     const strategy = { rollingUpdate: { maxUnavailable: 0 } };
-    const web = appIn('store', 'Deployment', { replicas: 3, strategy });
-    const db = appIn('ledger', 'StatefulSet', { replicas: 2 });
-    const agent = appIn('agents', 'DaemonSet');
+    const web = installation.app('store', 'Deployment', { replicas: 3, strategy });
+    const db = installation.app('ledger', 'StatefulSet', { replicas: 2 });
+    const agent = installation.app('agents', 'DaemonSet');
     const all = [web, db, agent] as const;
 
     before(
@@ -164,7 +154,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
 
   describe('the advice in the Events', { concurrency: 6 }, () => {
     test('undo passes two wrong values, restart takes the latest, and vault kv rollback repairs it', async () => {
-      const app = await start(appIn('twice'));
+      const app = await start(installation.app('twice'));
       for (const version of [2, 3]) {
         await app.put('typo');
         await app.event(stuckOn(version));
@@ -183,7 +173,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('an app that crashes late is stuck, and keeps the value from undo through a scale to zero', async () => {
-      const app = await start(appIn('late'));
+      const app = await start(installation.app('late'));
       await app.put('late');
       await app.follows(stuckOn(2), UNDO);
       await app.serves('first');
@@ -200,7 +190,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('a StatefulSet that was scaled to zero starts with the new password', async () => {
-      const app = await start(appIn('asleep', 'StatefulSet'));
+      const app = await start(installation.app('asleep', 'StatefulSet'));
       await scale(app.namespace, app.target, 0);
       await app.isRecorded(false);
       await app.put('second');
@@ -214,7 +204,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
       ['restart, if the release needs it', 'needy', 'first', RESTART],
     ] as const) {
       test(`a good secret waits behind a failing release, and arrives after ${what}`, async () => {
-        const app = await start(appIn(namespace));
+        const app = await start(installation.app(namespace));
         await app.kubectl('set', 'env', app.target, `REJECTS=${rejects}`);
         await app.until('the release has crashed', async () =>
           (await app.pods()).some(({ status }) => status.containerStatuses?.[0]?.restartCount),
@@ -229,7 +219,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     }
 
     test('after a faulty release and a rotation, undo leaves the release, and the command in the status takes it back', async () => {
-      const app = await start(appIn('faulty'));
+      const app = await start(installation.app('faulty'));
       await app.kubectl('set', 'env', app.target, 'RELEASE=faulty');
       await rolledOut(app.namespace, app.target);
       await app.put('second');
@@ -249,7 +239,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('a chart’s two secrets cause one rollout, and helm upgrade causes none', async () => {
-      const app = appIn('chart');
+      const app = installation.app('chart');
       const other = `${app.secret}-other`;
       const { annotations } = app.manifest.spec.template.metadata;
       annotations['pod.boostport.com/vault-env'] += `\nOTHER = ${other}#key`;
@@ -262,7 +252,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
       await app.isRecorded();
       const paths = [app.secret, other].map((path) => path.replace('/', '/data/'));
       const data = { key: 'second' };
-      await Promise.all(paths.map((path) => vault.request('POST', path, { data })));
+      await Promise.all(paths.map((path) => installation.vault.request('POST', path, { data })));
       await app.event(/^VaultRolloutComplete/);
       await reader.typed(upgrade);
       await app.serves('second');
@@ -270,7 +260,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('a paused Deployment gets its new value when it is resumed', async () => {
-      const app = await start(appIn('paused'));
+      const app = await start(installation.app('paused'));
       await app.kubectl('rollout', 'pause', app.target);
       await app.put('second');
       await app.follows(
@@ -281,7 +271,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('an operator’s workload gets one try, and a deleted pod then reads the new version', async () => {
-      const app = appIn('operated');
+      const app = installation.app('operated');
       await app.prepare();
       const uid = await app.kubectl('create', 'configmap', 'main', '-o=jsonpath={.metadata.uid}');
       const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'main', uid, controller: true };
@@ -301,7 +291,9 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('with OnDelete, a deleted pod reads the new version, and RollingUpdate brings the next', async () => {
-      const app = appIn('on-delete', 'StatefulSet', { updateStrategy: { type: 'OnDelete' } });
+      const app = installation.app('on-delete', 'StatefulSet', {
+        updateStrategy: { type: 'OnDelete' },
+      });
       await app.prepare();
       await app.deploy();
       await app.serves('first');
@@ -316,7 +308,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
     });
 
     test('a CronJob without the annotation gives its next Job the new version', async () => {
-      const app = appIn('nightly', 'CronJob', { suspend: true });
+      const app = installation.app('nightly', 'CronJob', { suspend: true });
       await app.prepare();
       await app.deploy();
       await app.kubectl('create', 'job', 'one', `--from=${app.target}`);

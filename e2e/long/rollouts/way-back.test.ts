@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { WorkloadRevisions } from '../../../src/controller/status/status.ts';
-import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { admitDeveloper } from '../../support/developer.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
@@ -16,14 +15,11 @@ import {
   stuckOn,
   UNDO,
 } from '../../support/rollout-advice.ts';
-import { existingVault, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
-import { TeamApp } from '../../support/team-app.ts';
-import { deleteNamespaces } from '../../support/users.ts';
+import { TeamInstallation } from '../../support/team-installation.ts';
 
 const reader = new Reader();
+const installation = new TeamInstallation(reader);
 afterEach(reportIfFailed);
-let vault: OpenBao;
-const namespaces: string[] = [];
 
 /** Returns an app whose rollout is stuck on a typo, the Event about that, and the app's developer. */
 async function stuckApp(
@@ -31,8 +27,7 @@ async function stuckApp(
   kind: string,
   spec: { readonly replicas?: number; readonly podManagementPolicy?: string } = {},
 ) {
-  namespaces.push(namespace);
-  const [app, developer] = [new TeamApp(reader, namespace, kind, spec), new Reader(reader)];
+  const [app, developer] = [installation.app(namespace, kind, spec), new Reader(reader)];
   await app.prepare();
   await Promise.all([app.deploy(), admitDeveloper(developer, namespace)]);
   await app.serves('first', spec.replicas);
@@ -47,15 +42,11 @@ describe('the way back', {
 }, () => {
   before(
     diagnosed(async () => {
-      vault = await existingVault(reader);
-      await installBySetup(reader);
-      await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+      await installation.install();
+      await installation.hurryRollouts();
     }),
   );
-  after(async () => {
-    await Promise.all([uninstall(reader), deleteNamespaces(...namespaces)]);
-    await vault[Symbol.asyncDispose]();
-  });
+  after(() => installation[Symbol.asyncDispose]());
 
   for (const [namespace, kind, spec] of [
     ['stateless', 'Deployment', { replicas: 1 }],
