@@ -6,7 +6,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { parse } from 'yaml';
 import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/cli/common/access/marks.ts';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
@@ -18,6 +17,7 @@ import { shared } from '../support/installation/shared.ts';
 import { quoting } from '../support/quoting.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
+import { restoreSetup } from '../support/stored.ts';
 import { Tofu } from '../support/tofu.ts';
 import { NAMESPACE_ROLE, tokenIssuer } from '../support/vault/service-accounts.ts';
 
@@ -26,11 +26,6 @@ interface Answer {
   readonly auth: { readonly client_token: string };
 }
 
-/** The last commit whose script knew neither layouts nor grants. */
-const BEFORE_GRANTS = {
-  version: '1.0.0-alpha.6',
-  commit: 'e329d64a7f6d2d8acdd7b808f2f6f656e6e0de5e',
-};
 const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/reference/terraform.md'), 'utf8');
 const DENIED = { status: 403 };
 const NO_CHANGES = 'plan -detailed-exitcode';
@@ -272,13 +267,8 @@ test('the imports take over the script’s installation, and a running pod notic
   await tofu.run(NO_CHANGES);
 });
 
-test('the imports take over what the script of the release before grants has made', async () => {
-  const administrator = new Administrator(vault);
-  const checkout = await formerCheckout(BEFORE_GRANTS, administrator.folder.path);
-  symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
-  const former = await import(pathToFileURL(join(checkout, 'src/setup/script.ts')).href);
-  administrator.folder.write('setup.sh', former.setupScript(planOf('former')));
-  await administrator.types('sh setup.sh');
+test('the imports take over a stored setup from before layouts and grants', async () => {
+  await restoreSetup(vault, cluster, 'before-grants');
   await createRole('former', 'shop');
   const pod = await podOf('former', 'shop');
   using tofu = await Tofu.initialized(vault);

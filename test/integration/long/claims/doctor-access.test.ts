@@ -1,19 +1,16 @@
 /** The doctor's view of layouts, grants and engines, with the controllers' own login on a real server. */
 import assert from 'node:assert/strict';
-import { symlinkSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { capabilitiesOn } from '../../../../src/cli/doctor/vault/policy-matching.ts';
 import { parsePolicy } from '../../../../src/cli/doctor/vault/policy-parser.ts';
 import { changesIn, doctorComplaints } from '../../../support/doctor/after-setup.ts';
-import { formerCheckout } from '../../../support/former/former-dist.ts';
 import { assertFinds } from '../../../support/installation/doctor.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { restoreSetup, storedText } from '../../../support/stored.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao());
@@ -410,21 +407,15 @@ test('running the script again, as the doctor advises, repairs what it has found
 });
 
 test('what the script of 1.0.0-alpha.5 has made fails no check, and the new script settles the rest', async () => {
-  const release = { version: '1.0.0-alpha.5', commit: '26ed80fbb1a8652ba54ea4632ffe144c9596ad85' };
-  const checkout = await formerCheckout(release, administrator.folder.path);
-  symlinkSync(
-    join(import.meta.dirname, '../../../../node_modules'),
-    join(checkout, 'node_modules'),
-  );
-  const former = await import(pathToFileURL(join(checkout, 'src/setup/setup-script.ts')).href);
-  for (const kv of ['secret', 'legacy']) {
-    const old = { ...planFor(vault, cluster, `old-${kv}`), kv };
+  for (const [kv, name] of Object.entries({ secret: 'alpha.5', legacy: 'alpha.5-kv1' })) {
+    const registry = kv === 'secret' && { registry: 'registry.example' };
+    const old = { ...planFor(vault, cluster, 'alpha5'), folder: 'alpha5', kv, ...registry };
     const its = new Administrator(vault);
     const world = { keys: [cluster], rollouts: kv === 'secret' } as const;
-    its.folder.write('setup.sh', former.setupScript(old));
-    await its.types('sh setup.sh');
+    await restoreSetup(vault, cluster, name);
+    its.folder.write('values.yaml', storedText(`setup/${name}.values.yaml`));
     const found = await doctorComplaints(vault, its.folder, old, world);
-    // That release's policy does have the gap of which the doctor warns.
+    // That version's policy does have the gap of which the doctor warns.
     assertFinds(
       found,
       quoting(

@@ -1,24 +1,21 @@
-/** The script takes nothing away and opens nothing unless its input says so, also after the scripts of earlier releases. */
+/** The script takes nothing away and opens nothing unless its input says so, also over what earlier versions have stored. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync, symlinkSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { mountMark, POLICY_MARKER } from '../../../../src/cli/common/access/marks.ts';
 import type { SetupCommand } from '../../../../src/cli/common/access/options/options.ts';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import { invocationOf } from '../../../../src/cli/setup/invocation.ts';
 import { removalScript } from '../../../../src/cli/setup/script/remove-script.ts';
 import { setupScript } from '../../../../src/cli/setup/script/script.ts';
-import { formerCheckout } from '../../../support/former/former-dist.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
-import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { restoreSetup, storedText } from '../../../support/stored.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const vault = await shared(startOpenBao());
@@ -56,27 +53,21 @@ async function refusal(run: Promise<string>): Promise<string> {
   return stderr;
 }
 
-/** Returns a function that sets up with the script of a release. */
-async function release(version: string, commit: string, file: string) {
-  const checkout = await formerCheckout({ version, commit }, new ScratchFolder('former').path);
-  symlinkSync(
-    join(import.meta.dirname, '../../../../node_modules'),
-    join(checkout, 'node_modules'),
-  );
-  const former = await import(pathToFileURL(join(checkout, 'src/setup', file)).href);
-  return (administrator: Administrator, plan: SetupPlan) => {
-    administrator.folder.write('former.sh', former.setupScript(plan));
-    return administrator.types('sh former.sh');
+/** Returns a function that restores what an earlier script stored, in Vault and as values.yaml. */
+function stored(objects: string, values = objects) {
+  return async (administrator: Administrator): Promise<void> => {
+    await restoreSetup(vault, cluster, objects);
+    administrator.folder.write('values.yaml', storedText(`setup/${values}.values.yaml`));
   };
 }
 
-const alpha5 = await release('1.0.0-alpha.5', '26ed80fbb1a8', 'setup-script.ts');
-const alpha6 = await release('1.0.0-alpha.6', 'de3914d5', 'script.ts');
 const current = (administrator: Administrator, plan: SetupPlan) => administrator.setsUp(plan);
+/** A stored setup has the name of its version, which the checksum of its values covers. */
+const nameOf = (start: string, topic: string) => (start === 'current' ? `current-${topic}` : start);
 
-for (const [start, setUp] of Object.entries({ alpha6, current })) {
+for (const [start, setUp] of Object.entries({ alpha6: stored('alpha.6-grants'), current })) {
   test(`after ${start}, a run without the access file stops, and a file without grants takes them away`, async () => {
-    const [administrator, name] = [new Administrator(vault), `${start}-file`];
+    const [administrator, name] = [new Administrator(vault), nameOf(start, 'file')];
     await setUp(administrator, planOf(name, { grants }, WITH_FILE));
     const message = await refusal(new Administrator(vault).setsUp(planOf(name)));
     assert.match(message, start === 'current' ? /setup -f access.yaml\n/ : /setup -f YOUR_/);
@@ -85,7 +76,7 @@ for (const [start, setUp] of Object.entries({ alpha6, current })) {
   });
 
   test(`after ${start}, a rule that restricts stops the script until it is below the marker`, async () => {
-    const [administrator, name] = [new Administrator(vault), `${start}-deny`];
+    const [administrator, name] = [new Administrator(vault), nameOf(start, 'deny')];
     const plan = planOf(name, { grants }, WITH_FILE);
     await setUp(administrator, plan);
     const [, folder] = /^path "(.*)\*"/m.exec(await policy(`${name}-own-folder`)) ?? [];
@@ -107,9 +98,13 @@ for (const [start, setUp] of Object.entries({ alpha6, current })) {
   });
 }
 
-for (const [start, setUp] of Object.entries({ alpha5, alpha6, current })) {
+for (const [start, setUp] of Object.entries({
+  alpha5: stored('alpha.5'),
+  alpha6: stored('alpha.6', 'alpha.6-registry'),
+  current,
+})) {
   test(`after ${start}, the files of values stay with their cluster, their registry and their owners`, async () => {
-    const [administrator, name] = [new Administrator(vault), `${start}-values`];
+    const [administrator, name] = [new Administrator(vault), nameOf(start, 'values')];
     const registry = { registry: 'registry.example' };
     const plan = planOf(name, registry, registry);
     await setUp(administrator, plan);
@@ -147,8 +142,8 @@ for (const [start, setUp] of Object.entries({ alpha5, alpha6, current })) {
 
 test('beside an edited values.yaml, a new address is shown and applied, and a limit is not lifted unasked', async () => {
   const administrator = new Administrator(vault);
-  const plan = planOf('edited');
-  await alpha6(administrator, plan);
+  const plan = planOf('alpha6');
+  await stored('alpha.6')(administrator);
   await administrator.types(
     `sed -i "s/- '[*]'/- shop/; s/fromVault: true/fromVault: false/" values.yaml`,
   );
@@ -157,7 +152,10 @@ test('beside an edited values.yaml, a new address is shown and applied, and a li
     /: namespaceRoles.namespaces injection.fromVault\n/,
   );
 
-  await administrator.types('rm values.yaml; sh former.sh; echo "replicas: 5" >>values.yaml');
+  administrator.folder.write(
+    'values.yaml',
+    `${storedText('setup/alpha.6.values.yaml')}replicas: 5\n`,
+  );
   const moved = { ...plan, vault: { ...plan.vault, addressForPods: 'https://moved' } };
   assert.match(await administrator.setsUp(moved, '--dry-run'), /> +addr: https:\/\/moved/);
   assert.match(await administrator.setsUp(moved), /-f values.yaml -f values.setup.yaml\n$/);
@@ -285,20 +283,23 @@ test('the script stops before a deny below the marker is left behind by the path
 
 const PEM = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
 
-for (const [start, setUp] of Object.entries({ alpha6, current })) {
+for (const [start, setUp] of Object.entries({
+  alpha6: stored('alpha.6', 'alpha.6-tls'),
+  current,
+})) {
   test(`after ${start}, a shell without Vault’s variables does not take the CA or the server name away`, async () => {
     const administrator = new Administrator(vault);
-    const bare = planOf(`${start}-tls`);
+    const bare = planOf(nameOf(start, 'tls'));
     const withTls = (changes: object) => ({ ...bare, vault: { ...bare.vault, ...changes } });
     await setUp(administrator, withTls({ ca: PEM, serverName: 'vault.example' }));
-    // Since rc.1, Vault remembers them for a run in another directory.
+    // Vault remembers them for a run in another directory. In the format of alpha.6, only values.yaml has them.
     const next = start === 'current' ? new Administrator(vault) : administrator;
     assert.match(await refusal(next.setsUp(bare)), /had VAULT_CACERT and VAULT_TLS_SERVER_NAME,/);
     assert.match(await refusal(next.setsUp(withTls({ ca: PEM }))), /had VAULT_TLS_SERVER_NAME,/);
 
     await next.setsUp(withTls({ addressForPods: 'http://vault' }), '--dry-run');
     const flags = { podVaultCacert: 'public', podVaultServerName: 'vault.vault' };
-    await next.setsUp(planOf(`${start}-tls`, {}, flags), '--dry-run');
+    await next.setsUp(planOf(nameOf(start, 'tls'), {}, flags), '--dry-run');
     await next.setsUp(bare, '--as-given');
     assert.equal(await next.setsUp(bare, '--dry-run'), '');
   });
