@@ -1,18 +1,14 @@
 /** Pods that pass through a program that doesn't know `fileKeyRef`. */
 
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
-import { CHART } from '../../support/chart/helm.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { BEFORE_RESTORES, formerCheckout } from '../../support/former/former-dist.ts';
-import { envOf } from '../../support/inject/inject.ts';
 import { APP, withApp } from '../../support/inject/pods.ts';
 import { keyRef, podWith, REFERENCING } from '../../support/inject/references.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
-import { ScratchFolder } from '../../support/real/scratch-folder.ts';
+import { storedYaml } from '../../support/stored.ts';
 import { until } from '../../support/until.ts';
 import { admissionOn, inNamespace, mutatingWebhook } from './admission.ts';
 
@@ -84,7 +80,7 @@ const restored = (pod: KubeObject) => copied(pod, { 'velero.io/restore-name': 'n
 const create = (name: string, pod: KubeObject): Promise<KubeObject> =>
   plane.request('POST', PODS, inNamespace('shop', { ...pod, metadata: { ...pod.metadata, name } }));
 const byName = (a: KubeObject, b: KubeObject) => a.name.localeCompare(b.name);
-/** Warnings are written whenever a pod is created, so their wording is that of the installed release. */
+/** Warnings are written whenever a pod is created, so their wording is that of the installed version. */
 const withWarningsCounted = ({ annotations, spec }: KubeObject) => ({
   annotations: { ...annotations, [WARNINGS]: annotations?.[WARNINGS]?.split('\n').length },
   spec,
@@ -94,39 +90,33 @@ const backupOf = (pods: Record<string, KubeObject>) =>
     Object.entries(pods).map(async ([name, pod]) => [name, await admitted(pod)] as const),
   );
 
-const checkout = await formerCheckout(BEFORE_RESTORES, new ScratchFolder('repair').path);
-const values = ['--values', join(checkout, 'test/real/chart/values/logins.yaml')];
-await helmOn(plane).run('install', join(checkout, 'deploy/helm/kubernetes-vault'), ...values);
+await helmOn(plane).install('logins');
 await inEffect('shop');
-const former = {
-  usual: await backupOf(USUAL),
-  doubtful: await backupOf({ ...AMBIGUOUS, ...WITH_OWN }),
-  annotated: await admitted(USUAL.annotated),
-  unsorted: await admitted(podWith(withApp({ env: [keyRef('Z', 'z'), keyRef('Y', 'y')] }))),
-  running: await create('former', USUAL.both),
-};
-await assert.rejects(restored(await admitted(USUAL.annotated)), REFUSED);
-await helmOn(plane).run('upgrade', CHART, ...values);
-await until('the upgrade is in effect', async () => {
-  const pod = await admitted(USUAL.annotated);
-  return 'APP_VARIABLES' in envOf(pod.spec.initContainers[0]) && restored(pod).catch(() => false);
-});
+await until('pods are repaired', async () => restored(await admitted(USUAL.annotated)));
+
+const unlisted = storedYaml('pods/rc.4.yaml');
 
 test('a restored pod is exactly what it was', async () => {
   for (const [name, pod] of await backupOf({ ...USUAL, ...AMBIGUOUS }))
     assert.deepEqual(await restored(pod), pod, name);
 });
 
-test('so is a pod of rc.4, unless its variables could be its own', async () => {
-  for (const [name, pod] of former.usual)
+test('so is a stored pod with APP_VARIABLES', async () => {
+  for (const [name, pod] of Object.entries<KubeObject>(storedYaml('pods/rc.5.yaml').listed))
     assert.deepEqual(withWarningsCounted(await restored(pod)), withWarningsCounted(pod), name);
-  for (const [name, pod] of former.doubtful) await assert.rejects(restored(pod), REFUSED, name);
 });
 
-test("another program's copy of a pod of rc.4 stays refused if its values could be swapped", async () => {
-  former.unsorted.spec.containers[0].env.sort(byName);
-  await assert.rejects(copied(former.unsorted), REFUSED);
-  assert.deepEqual(await copied(former.annotated), former.annotated);
+test('so is a stored pod without APP_VARIABLES, unless its variables could be its own', async () => {
+  for (const [name, pod] of Object.entries<KubeObject>(unlisted.usual))
+    assert.deepEqual(withWarningsCounted(await restored(pod)), withWarningsCounted(pod), name);
+  for (const [name, pod] of Object.entries<KubeObject>(unlisted.doubtful))
+    await assert.rejects(restored(pod), REFUSED, name);
+});
+
+test("another program's copy of such a pod stays refused if its values could be swapped", async () => {
+  unlisted.unsorted.references.spec.containers[0].env.sort(byName);
+  await assert.rejects(copied(unlisted.unsorted.references), REFUSED);
+  assert.deepEqual(await copied(unlisted.usual.annotated), unlisted.usual.annotated);
 });
 
 test("a pod that has lost the app's own reference stays refused", async () => {
@@ -190,7 +180,10 @@ test('the largest pods fit into the budget for CEL', async () => {
 });
 
 test('a client can update a pod as a whole', async () => {
-  for (const pod of [former.running, await create('current', USUAL.both)]) {
+  const { annotations, spec } = unlisted.usual.both;
+  const stored = await create('stored', { metadata: { annotations }, spec });
+  assert.deepEqual(stored.spec, spec);
+  for (const pod of [stored, await create('current', USUAL.both)]) {
     pod.metadata.labels = { role: 'primary' };
     const updated: KubeObject = await plane.request(
       'PUT',
