@@ -8,9 +8,10 @@ import { readTextSync } from '../../src/shared/base/user-text.ts';
 import { parseExpiry } from '../../src/shared/wire/expiry.ts';
 import { accepted, ConflictError, connectToApi } from '../../src/writer/api.ts';
 import { KeptSecret } from '../../src/writer/kept-secret.ts';
+import { NOTE } from '../../src/writer/note.ts';
 import { CHART, helm, helmSucceeds } from '../support/chart/helm.ts';
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
-import { BEFORE_RESTORES, formerDist } from '../support/former/former-dist.ts';
+import { formerDist } from '../support/former/former-dist.ts';
 import { secretsVault } from '../support/init/secrets-vault.ts';
 import { shared } from '../support/installation/shared.ts';
 import { messageFor } from '../support/messages.ts';
@@ -18,6 +19,7 @@ import { AdminClient } from '../support/real/admin-client.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { ScratchFolder } from '../support/real/scratch-folder.ts';
 import { createTestCa } from '../support/real/test-ca.ts';
+import { storedWriter } from '../support/stored.ts';
 import { until } from '../support/until.ts';
 import { startWriterProcess } from '../support/writer/writer-process.ts';
 
@@ -443,33 +445,46 @@ test('a certificate outlasts a restart, unless it was replaced in between', asyn
   assert.equal(new X509Certificate((await afterStart())['tls.crt'] ?? '').issuer, 'CN=test');
 });
 
-/** Copies an object from `shop` to `copy` as Velero does, with its managed fields and with its subjects mapped. */
+/** Creates an object as Velero does, with its managed fields. */
+async function restore(collection: string, object: KubeObject): Promise<void> {
+  const { name, labels, annotations, managedFields } = object.metadata;
+  await kube.request('POST', collection, { ...object, metadata: { name, labels, annotations } });
+  const body = { metadata: { managedFields } };
+  await kube.request('PATCH', `${collection}/${name}`, body, 'application/merge-patch+json');
+}
+
+/** Copies an object from `shop` to `copy`, with its subjects mapped. */
 async function restoreInCopy(api: string, resource: string, name: string): Promise<void> {
   const at = (namespace: string): string => `/${api}/namespaces/${namespace}/${resource}`;
   const object = await kube.request<KubeObject>('GET', `${at('shop')}/${name}`);
-  const { labels, annotations, managedFields } = object.metadata;
   for (const subject of object.subjects ?? []) subject.namespace = 'copy';
-  await kube.request('POST', at('copy'), { ...object, metadata: { name, labels, annotations } });
-  const body = { metadata: { managedFields } };
-  await kube.request('PATCH', `${at('copy')}/${name}`, body, 'application/merge-patch+json');
+  await restore(at('copy'), object);
 }
 
-test("rc.4's writer, restored into another namespace, gets its own values and certificate", async () => {
+test('a stored Secret of rc.4, restored into another namespace, gets its own values and certificate', async () => {
   const keys = { key: './api#key', crt: 'pki/issue/web#certificate common_name=a.test' };
   const secrets = { moved: { keys } };
-  const writtenIn = async (namespace: string, dist?: string): Promise<Record<string, string>> => {
+  const writtenIn = async (namespace: string): Promise<Record<string, string>> => {
     const list = `/api/v1/namespaces/${namespace}/configmaps/moved-writer`;
     const { data } = await kube.request<KubeObject>('GET', list);
     const volume = dirname(folder.write(`moved/${LIST}`, data[LIST]));
     await kube.writeServiceAccountDir(namespace, 'moved-writer', volume);
     const environment = { POD_NAMESPACE: namespace, VAULT_KV_FOLDER: 'secret/shop' };
-    await using writer = await startWriterProcess(approle, volume, kube, dist, environment);
+    await using writer = await startWriterProcess(approle, volume, kube, undefined, environment);
     await writer.ready();
     return await contentOf('moved', namespace);
   };
   for (const key of ['shop', 'copy']) await put(`shop/${key}/api`, { key });
   await install('moved', secrets);
-  const original = await writtenIn('shop', await formerDist(BEFORE_RESTORES));
+  const { certPem } = await (await createTestCa()).issue('a.test', ['a.test']);
+  const [stored] = storedWriter('rc.4', certPem).secrets;
+  // This writer runs on the real clock, by which the stored certificate would be due.
+  const { annotations } = stored.metadata;
+  const inHours = (hours: number) => new Date(Date.now() + hours * 3_600_000);
+  const times = { renewAt: inHours(1), expiresAt: inHours(2) };
+  annotations[NOTE] = JSON.stringify({ ...JSON.parse(annotations[NOTE]), ...times });
+  await restore('/api/v1/namespaces/shop/secrets', stored);
+  const original = { key: 'shop', crt: certPem };
 
   await kube.request('POST', '/api/v1/namespaces', { metadata: { name: 'copy' } });
   await restoreInCopy('api/v1', 'secrets', 'moved');
