@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
 import { version } from '../../../src/shared/base/version.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
-import { firstWriterChart, WRITER_CHART } from '../../../test/support/chart/writer-chart.ts';
+import { formerWriterChart, WRITER_CHART } from '../../../test/support/chart/writer-chart.ts';
 import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
@@ -37,7 +37,7 @@ const WRITERS = 'app.kubernetes.io/name=vault-secrets';
 const WRITTEN = '--selector=secret.boostport.com/release';
 const CERTIFICATE = (field: string) => `pki/issue/shop.web#${field} common_name=shop.example.com`;
 const VALUES = {
-  // The first chart would name the image of its own version, which the node lacks.
+  // The last release's chart would name the image of its own version, which the node lacks.
   image: `registry.example/team/kubernetes-vault-init:${version()}`,
   // With this, only a new writer reads Vault again.
   refresh: '1h',
@@ -52,7 +52,7 @@ const VALUES = {
 const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
-let firstChart: string;
+let formerChart: string;
 
 const secret = (name: string) => kubectlJson<KubeObject>('get', 'secret', name, SHOP);
 const passwordIn = async (name: string) => atob((await secret(name)).data.PASSWORD);
@@ -92,7 +92,7 @@ async function removeRelease(): Promise<void> {
 describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(
     diagnosed(async () => {
-      [vault, firstChart] = await Promise.all([existingVault(reader), firstWriterChart()]);
+      [vault, formerChart] = await Promise.all([existingVault(reader), formerWriterChart()]);
       reader.writes('access.yaml', 'grants: [{ namespaces: [shop], write: [pki/issue/shop.web] }]');
       reader.writes('secrets.yaml', stringify(VALUES));
       await reader.typed(`vault secrets enable pki
@@ -118,8 +118,8 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       before(() => reader.installs('helm', `'${findBinary(program)}'`));
       after(removeRelease);
 
-      test('an upgrade from the first chart, and its rollback, change no Secret', async () => {
-        await upgrade('', firstChart);
+      test("an upgrade from the last release's chart, and its rollback, change no Secret", async () => {
+        await upgrade('', formerChart);
         const unchanged = await versions();
         for (const step of [upgrade, rollBack, upgrade]) {
           const former = await newestWriter();
@@ -159,15 +159,15 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   }
 
   for (const apply of ['apply', 'apply --server-side']) {
-    test(`kubectl ${apply} goes from the first chart to this one, and back`, async (t) => {
+    test(`kubectl ${apply} goes from the last release's chart to this one, and back`, async (t) => {
       const objectsOf = (chart: string) =>
         `helm template secrets '${chart}' ${SHOP} -f secrets.yaml`;
       t.after(async () => {
-        await reader.typed(`${objectsOf(firstChart)} | kubectl delete -f -`);
+        await reader.typed(`${objectsOf(formerChart)} | kubectl delete -f -`);
         await removeRelease();
       });
       const seen = new Set<string>();
-      for (const chart of [firstChart, WRITER_CHART, firstChart]) {
+      for (const chart of [formerChart, WRITER_CHART, formerChart]) {
         await reader.typed(`${objectsOf(chart)} | kubectl ${apply} -f -
           kubectl rollout status ${SHOP} deployment/secrets-writer --timeout=2m`);
         seen.add(String(await versions()));

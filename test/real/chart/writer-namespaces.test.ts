@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import { helmOn, isAllowed } from '../../support/chart/chart-cluster.ts';
 import { helmSucceeds } from '../../support/chart/helm.ts';
 import { type KubeObject, RELEASE } from '../../support/chart/rendered-chart.ts';
-import { firstWriterChart, WRITER_CHART } from '../../support/chart/writer-chart.ts';
+import { formerWriterChart, WRITER_CHART } from '../../support/chart/writer-chart.ts';
 import { shared } from '../../support/installation/shared.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -15,7 +15,7 @@ const NAMESPACES = '/api/v1/namespaces';
 const OWN = `${NAMESPACES}/${RELEASE.namespace}`;
 const CHECK = '--set=checkNamespaces=true';
 
-const [kube, FIRST_CHART] = await Promise.all([shared(startControlPlane()), firstWriterChart()]);
+const [kube, FORMER_CHART] = await Promise.all([shared(startControlPlane()), formerWriterChart()]);
 const { run } = helmOn(kube);
 const folder = new ScratchFolder('writer-namespaces');
 
@@ -107,7 +107,7 @@ test('only checkNamespaces requires permission to list namespaces, so a released
   await until('the binding is in effect', () => isAllowed(kube, metadata.name, right));
   const installer = helmOn(kube, await kube.serviceAccountToken(namespace, metadata.name));
 
-  await installer.run('install', FIRST_CHART, valuesWith({ db: { from: 'secret/db' } }));
+  await installer.run('install', FORMER_CHART, valuesWith({ db: { from: 'secret/db' } }));
   await installer.run('upgrade', WRITER_CHART, '--reuse-values', '--set=shared=true');
   await installer.run('upgrade', WRITER_CHART, '--reset-then-reuse-values');
   await assert.rejects(
