@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeSecret, isUnedited } from '../../../src/writer/live-secret.ts';
+import { NOTE } from '../../../src/writer/note.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
 import { storedWriter } from '../../support/stored.ts';
 import { PAIRS, WriterWorld } from '../../support/writer/writer-world.ts';
@@ -40,6 +41,10 @@ for (const [version, certificatesIssued] of Object.entries({
 
     await world.advanceSeconds(1);
     assertValues({});
+    for (const secret of secrets.filter(({ metadata }) => NOTE in metadata.annotations)) {
+      const { annotations } = world.api.secrets.get(nameOf(secret)) ?? assert.fail();
+      assert.equal(annotations[NOTE], secret.metadata.annotations[NOTE]);
+    }
     assert.deepEqual(
       { isReady: await pod.isReady(), problems: await pod.problems() },
       { isReady: true, problems: [] },
