@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { blocksIn } from '../../test/support/docs/markdown.ts';
 import {
-  FORMER_COMMIT,
   FORMER_VERSION,
   formerCheckout,
   formerDist,
@@ -74,10 +73,7 @@ export class Installation implements AsyncDisposable {
     });
 
     // What that release's `make install` and `make push` build comes from the cache.
-    this.lastRelease = await formerCheckout(
-      { version: FORMER_VERSION, commit: FORMER_COMMIT },
-      admin.path(),
-    );
+    this.lastRelease = await formerCheckout(admin.path());
     admin.installs(
       'kubernetes-vault',
       `'${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs'`,

@@ -12,7 +12,6 @@ import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
 import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
-import lastRelease from '../support/former/former-version.json' with { type: 'json' };
 import { shared } from '../support/installation/shared.ts';
 import { quoting } from '../support/quoting.ts';
 import { type OpenBao, startOpenBao } from '../support/real/openbao.ts';
@@ -291,7 +290,7 @@ test('Terraform applies the file, also over that of the last release, and a runn
   assert.equal(values.namespaceRoles.managedBy, 'terraform');
 
   using upgraded = await Tofu.initialized(vault, 'terraform');
-  const checkout = await formerCheckout(lastRelease, upgraded.folder.path);
+  const checkout = await formerCheckout(upgraded.folder.path);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
   const former = await import(join(checkout, 'src/cli/setup/terraform/terraform.ts'));
   const plan = planOf('upgraded', ACCESS);

@@ -4,7 +4,7 @@ import { relative } from 'node:path';
 import { cachedPath, pathFromEnvironment } from '../servers/cache.ts';
 import { Failure } from '../servers/failure.ts';
 import { servers } from '../servers/table.ts';
-import { BUILD_RELEASES, CLUSTER, type Suite, type Variables } from './suite.ts';
+import { BUILD_LAST_RELEASE, CLUSTER, type Suite, type Variables } from './suite.ts';
 import { FEATURES, SUITES } from './table.ts';
 
 export interface Command {
@@ -139,7 +139,7 @@ function stepFor(suite: Suite, files: readonly string[], isWhole: boolean, env: 
         ? [{ words: ['tools/node', 'tools/servers/obtain.ts', ...needed] }]
         : []),
       ...prepare
-        .filter((words) => !(isForeign && words[1] === BUILD_RELEASES[1]))
+        .filter((words) => !(isForeign && words[1] === BUILD_LAST_RELEASE[1]))
         .map((words) => ({ words, env: engine })),
       {
         words: (isWhole && commandForAll) || [...command, ...files],

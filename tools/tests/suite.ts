@@ -64,14 +64,14 @@ export const ON_API_SERVERS: Needs = {
   servers: ['real', 'hashicorp-raft', 'older-kube-apiserver', 'older-helm'],
 };
 
-export const BUILD_RELEASES = ['tools/node', 'test/support/former/obtain.ts'];
+export const BUILD_LAST_RELEASE = ['tools/node', 'test/support/former/obtain.ts'];
 export const CLUSTER = ['tools/node', 'e2e/cluster/main.ts', 'test'];
 
 export function onNode(...servers: Servers): Needs {
   return {
     command: CLUSTER,
     servers: ['e2e', ...servers],
-    prepare: [make('images'), BUILD_RELEASES],
+    prepare: [make('images'), BUILD_LAST_RELEASE],
     env: LESS_GC,
   };
 }

@@ -7,7 +7,6 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { version } from '../../../src/shared/base/version.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
 import {
-  FORMER_COMMIT,
   FORMER_VERSION,
   formerCheckout,
   formerDist,
@@ -152,10 +151,7 @@ async function deployFirstApp(): Promise<string> {
 
 /** Installs the last release from its clone, and copies the configuration files from there. */
 async function installLastRelease(): Promise<void> {
-  const clone = await formerCheckout(
-    { version: FORMER_VERSION, commit: FORMER_COMMIT },
-    reader.path(),
-  );
+  const clone = await formerCheckout(reader.path());
   for (const archive of await formerImages()) await importImages(archive);
   await tagImages(`${registry.host}/team`, FORMER_VERSION);
   const login = commandsIn(

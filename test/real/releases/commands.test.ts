@@ -1,10 +1,9 @@
 /**
- * Whatever a release accepts is accepted today, with the same exit code. A process for each input would take an hour,
- * so the sources of all versions run in this one.
+ * Whatever the last release accepts is accepted today, with the same exit code. A process for each input would take an
+ * hour, so the sources of both versions run in this one.
  */
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
@@ -12,14 +11,12 @@ import { systemClock } from '../../../src/shared/base/clock.ts';
 import { answering } from '../../support/doctor/answering-client.ts';
 import {
   assertOnlyDeliberate,
-  type Checkout,
-  checkOutReleases,
+  checkOutLastRelease,
   type Difference,
   SEED,
   TODAY,
 } from '../../support/former/comparison.ts';
 import type { Subject } from '../../support/former/deliberate-differences.ts';
-import { FIRST_RELEASE } from '../../support/former/former-dist.ts';
 import { describe, positionOf, variationsOf, varied } from '../../support/former/variations.ts';
 import { inject, injected, policyWith } from '../../support/inject/inject.ts';
 import { LOGINS, SERVED } from '../../support/inject/pods.ts';
@@ -49,47 +46,37 @@ interface Command {
   readonly groups: readonly Samples[];
   /** Whether the exit code 1 is a verdict on an accepted input. */
   readonly hasVerdicts?: boolean;
-  /** Returns undefined if that version lacks the command. */
-  readonly load: (checkout: Checkout) => Promise<Run | undefined>;
+  /** @param checkout the folder with a version's files */
+  readonly load: (checkout: string) => Promise<Run>;
 }
 
-const releases = await checkOutReleases();
+const LAST_RELEASE = await checkOutLastRelease();
 
 async function compare(command: Command): Promise<string> {
-  const today = (await command.load(TODAY)) ?? assert.fail('the command is gone');
+  const [today, released] = [await command.load(TODAY), await command.load(LAST_RELEASE)];
   const outcomeOf = (run: Run, input: object): Promise<Outcome> =>
     run(input).catch((error: unknown) => ({ code: 'a crash', said: String(error) }));
   const isAccepted = ({ code }: Outcome) => code === 0 || (code === 1 && command.hasVerdicts);
-  // Both releases get nearly the same inputs.
-  const known = new Map<string, Outcome>();
+  let count = 0;
   const differences: Difference[] = [];
-  for (const release of releases) {
-    const run = await command.load(release);
-    if (run === undefined) continue;
-    for (const group of command.groups) {
-      const working: [string, object][] = [];
-      for (const entry of Object.entries(group))
-        if ((await outcomeOf(run, entry[1])).code === 0) working.push(entry);
-      assert.ok(
-        working.length > 0,
-        `${release.version} accepts none of ${Object.keys(group).join()}`,
-      );
+  for (const group of command.groups) {
+    const working: [string, object][] = [];
+    for (const entry of Object.entries(group))
+      if ((await outcomeOf(released, entry[1])).code === 0) working.push(entry);
+    assert.ok(working.length > 0, `the last release accepts none of ${Object.keys(group).join()}`);
 
-      for (const [name, input] of [...working, ...inputsFrom(working)]) {
-        const key = JSON.stringify(input);
-        const now = known.get(key) ?? (await outcomeOf(today, input));
-        known.set(key, now);
-        if (now.code === 0 && !command.hasVerdicts) continue;
-        const before = await outcomeOf(run, input);
-        if (!isAccepted(before) || before.code === now.code) continue;
-        const said = now.said.replace(/\s+/g, ' ').slice(0, 300);
-        const outcome = `${before.code}, and now ${now.code}: ${said}`;
-        differences.push({ version: release.version, input: name, outcome });
-      }
+    for (const [name, input] of [...working, ...inputsFrom(working)]) {
+      count += 1;
+      const now = await outcomeOf(today, input);
+      if (now.code === 0 && !command.hasVerdicts) continue;
+      const before = await outcomeOf(released, input);
+      if (!isAccepted(before) || before.code === now.code) continue;
+      const said = now.said.replace(/\s+/g, ' ').slice(0, 300);
+      differences.push({ input: name, outcome: `${before.code}, and now ${now.code}: ${said}` });
     }
   }
   assertOnlyDeliberate(command.subject, differences);
-  return `${known.size} inputs, ${differences.length} deliberate differences`;
+  return `${count} inputs, ${differences.length} deliberate differences`;
 }
 
 /** Each kind of variation at each position, in one of the samples that have that position. */
@@ -109,8 +96,8 @@ function inputsFrom(samples: readonly [string, object][]): [name: string, input:
 }
 
 /** A module of that version. The types are today's, so a caller must allow for what has changed since. */
-function moduleOf<Module>({ root }: Checkout, file: string): Promise<Module> {
-  return import(join(root, file));
+function moduleOf<Module>(checkout: string, file: string): Promise<Module> {
+  return import(join(checkout, file));
 }
 
 const SETTINGS = {
@@ -150,21 +137,14 @@ test('check', async (t) => {
   const load: Command['load'] = async (checkout) => {
     type Support = typeof import('../../support/check-report.ts');
     type Manifests = typeof import('../../../src/cli/common/manifests/manifests.ts');
-    const isFirst = checkout.version === FIRST_RELEASE.version;
-    const file = `src/cli/check/${isFirst ? 'run-check' : 'report'}.ts`;
-    const support = 'test/support/check-report.ts';
-    const report = existsSync(join(checkout.root, support))
-      ? (await moduleOf<Support>(checkout, support)).reportOn
-      : (await moduleOf<{ report: Support['reportOn'] }>(checkout, file)).report;
-    const folder = ['common/manifests', 'manifests', 'inject'].find((one) =>
-      existsSync(join(checkout.root, 'src/cli', one)),
-    );
-    const { parseManifest } = await moduleOf<Manifests>(checkout, `src/cli/${folder}/manifests.ts`);
+    const { reportOn } = await moduleOf<Support>(checkout, 'test/support/check-report.ts');
+    const file = 'src/cli/common/manifests/manifests.ts';
+    const { parseManifest } = await moduleOf<Manifests>(checkout, file);
     return async (input) => {
       try {
         const { objects } = parseManifest(JSON.stringify(input), "Helm's output");
         const rendering = { values: {}, objects, lookups: [], deadValues: [], failure: undefined };
-        const { text, isServed } = report(rendering, { namespace: 'shop' });
+        const { text, isServed } = reportOn(rendering, { namespace: 'shop' });
         return { code: isServed ? 0 : 1, said: text };
       } catch (error) {
         if (!(error instanceof Error && error.name === 'InputError')) throw error;
@@ -178,7 +158,6 @@ test('check', async (t) => {
 test('convert', async (t) => {
   const flags = { outputDir: new ScratchFolder('converted').path, force: true };
   const load: Command['load'] = async (checkout) => {
-    if (checkout.version === FIRST_RELEASE.version) return undefined;
     type Support = typeof import('../../support/convert.ts');
     const { converted } = await moduleOf<Support>(checkout, 'test/support/convert.ts');
     return async (input) => {

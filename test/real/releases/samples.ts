@@ -15,7 +15,7 @@ import { FROM_FILE, mounting, rolePod, TEMPLATES } from '../../support/inject/ro
 /** Samples by name. A position that several of them have is varied in one, which the seed chooses. */
 export type Samples = Readonly<Record<string, object>>;
 
-const read = (file: string): string => readFileSync(join(TODAY.root, file), 'utf8');
+const read = (file: string): string => readFileSync(join(TODAY, file), 'utf8');
 
 function each(pods: Samples, change: (pod: KubeObject) => object): Samples {
   return Object.fromEntries(Object.entries(pods).map(([name, pod]) => [name, change(pod)]));
@@ -123,7 +123,7 @@ export const OPERATORS_OBJECTS: readonly Samples[] = [
 ];
 
 export const ACCESS_FILES: Samples = Object.fromEntries(
-  globSync('docs/**/*.md', { cwd: TODAY.root })
+  globSync('docs/**/*.md', { cwd: TODAY })
     .sort()
     .flatMap((page) =>
       accessFilesIn(read(page)).map((text, index) => [

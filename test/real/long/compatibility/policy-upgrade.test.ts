@@ -1,9 +1,8 @@
-/** From the last release in which one policy served our annotations and the injector's. The tests build on each other. */
+/** The admission policies and `inject`, in an upgrade from the last release and its rollback. The tests build on each other. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import { AGENT_LABEL } from '../../../../src/cli/common/admission/policy.ts';
 import { helmOn } from '../../../support/chart/chart-cluster.ts';
 import { CHART } from '../../../support/chart/helm.ts';
@@ -24,17 +23,16 @@ import { until } from '../../../support/until.ts';
 import { admissionOn, overlay } from '../../injection/admission.ts';
 import { kubectl } from '../../manifests/kubectl.ts';
 
-const ONE_POLICY = { version: '1.0.0-alpha.4', commit: 'd65d7782880e717b0486c45b004cacb9f8ffd6af' };
 const POLICIES = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies';
 const BINDINGS = '/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings';
 const NAME = 'kv-kubernetes-vault.kubernetes-vault';
 const AGENT_NAME = `${NAME}-agent-annotations`;
-const LATER_NAMES = [`${NAME}-event-warnings`, `${NAME}-repair`];
+const OTHER_NAMES = [`${NAME}-event-warnings`, `${NAME}-repair`];
 const UNSUPPORTED = agentPod({ 'agent-configmap': 'agent' });
 
 const folder = new ScratchFolder('upgrade');
-const formerDeploy = join(await formerCheckout(ONE_POLICY, folder.path), 'deploy');
-const formerProgram = join(await formerDist(ONE_POLICY), 'kubernetes-vault.mjs');
+const formerDeploy = join(await formerCheckout(folder.path), 'deploy');
+const formerProgram = join(await formerDist(), 'kubernetes-vault.mjs');
 const program = builtProgram('kubernetes-vault');
 const plane = await shared(startControlPlane());
 const { admin, admitted, warningsOf, inEffect } = admissionOn(plane);
@@ -44,7 +42,7 @@ for (const name of ['shop', 'strict', 'kubernetes-vault']) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name } });
 }
 await kubectl(['label', 'namespace', 'shop', 'strict', 'default', `${AGENT_LABEL}=enabled`], admin);
-const values = ['--values', VALUES_FILES.get('injection') ?? '', '--set=initImage.tag=same'];
+const values = ['--values', VALUES_FILES.get('injection') ?? '', '--set=initImage.tag=9.9.9'];
 const formerChart = join(formerDeploy, 'helm/kubernetes-vault');
 await helm.run('install', formerChart, ...values, '--set=watchNamespace=shop');
 await inEffect('shop');
@@ -60,7 +58,7 @@ test('`inject` does with a cluster of that release what its own program does', a
   ]) {
     const expected = await inject(formerProgram, pod, ...args);
     assert.match(expected.stdout + expected.stderr, /id-of-web|has the line|not supported|✓/);
-    assert.deepEqual(meaningOf(await inject(program, pod, ...args)), meaningOf(expected));
+    assert.deepEqual(await inject(program, pod, ...args), expected);
   }
 });
 
@@ -76,29 +74,17 @@ test('during and after `helm upgrade --reuse-values`, both kinds of pods are wha
   );
 });
 
-test("Helm has created the injector's policy and binding before it changed the first policy", async () => {
-  // Resource versions are etcd's revisions, which count all writes.
-  const revisionOf = async (path: string) =>
-    Number((await plane.request<KubeObject>('GET', path)).metadata.resourceVersion);
-  const changed = await revisionOf(`${POLICIES}/${NAME}`);
-  assert.ok((await revisionOf(`${POLICIES}/${AGENT_NAME}`)) < changed);
-  assert.ok((await revisionOf(`${BINDINGS}/${AGENT_NAME}`)) < changed);
-});
-
-test("that release's `inject` still serves our annotations, and stops at the injector's", async () => {
+test("that release's `inject` does the same with today's policies as today's", async () => {
   const file = folder.write('policy.yaml', await renderedText('injection'));
   for (const from of [[], ['--policy', file]]) {
-    for (const pod of [SERVED.restart, ourPod({ approle: 'wbe' }), SERVED.agent]) {
-      const expected = await inject(program, pod, ...from);
-      assert.deepEqual(meaningOf(await inject(formerProgram, pod, ...from)), meaningOf(expected));
-    }
-    for (const args of [['--agent-annotations'], ['--report', '--filename=-']]) {
-      const { stdout, stderr } = await inject(formerProgram, SERVED.agent, ...from, ...args);
-      assert.equal(stdout, '');
-      assert.match(
-        stderr,
-        quoting('deploy/policies/own-annotations.yaml', /^error: .*/, 'upgrade this program'),
-      );
+    for (const [pod, ...args] of [
+      [SERVED.restart],
+      [ourPod({ approle: 'wbe' })],
+      [SERVED.agent, '--agent-annotations'],
+    ]) {
+      const expected = await inject(program, pod, ...from, ...args);
+      assert.match(expected.stdout + expected.stderr, /id-of-web|wbe/);
+      assert.deepEqual(await inject(formerProgram, pod, ...from, ...args), expected);
     }
   }
 });
@@ -108,23 +94,23 @@ test('during and after a rollback, both kinds of pods are what they were', async
     await helm.run('rollback', '1');
     await until('the rollback is in effect', async () => !(await isServed(SERVED.agent, 'strict')));
   });
-  assert.deepEqual(await namesAt(POLICIES), [NAME]);
+  assert.deepEqual(await namesAt(POLICIES), [NAME, AGENT_NAME, ...OTHER_NAMES]);
 });
 
 test("injection.agentAnnotations=false removes the injector's policy and its warnings, and no other", async () => {
   await helm.run('upgrade', CHART, ...values);
-  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, ...LATER_NAMES]);
+  assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, ...OTHER_NAMES]);
   await helm.run('upgrade', CHART, '--reuse-values', '--set=injection.agentAnnotations=false');
   assert.deepEqual(
     [await namesAt(POLICIES), await namesAt(BINDINGS)],
     [
-      [NAME, ...LATER_NAMES],
-      [NAME, ...LATER_NAMES],
+      [NAME, ...OTHER_NAMES],
+      [NAME, ...OTHER_NAMES],
     ],
   );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
-  assert.deepEqual(withoutAdditions(await admitted(SERVED.variables)), before[0]);
+  assert.deepEqual(await admitted(SERVED.variables), before[0]);
   assert.match(
     await warningsOf(ourPod({ env: 'A' })),
     quoting('deploy/policies/warnings.yaml', 'has the line', / "A"/),
@@ -133,12 +119,12 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   await until('the release is gone', async () => !(await isServed(SERVED.token, 'shop')));
 });
 
-test("an overlay is upgraded in two steps, the injector's policy first, and the pods are what they were", async () => {
+test('during and after the upgrade of an overlay, both kinds of pods are what they were', async () => {
   const apply = (...args: string[]) => kubectl(['apply', '--kustomize', ...args], admin);
   const patching = (watched: string) => {
     const operations = [
       { op: 'replace', path: '/spec/matchConditions/0/expression', value: watched },
-      { op: 'replace', path: '/spec/variables/0/expression', value: "'same-image'" },
+      { op: 'replace', path: '/spec/variables/0/expression', value: "'init:9.9.9'" },
       {
         op: 'replace',
         path: '/spec/variables/2/expression',
@@ -153,11 +139,6 @@ test("an overlay is upgraded in two steps, the injector's policy first, and the 
   const next = overlay(patching('true'));
   const pods = await bothPods('default');
   await podsStay('default', pods, async () => {
-    await apply(next, '--selector=app.kubernetes.io/component=agent-annotations');
-    await until("the injector's policy is in effect", () => isServed(SERVED.agent, 'strict'));
-  });
-  assert.equal(await isServed(SERVED.token, 'strict'), false);
-  await podsStay('default', pods, async () => {
     await apply(next);
     await until('the first policy has changed', () => isServed(SERVED.token, 'strict'));
   });
@@ -169,35 +150,7 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
     [SERVED.variables, SERVED.agent].map((pod) => admitted(pod, namespace)),
   );
   for (const { spec } of pods) assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
-  return pods.map(withoutAdditions);
-}
-
-/**
- * What that release did not add to a pod: a sidecar's state, Velero's annotation, the empty defaults of variables, the
- * note for the doctor about the image's tag, the log level, the variable and probes of a pod that waits, and the file
- * for vault-refresh-at.
- */
-function withoutAdditions(pod: KubeObject): KubeObject {
-  const names = [
-    'kubernetes-vault-state',
-    'STATE_PATH',
-    'POD_UID',
-    'APP_VARIABLES',
-    'KEEPS_EMPTY_VALUES',
-    'COPY_NEEDS_VERSION',
-    'LOG_LEVEL',
-    'WAIT_FOR_SECRETS',
-    'RUNS_TO_COMPLETION',
-  ];
-  const isAdded = (one: KubeObject) =>
-    names.includes(one.name) ||
-    one.path === 'pod.boostport.com/vault-refresh-at' ||
-    Object.keys(one).join() === 'name';
-  const annotations = { ...pod.annotations, 'backup.velero.io/backup-volumes-excludes': undefined };
-  return JSON.parse(JSON.stringify({ ...pod, annotations }), (key, value) => {
-    if (key === 'timeoutSeconds' || key === 'httpHeaders') return undefined;
-    return Array.isArray(value) ? value.filter((one) => !isAdded(one)) : value;
-  });
+  return pods;
 }
 
 /** Admits both pods again and again while `change` runs, and once more afterwards. */
@@ -222,20 +175,6 @@ async function isServed(pod: KubeObject, namespace: string): Promise<boolean> {
 async function namesAt(path: string): Promise<string[]> {
   const { items } = await plane.request<KubeObject>('GET', path);
   return items.map(({ metadata }: KubeObject) => metadata.name);
-}
-
-/** That release changes a manifest's layout, and the functions of its report's script differ. */
-function meaningOf({ stdout, stderr }: Output): unknown[] {
-  const isReport = stdout.startsWith('#');
-  return [
-    isReport
-      ? stdout.replace(
-          quoting('src/cli/inject/approle-script.ts', /^# /, 'Run this file', /.*^printf/ms),
-          '',
-        )
-      : parse(stdout),
-    stderr,
-  ];
 }
 
 /** What `inject` prints, whether or not it succeeds. */

@@ -1,5 +1,5 @@
 /**
- * Whatever values the chart of a release accepts, today's chart accepts too. A run of Helm takes a quarter of a second,
+ * Whatever values the chart of the last release accepts, today's chart accepts too. A run of Helm takes a quarter of a second,
  * so each run tries many variations at once.
  */
 import assert from 'node:assert/strict';
@@ -11,8 +11,7 @@ import { isObject } from '../../../../src/shared/base/json.ts';
 import { helm } from '../../../support/chart/helm.ts';
 import {
   assertOnlyDeliberate,
-  type Checkout,
-  checkOutReleases,
+  checkOutLastRelease,
   type Difference,
   SEED,
   TODAY,
@@ -63,7 +62,7 @@ const SAMPLES = {
 type Chart = keyof typeof SAMPLES;
 
 /** The chart's sample, with these files of that version below it. */
-function sampleOf(chart: Chart, { root }: Checkout, ...below: readonly string[]): object {
+function sampleOf(chart: Chart, root: string, ...below: readonly string[]): object {
   const files = [...below, ...SAMPLES[chart].files];
   const texts = files.map((file) => readFileSync(join(root, file), 'utf8'));
   return [...texts, SAMPLES[chart].values].map((text) => parse(text)).reduce(merged);
@@ -82,10 +81,10 @@ let runs = 0;
 type Render = (variations: readonly Variation[]) => Promise<string | undefined>;
 
 /** @param everyValue today's sample and defaults, to which the variations refer */
-function renderer(chart: Chart, checkout: Checkout, everyValue: object): Render {
+function renderer(chart: Chart, checkout: string, everyValue: object): Render {
   // A release gets its own files, because it refuses the keys that were added later.
   const sample = sampleOf(chart, checkout);
-  const path = join(checkout.root, 'deploy/helm', chart);
+  const path = join(checkout, 'deploy/helm', chart);
   return async (variations) => {
     const values = new Document(sample);
     const changed = new Document(varied(everyValue, variations));
@@ -162,30 +161,27 @@ function batchOf({ kind, path, original }: Variation): string {
   return `${kind} ${hasParts ? path.length : typeof original === 'boolean'}`;
 }
 
-const releases = await checkOutReleases();
+const LAST_RELEASE = await checkOutLastRelease();
 
 for (const chart of ['kubernetes-vault', 'vault-secrets'] as const) {
   test(`the chart ${chart}`, async (t) => {
     const everyValue = sampleOf(chart, TODAY, `deploy/helm/${chart}/values.yaml`);
-    const render = (checkout: Checkout): Render => renderer(chart, checkout, everyValue);
-    for (const checkout of [TODAY, ...releases])
-      assert.equal(await render(checkout)([]), undefined, checkout.version);
+    const render = (checkout: string): Render => renderer(chart, checkout, everyValue);
+    for (const checkout of [TODAY, LAST_RELEASE])
+      assert.equal(await render(checkout)([]), undefined, checkout);
 
     const variations = variationsOf(everyValue, seededRandom(SEED));
     const differences: Difference[] = [];
     for (const batch of Map.groupBy(variations, batchOf).values()) {
       const refusedNow = new Map(await refusalsAmong(batch, render(TODAY)));
-      const compareWith = async (release: Checkout): Promise<Difference[]> => {
-        const refusedThen = new Map(await refusalsAmong([...refusedNow.keys()], render(release)));
-        return [...refusedNow]
-          .filter(([variation]) => !refusedThen.has(variation))
-          .map(([variation, message]) => ({
-            version: release.version,
-            input: describe(variation),
-            outcome: `0, and now 1: ${message.replace(/\s+/g, ' ').trim().slice(0, 300)}`,
-          }));
-      };
-      differences.push(...(await Promise.all(releases.map(compareWith))).flat());
+      const refusedThen = new Map(
+        await refusalsAmong([...refusedNow.keys()], render(LAST_RELEASE)),
+      );
+      for (const [variation, message] of refusedNow) {
+        if (refusedThen.has(variation)) continue;
+        const outcome = `0, and now 1: ${message.replace(/\s+/g, ' ').trim().slice(0, 300)}`;
+        differences.push({ input: describe(variation), outcome });
+      }
     }
     assertOnlyDeliberate(chart, differences);
     t.diagnostic(`${variations.length} inputs, ${differences.length} deliberate differences`);
