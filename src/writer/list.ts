@@ -22,9 +22,9 @@ export interface Entry {
   readonly constants: Texts;
   readonly valuesLike?: 'vault-secrets-operator';
   readonly takeOver: boolean;
-  /** `takeOver: if-equal` has a field of its own, because 1.0.0-rc.1 would take that text for `true`. */
+  /** The chart's value `takeOver: if-equal`. */
   readonly takeOverIfEqual?: boolean;
-  /** `NAMESPACE/NAME` of the list's ConfigMap. The chart of 1.0.0-rc.1 doesn't set it, and never runs two writers. */
+  /** `NAMESPACE/NAME` of the list's ConfigMap. A list that 1.0.0-rc.1 stored doesn't have it, and never has two writers. */
   readonly list?: string;
   /** Only `inOwnNamespace` sets this: the restored Secret as `NAMESPACE/NAME`, and the release that wrote its original. */
   readonly restored?: { readonly secret: string; readonly writtenBy: string };

@@ -66,10 +66,7 @@ export class Writer implements PodSecrets {
     },
   });
 
-  /**
-   * Answers the readiness probe of the chart's own container. With `shared: true`, its path is `/livez/shared`, which
-   * images before 1.0.0-rc.6 answer by the default rule.
-   */
+  /** Answers the readiness probe of the chart's own container. With `shared: true`, its path is `/livez/shared`. */
   readonly answerProbe = async (name: string): Promise<string | undefined> => {
     const keepers = [...this.#keepers.values()];
     if (name !== 'shared') return whyUnready(keepers);

@@ -139,7 +139,7 @@ test('a stuck rollout is shown with its workload and its remedy', async () => {
   const words = { message: 'the rollout is stuck', remedy: 'run vault kv rollback' };
   const cause = { reason: 'pod-unready', severity: 'problem', ...words } as const;
   const rollouts = groupPods([{ pod, cause, time: Date.parse(NOW) - 5_000 }]);
-  const tab = await open(aStatus('kv-1', 'kv-1', { rollouts }));
+  const tab = await open(aStatus('kv-1', 'kv-1', { rollouts: { ...rollouts, waitingForTurn: 0 } }));
   assert.match(await tab.getByRole('status').innerText(), /1 workload does not get the new/);
   assert.match(
     await region('Rollouts', tab).innerText(),

@@ -70,10 +70,11 @@ test('S41 a push that is still connecting is sent although the leader is being s
     await assertNothingLost(fleet);
   }));
 
-test('S41 when the machine of a leader without heartbeats vanishes, another controller pushes within 6 s', () =>
-  onFleets(3, SEEDS, async (fleet) => {
-    fleet.peers.weather.heartbeats = 'none';
-    fleet.peers.resetAll();
+test('S41 when the machine of a leader whose peer port is blocked vanishes, another controller pushes within 6 s', () =>
+  onFleets(3, SEEDS, async (fleet, first) => {
+    // No standby ever gets a heartbeat from the next leader.
+    fleet.peers.weather.silent = 1;
+    first.terminate();
     await underLoad(fleet, 2 * SECOND);
     const [leader, at] = [leaderOf(fleet), fleet.clock.now()];
     leader.vanish();

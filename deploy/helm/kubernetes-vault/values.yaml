@@ -51,9 +51,7 @@ initImage:
   repository: kubernetes-vault-init
   # Tag of the image. The default is the chart's appVersion.
   tag: ''
-  # Digest of the image (sha256:…). Takes precedence over the tag. Also set the tag to the image's version. Otherwise, a
-  # pod's secret files are updated one at a time instead of together. See
-  # docs/reference/lines-and-templates.md#symlinks-and-hard-links.
+  # Digest of the image (sha256:…). Takes precedence over the tag.
   digest: ''
 
 # Secrets for pulling the controllers' image: [{name: registry}]. The apps' pods use injection.imagePullSecrets.

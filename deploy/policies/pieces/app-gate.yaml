@@ -3,7 +3,7 @@
   expression: 'variables.appsWithFolder.transformMapEntry(i, c, {string(c.path): true})'
 # The kubelet restarts an app without asking the sidecar, but it can't mount a subPath that is a dangling link. So each app
 # mounts an empty folder through a link, which the sidecar breaks while the app's token or a secret is revoked or expired.
-# With an older image, the kubelet creates the folder itself. An older `inject` leaves the mount in the manifest.
+# A pod that was copied from an admitted one may have the mount already.
 - name: gatePatch
   expression: |-
     variables.gatedApps.filter(c, variables.initEnv.STATE_PATH != '' && !(c.name in variables.meshContainers) &&

@@ -21,8 +21,8 @@
         path + '/restartPolicy': dyn('Always'),
         path + '/readinessProbe': dyn({
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}), 'timeoutSeconds': dyn(5)}),
-        // The sidecar holds this probe until it has its secrets. Images up to 1.0.0-rc.1 fail it once a second instead, and
-        // get 30 seconds more than their timeout, so that they can say why they give up before they are killed.
+        // The sidecar holds this probe until it has its secrets. Until it listens, the probe fails once a second. The
+        // threshold outlasts the sidecar's timeout, so that the sidecar can say why it gives up before it is killed.
         path + '/startupProbe': dyn({
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS'),
             'httpHeaders': dyn([{'name': 'Prefer', 'value': 'wait'}])}),

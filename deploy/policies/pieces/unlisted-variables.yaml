@@ -1,5 +1,5 @@
-# Pods up to 1.0.0-rc.4 have no APP_VARIABLES, and neither do those whose list is too long. Only their shape can tell
-# our variables from the app's own.
+# A pod has no APP_VARIABLES if its list is too long, or if it comes from a backup that predates the variable. Only its
+# shape can then tell our variables from the app's own.
 #
 # Whether one of the pod's own init containers could write a file of variables. Velero adds restore-wait.
 - name: mayWriteVariables

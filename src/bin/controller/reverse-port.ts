@@ -23,9 +23,10 @@ export async function serveReversePort(
     const endpoint = { port, portKey: 'namespaceRoles.reversePort' };
     await listenOn(server, endpoint, MAX_REVERSE_CONNECTIONS);
   } catch (error) {
-    // An installation that is older than this port may use it for something else.
+    // Nobody has chosen the default, and most pods don't need it, so it is no reason to stop all deliveries.
     if (port !== DEFAULT_REVERSE_PORT) throw error;
-    logger.info({}, `pods cannot connect to this controller: ${messageOf(error)}`);
+    const effect = 'pods that deny incoming connections get no credential from this controller';
+    logger.warn({}, `${effect}: ${messageOf(error)}`);
     return undefined;
   }
   server.on('error', (error) => logger.warn({ error }, 'could not accept a connection from a pod'));

@@ -29,7 +29,7 @@ function differs(kept: Fields, entry: Entry, isShared: boolean): boolean {
   });
 }
 
-/** 1.0.0-rc.2 wrote a line for every template that prints one field. */
+/** An output folder of 1.0.0-rc.2 has a line for every template that prints one field. */
 function spellingsOf(source: string, { reads }: Entry): string[] {
   const [path, field] = source.split('#');
   const secret = reads.find((read) => read.secret.source === path)?.secret;
@@ -64,7 +64,7 @@ function withoutLayout(tree: unknown): unknown {
     );
   if (!isObject(tree)) return tree;
   const { offset: _, ...parts } = tree;
-  // 1.0.0-rc.2 had no `get`.
+  // An output folder of 1.0.0-rc.2 has `index` in place of `get`.
   if (parts['name'] === 'get') return { ...parts, name: 'index' };
   return Object.fromEntries(Object.entries(parts).map(([key, part]) => [key, withoutLayout(part)]));
 }

@@ -86,7 +86,7 @@ function releaseOf(folder: string, file: string): string {
   const [values = '', flux = '', ...lists] = ['', '_flux', '_secrets', '_objects'].map((part) =>
     textIfReadable(join(folder, part, file)),
   );
-  // 1.0.0-rc.2 wrote only the values, and its guide named the release `secrets`.
+  // An output folder of 1.0.0-rc.2 has only the values, and their release is named `secrets`.
   if (/^secrets:/m.test(values) && ![flux, ...lists].some(Boolean)) return 'secrets';
   return /^ {2}releaseName: ['"]?([a-z0-9.-]+)/m.exec(flux)?.[1] ?? RELEASE;
 }

@@ -64,7 +64,7 @@ function withoutVolumeName(file: RenderedFile): RenderedFile {
   return { ...file, path: file.path.replace(/^\/[^/]+/, '') };
 }
 
-/** A failure is only a warning, because 1.0.0-rc.5 starts the command without these volumes. */
+/** A failure is only a warning, because the manual promises that the command starts without these volumes. */
 async function renderRealSecrets(
   volume: Volume,
   { realSecrets }: App,

@@ -40,7 +40,7 @@ export function clusterStatus(
       throw new Error(['no controller responded', ...lines].join('\n  '));
     }
     const own = answers.flatMap((one) => one.controllers.filter(({ pod }) => pod === one.source));
-    // A controller of an older version has no status port, but the leader can read its health checks.
+    // A controller's status port may be taken or blocked, while the leader can still read its health checks.
     const checked = main.controllers.filter(({ unreachable }) => unreachable === null);
     const all = [...deliveries, ...answers.flatMap((one) => one.deliveries)];
     deliveries = distinct(all, deliveryKey)

@@ -23,7 +23,7 @@ export function renderStatus(
   status: Status,
   view: { isFiltered: boolean; colours: boolean },
 ): string {
-  const { expiring, failures, controllers, rotations, oldestChecks = [], time } = status;
+  const { expiring, failures, controllers, rotations, oldestChecks, time } = status;
   const paint = (style: Parameters<typeof styleText>[0], text: string) =>
     view.colours ? styleText(style, text, { validateStream: false }) : text;
   const render = (line: NonNullable<Line>) =>
@@ -36,7 +36,7 @@ export function renderStatus(
       ...groupLines(say.runningGroups(status), { advisesOnNotices: true }),
       expiring.gap,
     ],
-    'Writers of real Secrets': status.writers ? writerLines(status.writers, time) : [],
+    'Writers of real Secrets': writerLines(status.writers, time),
     Rollouts: [
       ...groupLines(say.rolloutGroups(status), { advisesOnNotices: false }),
       say.rolloutQueue(status),

@@ -90,8 +90,7 @@ export class PeerWatch implements PureCore<PeerInput, PeerAction> {
       this.#state = { kind: 'watching', connection, since: now };
       this.#hello = hello;
     }
-    const heartbeatMs = this.#hello?.heartbeatMs;
-    this.#silentAt = heartbeatMs && now + MISSED_HEARTBEATS * heartbeatMs;
+    this.#silentAt = this.#hello && now + MISSED_HEARTBEATS * this.#hello.heartbeatMs;
     return [];
   }
 

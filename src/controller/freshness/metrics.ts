@@ -84,7 +84,7 @@ function countNotReplaced(
   }
 }
 
-/** A missing writer counts as a pod with stale secrets, so that the alert rules of earlier versions fire for it too. */
+/** A missing writer counts as a pod with stale secrets, so that the alert on those pods fires for it too. */
 function countMissingWriters(
   { withProblems, missingWriters }: Metrics['secrets'],
   writers: readonly Writer[],

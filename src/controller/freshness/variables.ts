@@ -66,7 +66,7 @@ export class VariablesMonitor extends PodKeeper<SuspectPod | Suspicion, Disposab
 
 /**
  * A sidecar reports an old kubelet itself, also when it follows the init container in a Job. So does an init container
- * that learns the version from a push. But a pod with `vault-role` gets no push, and an older init container ignores the version.
+ * that learns the version from a push. But a pod with `vault-role` gets no push.
  */
 function suspicionOf(pod: PodFacts): Suspicion | undefined {
   if (pod.hasUnreadableVariables) return 'unreadable';

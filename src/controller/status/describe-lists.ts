@@ -12,7 +12,7 @@ export interface ShownList<Entry> {
 }
 
 export function shorten<Entry>(
-  { count, healthy = 0 }: CountedList,
+  { count, healthy }: CountedList,
   all: readonly Entry[],
   words: { readonly noun: string; readonly areHealthy: string },
 ): ShownList<Entry> {

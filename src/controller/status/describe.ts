@@ -51,7 +51,7 @@ export function headline(status: Status, isFiltered: boolean): Verdict {
     return { ...stateOf(ofLeader, status), text: `The leader ${ofLeader.unfit.message}` };
   }
   const ofRunning = runningVerdict(status, pod);
-  if (status.writers?.missing && ofRunning?.severity !== 'problem') {
+  if (status.writers.missing && ofRunning?.severity !== 'problem') {
     const writers = counted(
       status.writers.missing,
       'writer of real Secrets is',
@@ -78,7 +78,7 @@ const WHAT_FILTERS_SEARCH =
 
 /** A filter can match a failing Secret, but not the pod of its writer. */
 function writerVerdict({ writers }: Status): Verdict | undefined {
-  if (!writers?.deployments.some(({ state }) => state === 'failing')) return undefined;
+  if (!writers.deployments.some(({ state }) => state === 'failing')) return undefined;
   return { severity: 'warning', text: 'A writer of real Secrets reports problems' };
 }
 
@@ -106,7 +106,7 @@ function waitingVerdict({ problems, groups }: PodGroups, pod: string): Verdict {
 /** What has happened comes before what soon will. */
 function runningVerdict({ stale, expiring }: Status, pod: string): Verdict | undefined {
   const have = (count: number) => counted(count, `${pod} has`, `${pod}s have`);
-  if (stale?.problems) {
+  if (stale.problems) {
     return { severity: 'problem', text: `${have(stale.problems)} a secret that no longer works` };
   }
   if (expiring.groups[0] !== undefined && (expiring.problems > 0 || !isAtRisk(stale))) {
@@ -129,7 +129,7 @@ function workloadVerdict(status: Status, pod: string): Verdict | undefined {
   return undefined;
 }
 
-function overdueVerdict({ oldestChecks = [] }: Status): Verdict | undefined {
+function overdueVerdict({ oldestChecks }: Status): Verdict | undefined {
   const kinds = oldestChecks.filter(({ isOverdue }) => isOverdue).map(({ kind }) => kind);
   if (kinds.length === 0) return undefined;
   const text = `The leader is behind with its checks (${kinds.join(', ')}), so it may have missed a problem`;
@@ -143,8 +143,8 @@ export function checkVerdict({ kind, time, isOverdue }: CheckStatus, now: string
     : { severity: 'ok', text: `${kind}: the oldest check is ${age} old` };
 }
 
-function isAtRisk(stale: PodGroups | undefined): boolean {
-  return stale?.groups[0]?.severity === 'warning';
+function isAtRisk(stale: PodGroups): boolean {
+  return stale.groups[0]?.severity === 'warning';
 }
 
 /** A group of pods, and how to describe the time of each. */
@@ -172,10 +172,10 @@ export function runningGroups({ stale, expiring, time: now }: Status): ShownGrou
   const sinceOrIn = (time: string) =>
     time > now ? `in ${between(now, time)}` : `for ${between(time, now)}`;
   const groups = [
-    ...(stale?.groups ?? []).map((group) => ({ ...group, when: sinceOrIn })),
+    ...stale.groups.map((group) => ({ ...group, when: sinceOrIn })),
     ...expiring.groups.map((group) => ({ ...group, when: (end: string) => timeLeft(end, now) })),
   ].sort((a, b) => SEVERITY_RANK[a.severity] - SEVERITY_RANK[b.severity]);
-  return { groups, omittedGroups: expiring.omittedGroups + (stale?.omittedGroups ?? 0) };
+  return { groups, omittedGroups: expiring.omittedGroups + stale.omittedGroups };
 }
 
 export function rolloutGroups({ rollouts, time }: Status): ShownGroups {

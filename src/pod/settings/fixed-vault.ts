@@ -88,7 +88,7 @@ function reportMissingAddress(reader: EnvironmentReader): void {
   for (const name of ['VAULT_CACERT', 'VAULT_NAMESPACE', 'VAULT_APPROLE_MOUNT', 'VAULT_APPROLE']) {
     if (reader.content(name) !== undefined) reader.addProblem(name, problem);
   }
-  // Earlier versions ignored these two variables, so they only cause a warning and pods that set them still start.
+  // The Go program ignores these two variables, so they only cause a warning and pods that set them still start.
   for (const name of ['VAULT_CACERT_BYTES', 'VAULT_TLS_SERVER_NAME']) {
     if (reader.content(name) !== undefined) reader.warn(name, problem);
   }

@@ -64,7 +64,7 @@ function checkRoleId(reader: EnvironmentReader, roleId: string): void {
   if (reader.content('VAULT_ROLE_ID_LOGIN') !== undefined) {
     reader.addProblem('VAULT_ROLE_ID', 'is set, but VAULT_ROLE_ID_LOGIN fetches it: remove one');
   }
-  // Earlier versions ignored these variables, so they only cause a warning and pods that set them still start.
+  // The Go program ignores these variables, so they only cause a warning and pods that set them still start.
   for (const name of ['VAULT_ROLE', 'VAULT_LOGIN_MOUNT', 'VAULT_LOGIN_TOKEN_FILE']) {
     if (reader.content(name) === undefined) continue;
     const question = name === 'VAULT_ROLE' ? 'did you mean VAULT_APPROLE? ' : '';

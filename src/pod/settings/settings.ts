@@ -213,7 +213,7 @@ function readTokenFile(
       'TOKEN_FILE',
       `names vault-token, which holds JSON: no file with the bare token is written; write ${example}`,
     );
-    // Earlier versions wrote the JSON file for this setting, so it is only a warning and these pods still start.
+    // An error would stop pods that start today, and the bare token would overwrite the contract's file.
     return undefined;
   }
   return path;

@@ -28,13 +28,13 @@ export function claimState(pod: OwnPod): void {
   const ownerFile = stateFile(pod, 'owner.json');
   const ownerUid = text(ownerFile.read()?.['podUid']);
   const podUid = findPodUid(pod);
-  // Releases up to 1.0.0-alpha.6 recorded no owner, and their state must survive a change of the container's image.
+  // State that was saved up to 1.0.0-alpha.6 has no owner, and must survive a change of the container's image.
   const isForeign = ownerUid && podUid ? ownerUid !== podUid : paths.some(isCopy);
   if (isForeign) discard(pod, paths);
   if (podUid !== undefined && podUid !== ownerUid) ownerFile.write(() => ({ podUid }));
 }
 
-/** Manifests from earlier releases have no POD_UID, and neither have most containers that an author has declared. */
+/** Most containers that an author has declared have no POD_UID. */
 export function findPodUid({
   environment,
   readFile,

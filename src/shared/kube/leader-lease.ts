@@ -76,7 +76,7 @@ export function decodeLease(value: unknown): KubeLease {
   };
 }
 
-/** The note names its author, because controllers before 1.0.0-rc.2 leave it in place when they take over. */
+/** The note names its author, so that a note which is left in a stored Lease doesn't count against another holder. */
 export function unfitReasonOf(
   holder: string | undefined,
   annotations: StringMap,

@@ -91,7 +91,7 @@ export class PolicyProbe {
     return answer;
   }
 
-  /** Always asks anew. Returns undefined if the request fails, or the policy is missing or older than 1.0.0-rc.7. */
+  /** Always asks anew. Returns undefined if the request fails, or the policy is missing. */
   async injectionFor(namespace: string): Promise<Injection | undefined> {
     const annotations = { [ANNOTATION.approle]: '' };
     const event = await dryRun(this.#deps.client, namespace, annotations).catch(asKubeError);

@@ -8,7 +8,7 @@ import { parseProblems, type SecretProblem } from './secret-problem.ts';
 export const EXPIRY_PATH = '/expiry';
 /** Tells the leader's request from others, such as the doctor's. It proves nothing, and doesn't change the answer. */
 export const FROM_LEADER_HEADER = 'x-from-leader';
-/** That header's value while the leader could deliver no credential. Otherwise, and before 1.0.0-rc.7, it is `true`. */
+/** That header's value while the leader could deliver no credential. Otherwise, it is `true`. */
 export const LEADER_WITHOUT_VAULT = 'without-vault';
 
 /** The milliseconds that are left, negative after the end. A field is missing unless it expires soon. */
@@ -16,7 +16,7 @@ export interface Expiry {
   readonly tokenMs?: number | undefined;
   /** Of the secret that expires first. */
   readonly secretMs?: number | undefined;
-  /** One for each group of `groupProblems`. Missing if there is none, and before 1.0.0-alpha.5. */
+  /** One for each group of `groupProblems`. Missing if there is none. */
   readonly problems?: readonly SecretProblem[] | undefined;
   /** Only a writer has these two, and lists them only if it is asked to. */
   readonly secrets?: SecretChanges | undefined;

@@ -7,7 +7,7 @@ import { roundRobin } from '../base/round-robin.ts';
 import { namespaceOf } from './secret-changes.ts';
 import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
-/** With this header, the answer at `/expiry` has the list. Leaders up to 1.0.0-rc.5 couldn't read such a long answer. */
+/** With this header, the answer at `/expiry` has the list. A writer of 1.0.0 lists nothing without it. */
 export const LIST_FAILING_HEADER = 'x-list-failing';
 /** Room for about 2,000 Secrets. */
 export const MAX_FAILING_BYTES = 400_000;

@@ -29,7 +29,7 @@ export interface Answer {
   readonly reason: string;
   /** Whether this init container has used up the wrapping token. */
   readonly tokenUsed: boolean;
-  /** The reason as fields, with `write-failed` since 1.0.0-rc.1, and after a timeout since 1.0.0-rc.2. */
+  /** The reason as fields, with `write-failed` and after a timeout. */
   readonly diagnosis?: Diagnosis;
 }
 

@@ -49,9 +49,9 @@ export interface Revision {
   readonly hasFailed: boolean;
   /** When the workload first had only ready pods of this revision, in milliseconds since the Unix epoch. */
   readonly completedAt: number | undefined;
-  /** How long a new pod may stay unready, going by the revision's ready pods. Versions before 1.0.0-rc.6 ignore it. */
+  /** How long a new pod may stay unready, going by the revision's ready pods. */
   readonly startMs?: number;
-  /** These belong to the whole workload, so only its last revision has them. Versions before 1.0.0-rc.6 ignore them. */
+  /** These belong to the whole workload, so only its last revision has them. */
   readonly suspects?: readonly Suspect[];
 }
 

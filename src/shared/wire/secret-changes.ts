@@ -1,7 +1,7 @@
 /** A writer tells the leader when the data of each of its real Secrets last changed, so that the leader can start rollouts. */
 import { count, elements, text } from '../base/json.ts';
 
-/** With this header, the answer at `/expiry` lists the Secrets. Leaders up to 1.0.0-rc.2 couldn't read such a long answer. */
+/** With this header, the answer at `/expiry` lists the Secrets. A writer of 1.0.0 lists nothing without it. */
 export const LIST_SECRETS_HEADER = 'x-list-secrets';
 /** Room for about 4,000 Secrets. */
 export const MAX_LIST_BYTES = 200_000;

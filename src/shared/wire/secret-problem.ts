@@ -34,7 +34,7 @@ export interface SecretProblem {
   /** For real Secrets: the keys that differ, and the releases or field managers that have changed them. */
   readonly keys?: readonly string[];
   readonly editors?: readonly string[];
-  /** Only a writer sends this, since 1.0.0-rc.6. */
+  /** Only a writer sends this. */
   readonly entry?: EntryDetails | undefined;
 }
 

@@ -15,8 +15,7 @@ export interface PeerWeather {
   forged: number;
   /** Connections without any answer. */
   silent: number;
-  /** none: the leader is of a released version, which sends no heartbeats. */
-  heartbeats: 'pass' | 'blocked' | 'none';
+  heartbeats: 'pass' | 'blocked';
 }
 
 interface Connection {
@@ -98,11 +97,9 @@ export class SimPeers {
       // The kernel accepts connections for a paused process, but only the process can say hello.
       listener.process.receive(() =>
         this.#later(() => {
-          const { identity } = listener;
-          const isReleased = weather.heartbeats === 'none';
-          const hello = isReleased ? JSON.stringify({ identity }) : listener.hello();
+          const hello = listener.hello();
           if (passes()) process.receive(() => isOurs && events.onHello(hello));
-          if (!isReleased) beat(listener);
+          beat(listener);
         }),
       );
     });

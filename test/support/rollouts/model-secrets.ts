@@ -13,7 +13,7 @@ export class ModelSecrets {
   readonly claims: [Writer, SecretChanges][] = [];
   /** The namespaces in which the writer has lost its Role. */
   readonly withoutRole = new Set<string>();
-  /** A writer of 1.0.0-rc.2 doesn't. */
+  /** False: the leader can't reach the writer. */
   isReporting = true;
   readonly #clock: Clock;
 

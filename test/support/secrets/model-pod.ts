@@ -19,7 +19,7 @@ export interface ModelPodSpec {
   readonly secrets?: string;
   /** The annotation vault-as-secret. */
   readonly asSecret?: string;
-  /** The annotation vault-refresh-at. If this is undefined, it has no file, as under an older policy. */
+  /** The annotation vault-refresh-at. If this is undefined, it has no file. */
   readonly refreshAt?: string;
   /** Volumes that replace Secrets, besides that of the variables. SECRET_REFERENCES in `environment` describes them. */
   readonly volumes?: readonly string[];

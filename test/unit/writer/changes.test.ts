@@ -32,7 +32,7 @@ test("a change is reported once the Secret has it, by the API server's clock", a
   applied.resolve();
   await world.advanceSeconds(0);
   assert.deepEqual(await change(), { changedAt: time, isNew: false });
-  assert.equal(await pod.changes({}), undefined, 'an older leader gets no list');
+  assert.equal(await pod.changes({}), undefined, 'a client that does not ask gets no list');
 });
 
 test('a restart, an upgrade, a repair and a restore are no change', async () => {

@@ -67,7 +67,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 {{- $name := ternary $image.repository (printf "%s/%s" $registry $image.repository) (empty $registry) -}}
 {{- if $image.digest -}}
-{{- /* The digest decides what is pulled. A tag beside it tells the admission policy the version. */ -}}
+{{- /* The digest decides what is pulled. A tag beside it is only for the reader. */ -}}
 {{- $name }}{{ with $image.tag }}:{{ . }}{{ end }}@{{ $image.digest -}}
 {{- else -}}
 {{- printf "%s:%s" $name (default $root.Chart.AppVersion $image.tag) -}}

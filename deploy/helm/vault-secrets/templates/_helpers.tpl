@@ -49,7 +49,7 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
   "kustomize.toolkit.fluxcd.io/prune" "disabled"
   "argocd.argoproj.io/sync-options" "Prune=false,Delete=false"
   "argocd.argoproj.io/compare-options" "IgnoreExtraneous" -}}
-{{- /* The image of 1.0.0-rc.1 reads any text in takeOver as true, so if-equal has a field of its own. */ -}}
+{{- /* In the list's format, takeOver is a boolean, so if-equal has a field of its own. */ -}}
 {{- $takeOver := ternary (dict "takeOver" false "takeOverIfEqual" true) (dict "takeOver" (default false .takeOver)) (eq (toString .takeOver) "if-equal") -}}
 {{- $separator }}{{ $separator = "," -}}
 {{- toJson (merge $takeOver (ternary (dict) (dict "key" $key) (eq $key $name)) (pick . "valuesLike") (dict

@@ -284,7 +284,7 @@ function restoreProbe(
 /**
  * The policy adds one second to the timeout, for the detour through the sidecar, and saves the original in
  * RESTART_PROBES, whose lines read `CONTAINER PERIOD TIMEOUT GRACE`. Any other timeout stays: the author has changed
- * it, or an older release added nothing.
+ * it, or the app had no probe of its own.
  */
 function restoreTimeout(
   probe: Probe,

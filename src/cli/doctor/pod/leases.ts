@@ -45,7 +45,7 @@ export async function examinePodLeases(deps: Deps, found: Pod): Promise<Finding[
   const { report } = held;
   if (!report.leases?.paths.some((path) => path !== OWN_TOKEN_PATH)) return [];
   const cause =
-    "the pod doesn't say where Vault lists it, as with a token, a path in a child Vault namespace, or an init image before 1.0.0-rc.4";
+    "the pod doesn't say where Vault lists it, as with a token, or a path in a child Vault namespace";
   const findings = unmarkedPaths(report).map((path) => unwatched(path, cause, byHand(found)));
   for (const mark of report.leaseMarks ?? []) {
     const problem = await examineLease(deps, found, held, mark);

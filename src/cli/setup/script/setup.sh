@@ -92,7 +92,7 @@ flags_not_repeated() {
   done
 }
 
-# Vault remembers the command since 1.0.0-rc.1. For an older setup, this prints what its traces show.
+# The controllers' policy records the command. For a policy that was stored without it, this prints what its traces show.
 last_command() {
   stored_policy "$CONTROLLERS" | sed -n "s/^$COMMAND_MARK//p" | grep . && return
   printf 'kubernetes-vault setup'

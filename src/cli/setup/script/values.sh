@@ -66,7 +66,7 @@ value_in() {
 }
 has_value() { contains "$(value_in "$1" "$2")" "$NEWLINE"; }
 
-# Whether the values of the last run had this one. Up to 1.0.0-alpha.6, only values.yaml had all of them.
+# Whether the values of the last run had this one. In a directory of 1.0.0-alpha.6, only values.yaml has all of them.
 had_value() {
   for file in values.setup.yaml values.yaml; do
     text=$(plain_yaml "$file")
@@ -116,7 +116,7 @@ header_of_copy() {
   lines "# setup rewrites this file for the cluster $CLUSTER until you edit it. Checksum: $(checksum)"
 }
 
-# Whether values.yaml is missing or unedited. 1.0.0-alpha.5 wrote no checksum, so its file must lose no line instead.
+# Whether values.yaml is missing or unedited. The file of 1.0.0-alpha.5 has no checksum, so it must lose no line instead.
 is_copy_of_values() (
   text=$(file_text values.yaml | sed '/^---$/d')
   if contains "$text" ' Checksum: '; then

@@ -67,6 +67,6 @@ function surveyOf({ checkedAt, notYetPolled, unchecked }: Findings): SurveyState
     const gap = `Checking the running pods: ${counted(notYetPolled, 'sidecar')} to go…`;
     return { checked: null, gap };
   }
-  const gap = `${counted(unchecked, 'pod')} could not be checked. The usual causes are an older init image and a network policy.`;
+  const gap = `${counted(unchecked, 'pod')} could not be checked. The usual causes are the Go program's init image and a network policy.`;
   return { checked: timeText(checkedAt), gap: unchecked > 0 ? gap : null };
 }

@@ -4,7 +4,7 @@ import { checkVerdict } from '../describe.ts';
 import { Mark, Section, type StatusProps } from './sections.tsx';
 
 export function OldestChecks({ status }: StatusProps): VNode | null {
-  if (!status.oldestChecks?.length) return null;
+  if (status.oldestChecks.length === 0) return null;
   return (
     <Section title="Checks">
       {status.oldestChecks.map((check) => {

@@ -82,7 +82,7 @@ function Sections({ status }: { status: Status }): VNode {
         {isLeader && <Waiting status={status} />}
         {isLeader && <Running status={status} />}
         {isLeader && <OldestChecks status={status} />}
-        {isLeader && status.writers && <WriterList list={status.writers} now={status.time} />}
+        {isLeader && <WriterList list={status.writers} now={status.time} />}
         {isLeader && status.rollouts && <RolloutList status={status} />}
         {isLeader && status.revisions && <Revisions list={status.revisions} />}
         {isLeader && !!status.rotations?.count && (

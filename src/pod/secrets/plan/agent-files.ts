@@ -15,8 +15,7 @@ export function agentRootOf(annotationsPath: string): string {
 
 /**
  * Whether to write regular files, as Vault Agent does, instead of symlinks. That applies to pods with the injector's
- * annotations, except that a sidecar that logs in with an AppRole keeps using symlinks, for compatibility with earlier
- * versions.
+ * annotations, except that a sidecar that logs in with an AppRole uses symlinks.
  */
 export function usesPlainFiles(
   annotationsPath: string,

@@ -31,7 +31,7 @@ export class RefreshRequests {
   readonly #file: string | undefined;
   readonly #limit: TokenBucket;
   readonly #listeners = new Set<() => void>();
-  /** Undefined if there is no file, as in a pod that an older admission policy has served. */
+  /** Undefined if there is no file, as in a pod that declares the sidecar itself. */
   #value: string | undefined;
   #isPending = false;
 

@@ -31,7 +31,7 @@ export interface SecretsState {
 interface SavedState {
   readonly tokenHash: string;
   readonly tokenEndsAt: number | null;
-  /** The pod's IP addresses. Releases up to 1.0.0-rc.2 didn't save them. */
+  /** The pod's IP addresses. State that was saved up to 1.0.0-rc.2 has none. */
   readonly addresses?: readonly string[];
   readonly answers: readonly (SecretAnswer & { readonly isInherited: boolean })[];
   readonly latest: readonly { readonly key: string; readonly answer: number | undefined }[];

@@ -83,16 +83,16 @@ class Rig extends FreshnessRig {
   onPod = () => this.notices.filter(({ pod }) => pod.kind === undefined);
 }
 
-test("a real writer's problem reaches the team, and a leader of 1.0.0-rc.5 gets no list that it can't read", async () => {
+test("a real writer's problem reaches the team, and is listed only for a client that asks for it", async () => {
   using world = new WriterWorld();
   const writer = await world.start({ db: { from: ['secret/none'] } });
   await world.advanceSeconds(60);
-  const released = { [LIST_SECRETS_HEADER]: 'true' };
-  assert.deepEqual(Object.keys(JSON.parse(await writer.expiryBody(released))), [
+  const listSecrets = { [LIST_SECRETS_HEADER]: 'true' };
+  assert.deepEqual(Object.keys(JSON.parse(await writer.expiryBody(listSecrets))), [
     'problems',
     'secrets',
   ]);
-  const body = await writer.expiryBody({ ...released, [LIST_FAILING_HEADER]: 'true' });
+  const body = await writer.expiryBody({ ...listSecrets, [LIST_FAILING_HEADER]: 'true' });
   assert.deepEqual(await new Rig().hears(body), [STALE]);
 });
 

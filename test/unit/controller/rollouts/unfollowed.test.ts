@@ -229,7 +229,7 @@ test('the status lists what is stuck, outdated and rolling', async () => {
   world.kv.put(API, 'bad');
   world.kv.put('shared/db');
   await world.advanceSeconds(30);
-  const rollouts = groupPods(listWorkloads(world.followed()));
+  const rollouts = { ...groupPods(listWorkloads(world.followed())), waitingForTurn: 0 };
   const time = new Date(world.clock.wallClock()).toISOString();
   const text = renderStatus(aStatus('a', 'a', { rollouts, time }), {
     isFiltered: false,

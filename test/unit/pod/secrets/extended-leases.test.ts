@@ -30,8 +30,6 @@ test('the lease lasts for its max TTL, and the leader learns that', async () => 
   assert.ok(leaseEndsIn > DAY - 1);
   assert.deepEqual([report?.leases, report?.unfollowed], [{ paths: [CREDS], seconds: DAY }, []]);
   assert.deepEqual([parseToken(message)?.secretTtlSeconds, warnings], [DAY, []]);
-  // A leader of 1.0.0-rc.2 finds this line, and warns as it did.
-  assert.ok(message.includes(`\n["lease",["${CREDS}"]`));
 });
 
 test("the token's max TTL limits the lease", async () => {

@@ -109,7 +109,7 @@ test('a misspelt name is also reported beside the problem that it causes', () =>
   );
 });
 
-test('pins that earlier versions ignored get only a warning without VAULT_ADDR', () => {
+test('pins that the Go program ignores get only a warning without VAULT_ADDR', () => {
   const { warnings } = good({ VAULT_CACERT_BYTES: 'x', VAULT_TLS_SERVER_NAME: 'vault' });
   assert.match(warnings.join(), /BYTES is set without VAULT_ADDR.*NAME is set without VAULT_ADDR/);
 });

@@ -1,4 +1,4 @@
-/** What a failed init container tells a controller, in each mix of this version and 1.0.0-alpha.6. */
+/** What a failed init container tells a controller, in each mix of this version and 1.0.0. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'], mayNeed
 const NOTHING = { grant: undefined, cause: undefined };
 const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = ["read"] }';
 
-/** Each diagnosis, with the sentence that 1.0.0-alpha.6 writes and looks for. Never change those sentences. */
+/** Each diagnosis, with the sentence that 1.0.0 writes and looks for. Never change those sentences. */
 const CASES: Record<string, readonly [Diagnosis, string]> = {
   'a grant': [
     { text: 'denied', grant: GRANT },

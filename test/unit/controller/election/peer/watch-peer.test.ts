@@ -8,6 +8,8 @@ import type {
 import { watchPeer } from '../../../../../src/controller/election/peer-watch.ts';
 import { virtualClock } from '../../../../support/virtual-clock.ts';
 
+/** No test waits until a heartbeat is due. */
+const helloOf = (identity: string) => JSON.stringify({ identity, heartbeatMs: 3_600_000 });
 const HOLDER = { identity: 'controller-0_1', peer: '10.0.0.1:45680' };
 
 /** A watch over connections that the test ends by hand. */
@@ -35,14 +37,14 @@ function watching({ holder = HOLDER, onGone = () => {} } = {}) {
 
 test('S41 the runner opens the connections of the core, and reports their events', () => {
   const { clock, connections, last, gone, ends } = watching();
-  last().events.onHello('{"identity":"controller-0_1"}');
+  last().events.onHello(helloOf('controller-0_1'));
   clock.advance(60_000);
   ends('closed');
   assert.equal(connections.length, 2);
   ends('refused');
   assert.equal(gone(), 1);
   clock.advance(1_000);
-  last().events.onHello('{"identity":"controller-0_2"}');
+  last().events.onHello(helloOf('controller-0_2'));
   assert.ok(last().disposed);
   assert.equal(gone(), 2);
 });
@@ -68,7 +70,7 @@ test('S43 a disposed watch closes its connection and leaves no timer', () => {
 
 test('S43 the callback can dispose of the watch', () => {
   const here = watching({ onGone: () => here.watch[Symbol.dispose]() });
-  here.last().events.onHello('{"identity":"controller-0_2"}');
+  here.last().events.onHello(helloOf('controller-0_2'));
   assert.equal(here.gone(), 1);
   assert.equal(here.clock.nextWake(), undefined);
 });

@@ -205,8 +205,8 @@ spec:
         variables.damagedContainers.map(c, [variables.notedReferences.filter(r, r.container == c.name)].map(references, {
           'name': c.name, 'gaps': c.gaps, 'references': dyn(references), 'firstVirtual': dyn(size(c.gaps) - size(references))
         })[0]).filter(c, c.firstVirtual >= 0)
-    # Pods up to 1.0.0-rc.4 have no APP_VARIABLES, and neither do those whose list is too long. Only their shape can tell
-    # our variables from the app's own.
+    # A pod has no APP_VARIABLES if its list is too long, or if it comes from a backup that predates the variable. Only its
+    # shape can then tell our variables from the app's own.
     #
     # Whether one of the pod's own init containers could write a file of variables. Velero adds restore-wait.
     - name: mayWriteVariables
