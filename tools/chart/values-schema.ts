@@ -8,10 +8,12 @@ const TYPE_OF_DEFAULT: Readonly<Record<string, string>> = {
   number: 'integer',
 };
 
-/** `helm upgrade --reuse-values` keeps the defaults of the old chart, which lack these. A value that can be empty needs no entry. */
-const ADDED_LATER: readonly string[] = [
+/**
+ * These get their default if they are null or missing. Add each new value that can't be empty, because
+ * `helm upgrade --reuse-values` leaves it out.
+ */
+const DEFAULTED: readonly string[] = [
   'controllers',
-  'healing',
   'injection',
   'injection.agentAnnotations',
   'injection.matchingLimits',
@@ -47,8 +49,9 @@ export function emptyValues(text: string): Record<string, unknown> {
   return Object.fromEntries(entries.filter(([, empty]) => empty !== undefined));
 }
 
-/** Undefined if the value can't be empty. */
+/** Undefined if the value can't be null. */
 function emptyOf({ path, fallback }: DescribedValue): unknown {
+  if (DEFAULTED.includes(path.join('.'))) return fallback;
   const isEmpty = (one: unknown): boolean =>
     one instanceof Object ? Object.values(one).every(isEmpty) : one === '' || one === false;
   if (!isEmpty(fallback)) return REMOVABLE[path.join('.')];
@@ -62,7 +65,7 @@ function emptyOf({ path, fallback }: DescribedValue): unknown {
  */
 export function valuesSchema(text: string): JsonSchema {
   const values = describedValues(text);
-  const unknown = Object.keys({ ...VALUE_RULES, ...REMOVABLE }).filter(
+  const unknown = [...Object.keys({ ...VALUE_RULES, ...REMOVABLE }), ...DEFAULTED].filter(
     (rule) => !values.some(({ path }) => path.join('.') === rule),
   );
   if (unknown.length > 0) throw new Error(`unknown values: ${unknown.join(', ')}`);
@@ -86,9 +89,7 @@ function groupSchema(values: readonly DescribedValue[], path: readonly string[])
     (value) =>
       value.path.length === path.length + 1 && path.every((step, at) => value.path[at] === step),
   );
-  const required = own.filter(
-    (value) => emptyOf(value) === undefined && !ADDED_LATER.includes(value.path.join('.')),
-  );
+  const required = own.filter((value) => emptyOf(value) === undefined);
   return {
     type: 'object',
     // A parent chart also shares values for its other subcharts.

@@ -3,11 +3,15 @@ import { IMAGE_PATH } from '../../src/cli/common/access/options/names.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import type { JsonSchema } from './config-schema.ts';
 import { orNull, orPlaceholder } from './value-rules.ts';
-import { valuesSchema } from './values-schema.ts';
+import { emptyValues, valuesSchema } from './values-schema.ts';
 
 /** The text of the chart's values.schema.json. */
 export function writeValuesSchema(valuesYaml: string): string {
   return formatted(valuesSchema(valuesYaml));
+}
+
+export function writeEmptyValues(valuesYaml: string): string {
+  return formatted(emptyValues(valuesYaml));
 }
 
 /**

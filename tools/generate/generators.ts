@@ -3,8 +3,11 @@ import { withFigures } from '../../bench/report/readme-figures.ts';
 import { FULL_REPORT, README, SUMMARY } from '../../bench/report/report-file.ts';
 import { summary } from '../../bench/report/summary.ts';
 import { version } from '../../src/shared/base/version.ts';
-import { emptyValues } from '../chart/values-schema.ts';
-import { withSharedRules, writeValuesSchema } from '../chart/write-values-schema.ts';
+import {
+  withSharedRules,
+  writeEmptyValues,
+  writeValuesSchema,
+} from '../chart/write-values-schema.ts';
 import { withAdmittedPod } from '../docs/admitted-pod.ts';
 import { withAnnotationTables } from '../docs/annotations.ts';
 import { withCommands } from '../docs/commands.ts';
@@ -51,7 +54,7 @@ const WHOLE_FILES: readonly Generator[] = [
   },
   {
     files: `${CHART}/files/empty-values.json`,
-    rewrite: () => `${JSON.stringify(emptyValues(read(`${CHART}/values.yaml`)), null, 2)}\n`,
+    rewrite: () => writeEmptyValues(read(`${CHART}/values.yaml`)),
   },
   { files: ACCESS_SCHEMA_FILE, rewrite: () => accessSchema() },
   { files: CONFIGURATION_SCHEMA_FILE, rewrite: configurationSchema },

@@ -18,21 +18,16 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- range .Values.authorization.rules }}{{ $rules = append $rules (omit . "roleIds") }}{{ end -}}
 {{- $_ := set $config "authorization" (dict "rules" $rules) -}}
 {{- end -}}
-{{- if and .Values.status (ne (int (.Values.status).port) 9180) -}}
+{{- if ne (int .Values.status.port) 9180 -}}
 {{- $_ := set $config "status" .Values.status -}}
 {{- end -}}
 {{- if .Values.tokens.keepAlive -}}
 {{- $_ := set $config "tokens" (dict "keepAlive" true) -}}
 {{- end -}}
-{{- if (.Values.namespaceRoles).enabled -}}
-{{- $roles := omit .Values.namespaceRoles "enabled" -}}
-{{- /* Newer keys are left out unless they are used, because an older controller refuses a key that it does not know. */ -}}
-{{- if not $roles.grants }}{{ $_ := unset $roles "grants" }}{{ end -}}
-{{- if eq (default "script" $roles.managedBy) "script" }}{{ $_ := unset $roles "managedBy" }}{{ end -}}
-{{- if eq (include "kubernetes-vault.reversePort" .) "28200" }}{{ $_ := unset $roles "reversePort" }}{{ end -}}
-{{- $_ := set $config "namespaceRoles" $roles -}}
+{{- if .Values.namespaceRoles.enabled -}}
+{{- $_ := set $config "namespaceRoles" (omit .Values.namespaceRoles "enabled") -}}
 {{- end -}}
-{{- if (.Values.rollouts).enabled -}}
+{{- if .Values.rollouts.enabled -}}
 {{- $rollouts := deepCopy .Values.rollouts -}}
 {{- range list "maxChecksPerSecond" "maxConcurrent" "minLifetime" "leaseMounts" }}{{ if not (get $rollouts .) }}{{ $_ := unset $rollouts . }}{{ end }}{{ end -}}
 {{- $_ := set $config "rollouts" $rollouts -}}
@@ -47,19 +42,19 @@ The controllers' configuration: `config`, merged with the other values. _validat
 {{- mergeOverwrite (deepCopy .Values.config) $config | toYaml -}}
 {{- end -}}
 
-{{- /* Not empty if the release has controllers. After `helm upgrade --reuse-values`, the value can be missing. */ -}}
+{{- /* Not empty if the release has controllers. */ -}}
 {{- define "kubernetes-vault.hasControllers" -}}
-{{- if ne (toString (.Values.controllers).enabled) "false" }}yes{{ end -}}
+{{- if .Values.controllers.enabled }}yes{{ end -}}
 {{- end -}}
 
 {{- /* Not empty if the controllers replace missed pods. Without the admission policy, a replacement would not help. */ -}}
 {{- define "kubernetes-vault.heals" -}}
-{{- if and (.Values.healing).enabled (.Values.injection).enabled (include "kubernetes-vault.hasControllers" .) }}yes{{ end -}}
+{{- if and .Values.healing.enabled .Values.injection.enabled (include "kubernetes-vault.hasControllers" .) }}yes{{ end -}}
 {{- end -}}
 
-{{- /* The port for the pods' reverse connections, or empty. After `helm upgrade --reuse-values`, the value can be missing. */ -}}
+{{- /* The port for the pods' reverse connections, or empty. */ -}}
 {{- define "kubernetes-vault.reversePort" -}}
-{{- if (.Values.namespaceRoles).enabled }}{{ dig "reversePort" 28200 .Values.namespaceRoles | int | default "" }}{{ end -}}
+{{- if .Values.namespaceRoles.enabled }}{{ int .Values.namespaceRoles.reversePort | default "" }}{{ end -}}
 {{- end -}}
 
 {{- /* The watched namespace. Empty if there can be several: these take a ClusterRole. */ -}}

@@ -25,20 +25,20 @@
 {{- $_ := set $resources $kind (include "kubernetes-vault.injection.texts" $sizes | fromJson) -}}
 {{- end -}}
 {{- $login := $injection.login -}}
-{{- $roles := .Values.namespaceRoles | default dict -}}
+{{- $roles := .Values.namespaceRoles -}}
 {{- $rolesForPods := pick $roles "mount" "loginMount" "audience" "folder" -}}
 {{- with include "kubernetes-vault.reversePort" . -}}
 {{- $_ := printf "%s.%s.svc:%s" (include "kubernetes-vault.fullname" $) $.Release.Namespace . | set $rolesForPods "controllers" -}}
 {{- end -}}
 {{- $layout := default "secret/apps" $roles.folder | trimAll "/" -}}
 {{- if not (contains "{namespace}" $layout) }}{{ $layout = printf "%s/{namespace}" $layout }}{{ end -}}
-{{- /* Newer values are missing after `helm upgrade --reuse-values`. An empty setting leaves the default in the policy. */ -}}
+{{- /* An empty setting leaves the default in the policy. */ -}}
 {{- dict
   "watched" (printf "request.namespace.matches(%s)" (toRawJson $watched))
   "image" (include "kubernetes-vault.image" (list . .Values.initImage) | toRawJson)
   "env" (toRawJson $env)
   "roleIds" (toRawJson $roleIds)
-  "agentAnnotations" (ne (toString $injection.agentAnnotations) "false" | toRawJson)
+  "agentAnnotations" (toRawJson $injection.agentAnnotations)
   "renew" (toRawJson $injection.renew)
   "caConfigMap" (ternary (default .Values.vault.ca.existingConfigMap $injection.ca.configMap) "" (empty $pem) | toRawJson)
   "caKey" (toRawJson .Values.vault.ca.key)
@@ -54,7 +54,7 @@
   "imagePullSecrets" (include "kubernetes-vault.pullSecrets" (list . $injection.imagePullSecrets))
   "isOpenShift" (ternary "true" "" (.Capabilities.APIVersions.Has "security.openshift.io/v1"))
   "derivesPodLimits" (and (include "kubernetes-vault.isBefore" (list . "1.37")) "false")
-  "rollouts" ((.Values.rollouts).enabled | default false | toRawJson)
+  "rollouts" (toRawJson .Values.rollouts.enabled)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}
 {{- end -}}
@@ -110,7 +110,7 @@
 
 {{- /* "yes" if the API server or `kubernetes-vault inject` applies the policies. */ -}}
 {{- define "kubernetes-vault.injection.isUsed" -}}
-{{- if or (.Values.injection).enabled (.Values.injection).manual }}yes{{ end -}}
+{{- if or .Values.injection.enabled .Values.injection.manual }}yes{{ end -}}
 {{- end -}}
 
 {{- /* The policies are cluster-wide, and their name is in every warning, so it is as short as it can be unique. */ -}}

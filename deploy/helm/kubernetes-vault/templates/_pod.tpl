@@ -27,7 +27,7 @@ securityContext:
   valueFrom:
     fieldRef:
       fieldPath: status.podIP
-{{- if (.Values.injection).enabled }}
+{{- if .Values.injection.enabled }}
 # The doctor then fails while the admission policy is not in effect.
 - name: KUBERNETES_VAULT_INJECTION
   value: 'true'

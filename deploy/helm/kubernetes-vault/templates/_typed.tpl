@@ -14,7 +14,7 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
-{{- range $key, $resources := dict "resources" .Values.resources "injection.resources" (.Values.injection).resources -}}
+{{- range $key, $resources := dict "resources" .Values.resources "injection.resources" .Values.injection.resources -}}
 {{- /* A placeholder, for a quantity or for a whole map, can't be compared. */ -}}
 {{- $isComparable := and (kindIs "map" ($resources).limits) (kindIs "map" ($resources).requests) -}}
 {{- range $name, $limit := ternary ($resources).limits dict $isComparable -}}
@@ -31,12 +31,12 @@
 {{- end -}}
 {{- /* Many other charts have a switch in these. */ -}}
 {{- $passedOn := pick .Values "startupProbe" "livenessProbe" "readinessProbe" "podSecurityContext" "securityContext" -}}
-{{- range $key, $value := set $passedOn "injection.securityContext" (default dict (.Values.injection).securityContext) -}}
+{{- range $key, $value := set $passedOn "injection.securityContext" .Values.injection.securityContext -}}
 {{- if hasKey $value "enabled" -}}
 {{- $problems = append $problems (printf "%s.enabled: Kubernetes has no such field; remove it. To leave out a probe, or one field of a security context, set that to null" $key) -}}
 {{- end -}}
 {{- end -}}
-{{- $mode := ((.Values.injection).env).CREDENTIALS_MODE -}}
+{{- $mode := index .Values.injection.env "CREDENTIALS_MODE" -}}
 {{- if and $mode (not (kindIs "string" $mode)) (not (regexMatch "^[46][046][04]$" (toString $mode))) -}}
 {{- $problems = append $problems (printf "injection.env.CREDENTIALS_MODE: Helm has read it as the number %v; put it in quotes" $mode) -}}
 {{- end -}}

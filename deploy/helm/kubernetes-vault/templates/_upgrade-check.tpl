@@ -4,7 +4,7 @@ a pod in the release's namespace may be unable to pull an image that works. docs
 */ -}}
 {{- define "kubernetes-vault.upgradeCheck" -}}
 {{- $changed := list -}}
-{{- if and (.Values.upgradeCheck).enabled .Release.IsUpgrade (include "kubernetes-vault.hasControllers" .) -}}
+{{- if and .Values.upgradeCheck.enabled .Release.IsUpgrade (include "kubernetes-vault.hasControllers" .) -}}
 {{- /* Without a cluster, as in `helm template` and Argo CD, lookup finds nothing. */ -}}
 {{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "kubernetes-vault.fullname" .) -}}
 {{- $installed := .spec.template.spec -}}

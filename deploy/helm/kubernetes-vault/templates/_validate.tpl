@@ -116,10 +116,10 @@ yes
 {{- /* The policies without controllers. */ -}}
 {{- define "kubernetes-vault.problems.alone" -}}
 {{- $problems := list -}}
-{{- if not (and (include "kubernetes-vault.injection.isUsed" .) ((.Values.injection).login).mount) -}}
+{{- if not (and (include "kubernetes-vault.injection.isUsed" .) .Values.injection.login.mount) -}}
 {{- $problems = append $problems "controllers.enabled: without controllers, pods must log in by themselves; set injection.enabled and injection.login.mount" -}}
 {{- end -}}
-{{- range $key, $isOn := dict "namespaceRoles.enabled" (.Values.namespaceRoles).enabled "rollouts.enabled" (.Values.rollouts).enabled "tokens.keepAlive" .Values.tokens.keepAlive -}}
+{{- range $key, $isOn := dict "namespaceRoles.enabled" .Values.namespaceRoles.enabled "rollouts.enabled" .Values.rollouts.enabled "tokens.keepAlive" .Values.tokens.keepAlive -}}
 {{- if $isOn }}{{ $problems = append $problems (printf "%s: needs the controllers; turn it off, or set controllers.enabled" $key) }}{{ end -}}
 {{- end -}}
 {{- toJson $problems -}}
@@ -237,7 +237,7 @@ yes
 {{- define "kubernetes-vault.problems.rollouts" -}}
 {{- $problems := list -}}
 {{- $version := .Capabilities.KubeVersion.Version -}}
-{{- if and (.Values.rollouts).enabled (include "kubernetes-vault.isBefore" (list . "1.33")) -}}
+{{- if and .Values.rollouts.enabled (include "kubernetes-vault.isBefore" (list . "1.33")) -}}
 {{- $problems = append $problems (printf "rollouts.enabled: needs Kubernetes 1.33 or later for the policy that guards the right to patch workloads, and this cluster has %s; turn it off, or upgrade the cluster" $version) -}}
 {{- end -}}
 {{- toJson $problems -}}

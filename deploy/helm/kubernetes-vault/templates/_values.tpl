@@ -1,6 +1,6 @@
 {{- /*
-Makes an empty value of each one that is null, or missing after `helm upgrade --reuse-values`. The schema has refused
-those that can't be empty. This changes .Values in place, and every template begins with it.
+Fills in each value that is null, or missing after `helm upgrade --reuse-values`. The schema has refused those that
+files/empty-values.json doesn't list. This changes .Values in place, and every template begins with it.
 */ -}}
 {{- define "kubernetes-vault.fillValues" -}}
 {{- /* Other charts share `global`, and a podAntiAffinity of null turns ours off. */ -}}

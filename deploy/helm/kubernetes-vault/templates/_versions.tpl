@@ -21,7 +21,7 @@ v1beta1
 {{- define "kubernetes-vault.problems.versions" -}}
 {{- $problems := list -}}
 {{- $version := .Capabilities.KubeVersion.Version -}}
-{{- $injection := .Values.injection | default dict -}}
+{{- $injection := .Values.injection -}}
 {{- $api := include "kubernetes-vault.policyApi" . -}}
 {{- /* The list of --api-versions may be incomplete, so a missing kind counts only in an old version, or beside another of its group. */ -}}
 {{- $knowsGroup := .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingWebhookConfiguration" -}}
@@ -48,7 +48,7 @@ v1beta1
 
 {{- /* The lines of NOTES.txt about what is different in this cluster. */ -}}
 {{- define "kubernetes-vault.versionNotes" -}}
-{{- $injection := .Values.injection | default dict -}}
+{{- $injection := .Values.injection -}}
 {{- if and $injection.manual (not $injection.enabled) }}
 
 !! injection.manual: an app gets its secrets only if you deploy it with

@@ -4,7 +4,7 @@ Stores the policies for `kubernetes-vault inject`, each in an annotation of a Va
 and so no effect. Only an administrator can create that kind, whereas a tenant could forge a ConfigMap, and so choose
 the image that `inject` adds to other people's pods. An older API server also need not understand the text of an annotation.
 */ -}}
-{{- if and (.Values.injection).manual (not .Values.injection.enabled) -}}
+{{- if and .Values.injection.manual (not .Values.injection.enabled) -}}
 {{- $files := dict "own-annotations" "policy" "warnings" "warnings" -}}
 {{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" -}}
 {{- $_ := set $files "agent-annotations" "agent-annotations/policy" -}}

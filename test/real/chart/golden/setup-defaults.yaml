@@ -125,11 +125,14 @@ objects:
       namespaceRoles:
         audience: kubernetes-vault
         folder: secret/apps
+        grants: []
         loginMount: prod-accounts
+        managedBy: script
         mount: prod-pods
         namespaces:
         - '*'
         policy: prod-own-folder
+        reversePort: 28200
       peerPort: 45680
       prometheus:
         port: 9102
@@ -280,7 +283,7 @@ objects:
     - mesh = ""
     - fromVault = "secret/apps/{namespace}"
   MutatingAdmissionPolicy kubernetes-vault-agent-annotations:
-    - watched-namespace = request.namespace.matches("^.*$")
+    - watched = request.namespace.matches("^.*$")
     - image = "kubernetes-vault-init:VERSION"
     - env = {"VAULT_ADDR":"https://vault.vault:8200"}
     - caConfigMap = ""

@@ -172,11 +172,13 @@ objects:
           write:
           - pki/issue/shop
         loginMount: prod-accounts
+        managedBy: script
         mount: prod-pods
         namespaces:
         - shop
         - billing
         policy: prod-own-folder
+        reversePort: 28200
       peerPort: 45680
       prometheus:
         port: 9102
@@ -335,7 +337,7 @@ objects:
     - mesh = ""
     - fromVault = "kv/teams/{namespace}"
   MutatingAdmissionPolicy kubernetes-vault-agent-annotations:
-    - watched-namespace = request.namespace.matches("^.*$")
+    - watched = request.namespace.matches("^.*$")
     - image = "registry.example.com/platform/kubernetes-vault-init:VERSION"
     - env = {"VAULT_ADDR":"https://vault.vault:8200","VAULT_CACERT_BYTES":"-----BEGIN CERTIFICATE-----\nQ0E=\n-----END CERTIFICATE-----\n","VAULT_NAMESPACE":"platform","VAULT_TLS_SERVER_NAME":"vault.example.com"}
     - caConfigMap = ""
