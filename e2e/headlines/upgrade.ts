@@ -73,14 +73,25 @@ export function upgrade(team: Team): void {
     await readyPods(namespace, WRITER, 1);
     assert.equal(await secret(), former);
     await rolling.serves('second');
+    await rolling.isRecorded();
   });
 }
 
 export function rollback(team: Team): void {
-  test('after helm rollback, the last release serves a new pod', async () => {
-    await team.installation.admin.types(guide('how-to/upgrading', 'Roll back'));
+  const rolling = new TeamApp(team.reader, team.namespace);
+  const pods = async () => (await rolling.pods()).map(({ metadata }) => metadata.uid);
+
+  test('the app keeps running, and new pods are served meanwhile', async () => {
+    const running = await pods();
+    const { admin } = team.installation;
+    await whileNewPodsAreServed(team, admin.types(guide('how-to/upgrading', 'Roll back')));
     assert.equal(await runningVersion(), FORMER_VERSION);
-    await newPodIsServed(team);
+    assert.deepEqual(await pods(), running);
+  });
+
+  test('the app returns from an eviction', async () => {
+    await rolling.evict();
+    await rolling.serves('second');
   });
 }
 
