@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe } from 'node:test';
 import { brokenUpgrade } from './headlines/broken-upgrade.ts';
+import { deniedLists } from './headlines/denied-lists.ts';
 import { firstApp } from './headlines/first-app.ts';
 import { fromVault } from './headlines/from-vault.ts';
 import { healing, missPods } from './headlines/healing.ts';
@@ -80,5 +81,6 @@ describe('one installation', { skip: !isOwnCluster() && 'runs programs on the no
   // These disturb every namespace.
   scenario('the loss of the leader', 'leader', leaderLoss);
   scenario('an upgrade to a missing init image', 'broken', brokenUpgrade);
+  scenario('a denied list of quotas', 'denied', deniedLists);
   scenario('a sealed Vault', 'sealed', (team) => sealedVault(team, early));
 });

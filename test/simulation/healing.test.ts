@@ -386,7 +386,7 @@ test('a pod is kept while the controllers may not look at what could be in its w
     const world = Object.assign(await missedFor(MINUTE, app), { forbidden });
     await world.clock.advanceAsync(2 * MINUTE);
     assert.deepEqual(world.deleted, [], forbidden);
-    assert.match(world.remedyOf(app), /RBAC rule/);
+    assert.ok(world.remedyOf(app).includes(`resources: [${forbidden}], verbs: [list]`), forbidden);
   }
 });
 

@@ -9,6 +9,7 @@ import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import { PolicyProbe } from '../../src/shared/kube/policy-probe.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import type { KubeObject } from './chart/rendered-chart.ts';
+import { deniedList } from './kube/rbac-denial.ts';
 import { virtualClock } from './virtual-clock.ts';
 
 const GUARD_DENIAL = 'the controllers of kubernetes-vault may change only a pod that they name';
@@ -206,8 +207,7 @@ export class HealingWorld {
     this.mostInFlight = Math.max(this.mostInFlight, ++this.#inFlight);
     await pause(this.clock, this.latencyMs, signal).finally(() => this.#inFlight--);
     if (method === 'POST') return { message: this.hasPolicy ? 'served' : undefined };
-    if (path.endsWith(`/${this.forbidden}`))
-      throw new FinalKubeError('forbidden', '', '403 User "a" cannot list resource');
+    if (this.forbidden && path.endsWith(`/${this.forbidden}`)) throw deniedList(this.forbidden);
     if (path.endsWith('/resourcequotas')) return { items: this.quotas };
     if (path.endsWith('/poddisruptionbudgets')) return { items: structuredClone(this.budgets) };
     const node = request.query?.['fieldSelector']?.replace('metadata.name=', '');

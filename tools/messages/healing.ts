@@ -43,7 +43,7 @@ const HOLDS: readonly Hold[] = [
   { kind: 'exempt' },
   { kind: 'unguarded' },
   { kind: 'tainted-node' },
-  { kind: 'refused', detail: '403 pods "web" is forbidden: User "kubernetes-vault" cannot delete' },
+  { kind: 'refused', missingRules: ['{apiGroups: [""], resources: [pods], verbs: [delete]}'] },
   { kind: 'refused', detail: '400 admission webhook "freeze.example" denied the request' },
 ];
 

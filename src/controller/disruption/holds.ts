@@ -10,7 +10,7 @@ import {
   runnable,
 } from '../../shared/base/advice.ts';
 import { quoted } from '../../shared/base/explanation.ts';
-import { isRbacRefusal } from '../../shared/kube/guard.ts';
+import type { KubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
@@ -25,6 +25,8 @@ export interface Hold {
   readonly subject?: string;
   /** A time or an error. */
   readonly detail?: string;
+  /** The RBAC rules without which the API server denies the controllers' requests. */
+  readonly missingRules?: readonly string[];
   /** What has to be fetched before the rules can go on. */
   readonly missing?: keyof Limits;
 }
@@ -34,6 +36,7 @@ export type MaybeHold = Hold | false | undefined;
 interface Parts {
   /** The name, time or error that the hold has. */
   readonly detail: string;
+  readonly missingRules: readonly string[];
   readonly owner: Owner;
   readonly kubectl: (words: string) => Remedy;
   /** How to replace the pod oneself. A remedy has this only if nothing speaks against the replacement. */
@@ -118,15 +121,21 @@ const OTHER_OBSTACLES = {
     holdsBack(
       forPlatform`the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)`,
     ),
-  refused: ({ detail, holdsBack }) =>
+  refused: ({ detail, missingRules, holdsBack }) =>
     holdsBack(
-      isRbacRefusal(detail)
-        ? 'they are missing an RBAC rule for healing (docs/reference/healing.md#the-guard)'
+      missingRules.length > 0
+        ? forPlatform`they are missing the RBAC rule ${missingRules.join(' and ')} (docs/reference/healing.md#the-guard)`
         : asking(contactIn(detail), `their request has failed with ${quoted(detail)}`),
     ),
 } satisfies Remedies;
 
 export const REMEDIES = { ...EXPECTED, ...SIGNS_OF_FAILURE, ...OTHER_OBSTACLES };
+
+/** A pod stays while a request that the rules depend on fails. */
+export function holdForFailures(...errors: readonly [KubeError, ...KubeError[]]): Hold {
+  const missingRules = errors.flatMap((error) => (!error.retryable && error.missingRule) || []);
+  return { kind: 'refused', detail: errors[0].detail, missingRules };
+}
 
 export function isExpected({ kind }: Hold): boolean {
   return kind in EXPECTED;
@@ -141,7 +150,8 @@ export function explainHold(owner: Owner, hold: Hold, byHand: Remedy): Remedy {
   const holdsBack = (why: Remedy) =>
     forApp`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
   const detail = hold.subject ?? hold.detail ?? '';
-  return REMEDIES[hold.kind]({ detail, owner, kubectl, byHand, holdsBack });
+  const { missingRules = [] } = hold;
+  return REMEDIES[hold.kind]({ detail, missingRules, owner, kubectl, byHand, holdsBack });
 }
 
 export function findRefusal(namespace: string): Remedy {

@@ -9,7 +9,7 @@ import { POLICY_LOADING_MS } from '../../shared/kube/policy-probe.ts';
 import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
-import { type Hold, isExpected } from '../disruption/holds.ts';
+import { type Hold, holdForFailures, isExpected } from '../disruption/holds.ts';
 import type { InitImages } from '../disruption/init-images.ts';
 import {
   budgetsOf,
@@ -219,8 +219,8 @@ export class Healing {
       this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), signal);
       return await this.#replace(candidate, limits, term, signal).catch(ignoreChange);
     } catch (error) {
-      const { kind, detail } = asKubeError(error);
-      return kind === 'notFound' ? { kind: 'not-recreated' } : { kind: 'refused', detail };
+      const failure = asKubeError(error);
+      return failure.kind === 'notFound' ? { kind: 'not-recreated' } : holdForFailures(failure);
     }
   }
 

@@ -5,7 +5,6 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../shared/wire/life.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
-import type { Limits } from '../disruption/limits.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { findInterruption, type Outage } from './decide/outage.ts';
 import { mayBeRolling } from './decide/pacing.ts';
@@ -18,7 +17,7 @@ import {
   STUCK_AFTER_MS,
   trackRevisions,
 } from './decide/revisions.ts';
-import type { Backoff, ObservedWorkload } from './decide/situation.ts';
+import type { Backoff, ObservedWorkload, RolloutLimits } from './decide/situation.ts';
 import { suspectsOf, trackSuspects } from './decide/suspects.ts';
 import type {
   Blocker,
@@ -93,7 +92,7 @@ export class TrackedWorkload implements ObservedWorkload {
   /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
-  limits: Partial<Limits> | undefined;
+  limits: RolloutLimits | undefined;
   status = INITIAL_STATUS;
   outage: Outage | undefined;
   unchecked: Unchecked | undefined = 'not-checked-yet';

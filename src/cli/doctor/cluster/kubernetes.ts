@@ -11,7 +11,12 @@ import {
   type KubeClient,
   patientKubeClient,
 } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import {
+  asKubeError,
+  formatRbacRule,
+  isKubeError,
+  type KubeError,
+} from '../../../shared/kube/api/kube-error.ts';
 import type { AccessReview, SelfSubjectReview, Sent } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
@@ -50,7 +55,10 @@ export async function examineKubernetes(deps: DoctorDeps): Promise<Kubernetes> {
 
   const rights = command.pre
     ? rightsOfInstaller(watch, serviceNamespace)
-    : rightsOfController(settings.kubernetes, settings.election.kind);
+    : [
+        ...rightsOfController(settings.kubernetes, settings.election.kind),
+        ...rightsToStopPods(settings),
+      ];
   findings.push(...(await Promise.all(rights.map((right) => examineRight(controller, right)))));
   // The other checks are still useful with missing permissions.
   return { findings, clients: { controller, own: connect(credentials) } };
@@ -158,6 +166,21 @@ export function rightsOfController(
   ];
 }
 
+/** The controllers read these before a rollout or healing stops a pod. */
+function rightsToStopPods({
+  kubernetes: { watch },
+  rollouts,
+  healing,
+}: ControllerSettings): Right[] {
+  if (!rollouts.enabled && !healing.enabled) return [];
+  const namespace = watch.kind === 'one' ? watch.name : undefined;
+  const without = 'the controllers stop no running pod, so a StatefulSet gets no changed secret';
+  return [
+    { verb: 'list', group: '', resource: 'resourcequotas', namespace, without },
+    { verb: 'list', group: 'policy', resource: 'poddisruptionbudgets', namespace, without },
+  ];
+}
+
 function each(verbs: readonly string[], right: Omit<Right, 'verb'>): Right[] {
   return verbs.map((verb) => ({ ...right, verb }));
 }
@@ -208,9 +231,8 @@ export async function examineRight(client: KubeClient, right: Right): Promise<Fi
   const { allowed, evaluationError } = answer.status ?? {};
   if (allowed === true) return it.ok(`allowed ${where}`);
   if (allowed !== false || evaluationError) return unknown('the API server does not say');
-  const rule = `{apiGroups: ["${group}"], resources: [${resource}], verbs: [${verb}]}`;
   const kind = namespace === undefined ? 'a ClusterRole' : `a Role in namespace ${namespace}`;
-  const remedy = `grant ${kind} with ${rule}`;
+  const remedy = `grant ${kind} with ${formatRbacRule(right)}`;
   if (without === undefined) return it.failed(`not allowed ${where}`, remedy);
   return it.warning(`not allowed ${where}: ${without}`, remedy);
 }

@@ -2,6 +2,7 @@
 
 import type { Owner } from '../../../shared/kube/owner.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
+import type { Hold } from '../../disruption/holds.ts';
 import type { Limits } from '../../disruption/limits.ts';
 import type { Evidence, Verdicts } from '../evidence.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
@@ -11,6 +12,11 @@ import type { WorkloadFacts } from '../workload-facts.ts';
 import { changesFor, mergeChanges } from './changes.ts';
 import { currentRevision, differingVersions, lastGoodRevision, presentPods } from './revisions.ts';
 import type { Blocker, Comparison, Progress, WorkloadStatus } from './workload-status.ts';
+
+export interface RolloutLimits extends Partial<Limits> {
+  /** The API server denies a list that the other fields depend on, so they are unknown. */
+  readonly denial?: Hold;
+}
 
 /**
  * Delays the next attempt to start a rollout. It is kept only in memory, so a new leader makes one attempt without
@@ -38,7 +44,7 @@ export interface ObservedWorkload extends SecretUser {
   readonly blocker: Blocker | undefined;
   readonly backoff: Backoff | undefined;
   /** Undefined unless a rollout has had its turn, and would stop pods first. */
-  readonly limits: Partial<Limits> | undefined;
+  readonly limits: RolloutLimits | undefined;
   /** How long a new pod may stay unready, going by the pods that were ready last. */
   readonly startMs: number;
 }

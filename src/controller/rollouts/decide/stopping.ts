@@ -18,6 +18,7 @@ export function podsMustStay(situation: Situation): Finding {
   const working = workingPods(situation);
   const [pod] = working;
   if (pod === undefined) return false;
+  if (limits.denial) return progressFor(limits.denial);
   // Kubernetes may stop all unready pods at once.
   const spared = new Set(working.filter(isReady).slice(facts.maxUnavailable));
   const targets = pods.filter((one) => !spared.has(one));
@@ -69,7 +70,7 @@ function latestStopOf(pod: RolloutPod): number {
 }
 
 /** There is no default, so that the compiler asks for each new kind of hold. */
-function progressFor({ kind, subject = '', detail = '' }: Hold): Progress {
+function progressFor({ kind, subject = '', detail = '', missingRules = [] }: Hold): Progress {
   switch (kind) {
     case 'not-checked':
       // The limits are fetched when the rollout's turn has come, and then the Starter asks again.
@@ -90,6 +91,10 @@ function progressFor({ kind, subject = '', detail = '' }: Hold): Progress {
     case 'pod-refused':
     case 'restoring':
       return { state: 'outdated', reason: kind, detail: subject };
+    case 'refused':
+      return missingRules.length > 0
+        ? { state: 'outdated', reason: 'no-permission', detail: missingRules.join(' and ') }
+        : { state: 'outdated', reason: 'refused', detail };
     case 'job-started':
     case 'last-attempt':
     case 'not-recreated':
@@ -104,7 +109,6 @@ function progressFor({ kind, subject = '', detail = '' }: Hold): Progress {
     case 'no-vault':
     case 'other-release':
     case 'recreate':
-    case 'refused':
     case 'same-end':
     case 'tainted-node':
     case 'too-often':

@@ -74,6 +74,7 @@ export type Progress =
       | 'needs-deleted'
       | 'needs-version'
       | 'over-quota'
+      | 'no-permission'
       | 'pod-refused'
       | 'no-policy'
       | 'no-init-image'

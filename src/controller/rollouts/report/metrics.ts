@@ -32,6 +32,7 @@ type Reason = Extract<Progress, { reason: string }>['reason'];
 const PLATFORM_REASONS: readonly Reason[] = [
   'halted',
   'no-init-image',
+  'no-permission',
   'no-policy',
   'pod-not-running',
   'read-again',

@@ -35,7 +35,7 @@ export function remedyForRefusal(error: string, rbacRule: string): string {
 export function remedyForRefusedPatch(error: string, owner: Owner): string {
   // The chart grants the right to Rollouts only if their CRD exists, and Argo may have been installed after it.
   return kindOf(owner) === ARGO_ROLLOUT && isRbacRefusal(error)
-    ? `upgrade the chart, or add the component argo-rollouts, to grant the controllers access to Rollouts (${ARGO_GUIDE})`
+    ? `upgrade the chart, or add the component argo-rollouts, to grant the controllers the RBAC rule ${rbacRuleFor(owner)} (${ARGO_GUIDE})`
     : remedyForRefusal(error, rbacRuleFor(owner));
 }
 

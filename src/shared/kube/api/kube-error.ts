@@ -41,6 +41,18 @@ export class RetryableKubeError extends RequestError<RetryableKind> {
 export class FinalKubeError extends RequestError<FinalKind> {
   override readonly name = 'FinalKubeError';
   override readonly retryable = false;
+  /** The RBAC rule that would allow the request, if the API server has denied it for lack of one. */
+  readonly missingRule: string | undefined;
+
+  constructor(
+    kind: FinalKind,
+    request: string,
+    detail: string,
+    options: ErrorOptions & { readonly missingRule?: string | undefined } = {},
+  ) {
+    super(kind, request, detail, options);
+    this.missingRule = options.missingRule;
+  }
 }
 
 export type KubeError = RetryableKubeError | FinalKubeError;
@@ -75,6 +87,10 @@ const MAX_RETRY_AFTER_MS = 120_000;
 const DENIED_BY_POLICY =
   /^\S+ "\S*" is forbidden: ValidatingAdmissionPolicy '(\S*)' with binding '\S*' denied request: (.*)/s;
 
+/** The words of `forbiddenMessage` in k8s.io/apiserver, which has no fields for them. */
+const DENIED_BY_AUTHORIZER =
+  /^\S+ (?:"\S*" )?is forbidden: User ".*?" cannot (\w{1,20}) resource "([\w/-]{1,100})" in API group "([\w.-]{0,100})"/;
+
 /** A 4xx or 5xx response, or the ERROR event of a watch. */
 interface Refusal {
   /** The HTTP status code. */
@@ -102,7 +118,20 @@ export function refusalError(
     const kind = refusal.code === 429 ? 'throttled' : 'server';
     return new RetryableKubeError(kind, request, detail, { retryAfterMs: retryAfterMs(refusal) });
   }
-  return new FinalKubeError(KIND_OF_STATUS[refusal.code] ?? 'rejected', request, detail);
+  const kind = KIND_OF_STATUS[refusal.code] ?? 'rejected';
+  // The detail is cut, so long names can push the verb and the resource out of it.
+  const [, verb, resource = '', group = ''] = DENIED_BY_AUTHORIZER.exec(words) ?? [];
+  const missingRule = verb && formatRbacRule({ verb, group, resource });
+  return new FinalKubeError(kind, request, detail, { missingRule });
+}
+
+/** As it is written under `rules` in a Role. */
+export function formatRbacRule({
+  verb,
+  group,
+  resource,
+}: Readonly<Record<'verb' | 'group' | 'resource', string>>): string {
+  return `{apiGroups: ["${group}"], resources: [${resource}], verbs: [${verb}]}`;
 }
 
 function retryAfterMs(refusal: Refusal): number {
@@ -121,7 +150,10 @@ export function withRbacHint(error: unknown, request: string, rbacRule: string):
   }
   if (error instanceof FinalKubeError && error.kind === 'forbidden') {
     const detail = `${error.detail} (the service account needs ${rbacRule})`;
-    return new FinalKubeError(error.kind, request, detail, { cause: error });
+    return new FinalKubeError(error.kind, request, detail, {
+      cause: error,
+      missingRule: error.missingRule,
+    });
   }
   return error;
 }
