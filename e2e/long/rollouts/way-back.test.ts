@@ -68,9 +68,12 @@ describe('the way back', {
     const { app, developer } = await stuckApp('paused', 'Deployment');
     await app.kubectl('rollout', 'pause', app.target);
     await app.event(/^VaultRolloutBlocked .*paused/);
-    const status = await reader.typed('kubernetes-vault status -o json || true');
-    const workloads: readonly WorkloadRevisions[] = JSON.parse(status).revisions.workloads;
-    const steps = workloads.find((one) => one.namespace === app.namespace)?.lastGood?.steps ?? [];
+    // A new leader lists the workload only after its first check.
+    const steps = await app.until('the status has a way back', async () => {
+      const status = await reader.typed('kubernetes-vault status -o json || true');
+      const workloads: readonly WorkloadRevisions[] = JSON.parse(status).revisions.workloads;
+      return workloads.find((one) => one.namespace === app.namespace)?.lastGood?.steps;
+    });
     await developer.typed(steps.map(({ command }) => command).join('\n'));
     await app.serves('first');
   });

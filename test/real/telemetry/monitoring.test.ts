@@ -102,7 +102,7 @@ test('S16 Prometheus shows a delivery with its time, its parts, and its role', a
   for (const name of ['vault_secret_id_requests_total', 'server_secret_pushes_total']) {
     assert.ok(Number(await numberOf(`kubernetesvault_${name}{approle="web"}`)) > 0, name);
   }
-  await home.pod({ role: 'made-up', environment: { TIMEOUT: '5s' } });
+  await home.pod({ role: 'made-up' });
   const failures = 'kubernetesvault_vault_secret_id_requests_failures_total';
   const stuck = 'kubernetesvault_pods_stuck{reason=~"role-.*",fixed_by="app",app_namespace!=""}';
   await until('it counts for its team', () => numberOf(stuck));
