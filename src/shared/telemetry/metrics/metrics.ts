@@ -249,7 +249,7 @@ function secretMetrics() {
     ),
     unchecked: unknownGauge(
       'pods_unchecked',
-      'Running pods whose secrets the leader cannot check, usually because of an older init image or a network policy',
+      'Running pods whose secrets the leader cannot check, usually because of a network policy or the init image of the Go program',
     ),
   };
 }
