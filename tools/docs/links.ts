@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
+import GithubSlugger from 'github-slugger';
 
 /** A page's relative links, as they are written. */
 export function linksOf(page: string): string[] {
@@ -9,22 +10,14 @@ export function linksOf(page: string): string[] {
 
 /** The anchors that a page has on GitHub and GitLab: those of its headings, and those that it declares in HTML. */
 export function anchorsOf(page: string): string[] {
-  const seen = new Map<string, number>();
+  const slugger = new GithubSlugger();
   const prose = page.replace(/^```[\s\S]*?^```$/gm, '');
   const declared = [...prose.matchAll(/<a id="([\w-]+)">/g)].map(([, id = '']) => id);
-  const headings = [...prose.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => {
-    const slug = slugOf(heading);
-    const before = seen.get(slug) ?? 0;
-    seen.set(slug, before + 1);
-    return before === 0 ? slug : `${slug}-${before}`;
-  });
+  const headings = [...prose.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) =>
+    // An anchor is made from the heading's visible text, without the targets of its links.
+    slugger.slug(heading.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').trim()),
+  );
   return [...headings, ...declared];
-}
-
-export function slugOf(heading: string): string {
-  const text = heading.replace(/\[([^\]]*)\]\([^)]*\)/g, '$1').replaceAll('`', '');
-  const kept = text.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '');
-  return kept.trim().replace(/\s/g, '-');
 }
 
 /** Why a link is broken. Undefined if it is not. */

@@ -106,3 +106,8 @@ test('a link to a missing file or heading is found', () => {
     'the-apps-token-1',
   ]);
 });
+
+test('a heading never gets the anchor of another one, and a link in it counts as its text', () => {
+  const page = '# Step\n# Step\n# Step 1\n# In [Vault](vault.md)\n';
+  assert.deepEqual(anchorsOf(page), ['step', 'step-1', 'step-1-1', 'in-vault']);
+});
