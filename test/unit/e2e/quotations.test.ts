@@ -70,5 +70,7 @@ test('words in a variable are refused, because they cannot be compared', () => {
 
 test('the words are matched literally, in order, and with the flags of the patterns', () => {
   const pattern = quoting('a.sh', /^/m, 'values.yaml (a copy)', /.*/s, 'was kept');
-  assert.deepEqual(pattern, /^values\.yaml \(a copy\).*was kept/ms);
+  assert.match('first\nvalues.yaml (a copy)\nwas kept', pattern);
+  assert.doesNotMatch('values-yaml (a copy) was kept', pattern);
+  assert.doesNotMatch('was kept\nvalues.yaml (a copy)', pattern);
 });
