@@ -7,7 +7,6 @@ import { CONFIGURATION } from './schema/configuration.ts';
 import { type ControllerSettings, toSettings } from './settings.ts';
 import { type ConfigWarning, ignoredVariables, settingsWarnings } from './warnings.ts';
 import { expandTree } from './yaml/expand.ts';
-import { foreignComment } from './yaml/syntax-problem.ts';
 import { isEmpty, isSet, parseTree, type YamlTree } from './yaml/tree.ts';
 
 export type LoadedSettings =
@@ -27,12 +26,6 @@ export function loadSettings(
   environment: Environment,
   readFile: ReadFile,
 ): LoadedSettings {
-  const loaded = load(text, environment, readFile);
-  const comment = loaded.ok ? undefined : foreignComment(text);
-  return comment === undefined ? loaded : { ok: false, problems: [comment] };
-}
-
-function load(text: string, environment: Environment, readFile: ReadFile): LoadedSettings {
   const unread: ConfigProblem[] = [];
   const written = parseTree(text, unread);
   if (written === undefined) return { ok: false, problems: unread };

@@ -20,6 +20,9 @@ export interface ConfigProblem {
 
 export type Flaw = Pick<ConfigProblem, 'message' | 'remedy'>;
 
+/** `offset` is an index into the text. */
+export type FlawInText = Flaw & { readonly offset: number };
+
 export const MISSING = 'is required';
 
 /** The path to a value: keys of mappings and indexes of lists. */

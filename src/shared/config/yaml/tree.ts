@@ -1,8 +1,14 @@
 import * as yaml from 'yaml';
 import { cleanText } from '../../base/user-text.ts';
-import { type ConfigPath, type ConfigProblem, keyPath, type Position } from '../problem.ts';
+import {
+  type ConfigPath,
+  type ConfigProblem,
+  type FlawInText,
+  keyPath,
+  type Position,
+} from '../problem.ts';
 import { estimateParts } from './size.ts';
-import { syntaxProblem } from './syntax-problem.ts';
+import { strayCharacter } from './stray-characters.ts';
 
 /** The parsed YAML with positions. Aliases and merges are resolved. */
 export type YamlTree = (Collection | Scalar) & {
@@ -85,9 +91,7 @@ interface Walk {
  * Returns no tree after a syntax error or too many values. After duplicate keys or invalid aliases
  * it returns one, so that the other checks can run.
  */
-export function parseTree(written: string, problems: ConfigProblem[]): YamlTree | undefined {
-  // No-break spaces come from web pages and word processors, code fences from Markdown.
-  const text = written.replaceAll('\u00a0', ' ').replace(/^```.*$/gm, '');
+export function parseTree(text: string, problems: ConfigProblem[]): YamlTree | undefined {
   if (estimateParts(text, MAX_PARTS) > MAX_PARTS) {
     const message = `the configuration has more than ${MAX_VALUES} values`;
     problems.push({ at: { line: 1, column: 1 }, key: '', message, remedy: 'write fewer entries' });
@@ -106,9 +110,10 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
     const { line, col } = lines.linePos(Math.min(offset, text.length));
     return { line: Math.max(1, line), column: Math.max(1, col) };
   };
-  const error = syntaxProblem([...document.errors, ...document.warnings], text, positionAt);
+  const error = strayCharacter(document, text) ?? syntaxError(document, text);
   if (error !== undefined) {
-    problems.push(error);
+    const { offset, ...flaw } = error;
+    problems.push({ at: positionAt(offset), key: '', ...flaw });
     return undefined;
   }
   const report: Walk['report'] = (at, path, message, remedy) =>
@@ -123,6 +128,23 @@ export function parseTree(written: string, problems: ConfigProblem[]): YamlTree 
   const tree = toTree(walk, document.contents, [], positionAt(0));
   // The values beyond the limit were not read, and other checks would report each of them as missing.
   return walk.values > MAX_VALUES ? undefined : tree;
+}
+
+/**
+ * The first error in the file, which causes most others. It is described by its code, because the library's message can
+ * quote the file, which may contain the token.
+ */
+function syntaxError({ errors, warnings }: yaml.Document, text: string): FlawInText | undefined {
+  const [error] = [...errors, ...warnings].sort((a, b) => a.pos[0] - b.pos[0]);
+  if (error === undefined) return undefined;
+  const fence = text.search(/^```/m);
+  if (fence >= 0)
+    return { offset: fence, message: 'this line is a code fence of Markdown', remedy: 'remove it' };
+  return {
+    offset: error.pos[0],
+    message: `not YAML: ${error.code.toLowerCase().replaceAll('_', ' ')}`,
+    remedy: 'check the indentation, colons, quotes and brackets here and on the line before',
+  };
 }
 
 /** The library would search the whole document for each alias. */

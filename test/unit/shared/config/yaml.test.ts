@@ -12,39 +12,29 @@ const NOTHING =
   'write at least vault.addr, kubernetes.watchNamespace, kubernetes.serviceNamespace, kubernetes.service, vault.token';
 const QUOTES = 'put the value in quotes if it is text';
 
-const JSON_MISTAKE =
-  'not YAML: there is a missing or extra comma, quote or bracket before this; write `{"key": "value", "other": ["a", "b"]}`';
+const CHECK = 'check the indentation, colons, quotes and brackets here and on the line before';
 
-/** The position, the error and its remedy, by text. */
+/** The position and the error, by text. */
 const NOT_YAML: Readonly<Record<string, string>> = {
-  'vault:\n\taddr: x\n': '2:1 tabs are not allowed here; indent with two spaces',
-  'vault: [a, b\n': '2:1 a `[` or `{` is not closed; close it with `]` or `}`',
-  'vault:\n  addr x\n  token: y\n':
-    '2:3 a key is missing its colon, or the indentation is wrong; write `key: value`, indented like its neighbours',
-  'vault:\n  addr: x\n token: y\n':
-    '3:1 the indentation does not match the lines around it; start all keys of one section in the same column',
-  'vault: addr: x\n':
-    '1:8 this line has a second `: `, or the next line is indented too far; put the value in quotes if it contains `: `; otherwise indent the next line like this one',
-  'vault:\n  addr:x\n  token: y\n': '2:3 a space is missing after the colon; write `key: value`',
-  'vault:\n<<<<<<< HEAD\n  addr: x\n=======\n':
-    '2:1 this line is a Git conflict marker; resolve the conflict',
-  'vault: *\n': '1:8 a value that starts with `*` needs quotes; write `"*"`',
-  'vault: @x\n': '1:8 a value cannot start with this character; put the value in quotes',
-  'vault: "\\d"\n':
-    "1:9 a backslash in double quotes starts an escape, and this one is unknown; use single quotes ('…'), where a backslash is only a backslash",
-  'vault: !x y\n': `1:8 a value that starts with \`!\` is a tag, and this one is unknown; ${QUOTES}`,
-  'vault: !!binary aGVsbG8=\n': `1:8 a value that starts with \`!\` is a tag, and this one is unknown; ${QUOTES}`,
-  '%FOO bar\n---\nvault: {}\n':
-    '1:1 a line that starts with `%` is a directive, and this one is unknown; remove it',
-  'vault:\n  addr: {{ .Values.addr }}\n':
-    '2:10 this line is a template that was not rendered; render the file, or write the value',
+  'vault:\n\taddr: x\n': '2:1 : not YAML: tab as indent',
+  'vault:\n  addr: x\n\ttoken: y\n': '3:1 : not YAML: tab as indent',
+  'vault:\n  addr: x\n token: y\n': '3:1 : not YAML: bad indent',
+  // Only the first error is reported, because it causes the others.
+  'vault:\n\taddr: x\n\ttoken: @y\n': '2:1 : not YAML: tab as indent',
+  'vault: {}\n---\nvault: {}\n': '2:1 : not YAML: multiple docs',
+  // The library's messages for these would quote the token.
+  'vault:\n  token: !hvs.secret y\n': '2:10 : not YAML: tag resolve failed',
+  'vault:\n  token: |hvs.secret\n': '2:11 : not YAML: unexpected token',
 };
 
 for (const [text, problem] of Object.entries(NOT_YAML)) {
-  test(`explains why ${JSON.stringify(text)} is not YAML`, () => {
-    assert.deepEqual(problemsOf(text), [problem.replace(' ', ' : not YAML: ')]);
+  test(`reports where ${JSON.stringify(text)} is not YAML, and quotes nothing`, () => {
+    assert.deepEqual(problemsOf(text), [`${problem}; ${CHECK}`]);
   });
 }
+
+const FENCE = 'this line is a code fence of Markdown; remove it';
+const NO_BREAK = 'this is a no-break space (U+00A0); replace each one with an ordinary space';
 
 const BROKEN: readonly [what: string, text: string, problem: string][] = [
   ['an empty file', '', `1:1 : there are no settings; ${NOTHING}`],
@@ -52,43 +42,29 @@ const BROKEN: readonly [what: string, text: string, problem: string][] = [
   ['a document marker alone', '---\n', `1:1 : there are no settings; ${NOTHING}`],
   ['a list', '- vault\n', `1:1 : the settings are not \`key: value\` lines; ${NOTHING}`],
   ['a word', 'vault\n', `1:1 : the settings are not \`key: value\` lines; ${NOTHING}`],
+  ['a code block of Markdown', `\`\`\`yaml\n${SMALLEST_CONFIG}\`\`\`\n`, `1:1 : ${FENCE}`],
+  ['the end of a code block', `${SMALLEST_CONFIG}\`\`\`\n`, `8:1 : ${FENCE}`],
   [
-    'two documents',
-    `${SMALLEST_CONFIG}---\nvault: 1\n`,
-    '8:1 : not YAML: a second document starts here; write one document; remove the `---` line and what does not belong to it',
+    'no-break spaces as indentation',
+    SMALLEST_CONFIG.replaceAll('  ', '\u00a0\u00a0'),
+    `2:1 : ${NO_BREAK}`,
+  ],
+  ['a no-break space after a quote', withKey('addr', '"x"\u00a0'), `2:12 : ${NO_BREAK}`],
+  ['a no-break space after a colon', atTheEnd('peerPort:\u00a01'), `8:10 : ${NO_BREAK}`],
+  [
+    'a no-break space that would join two items of a list',
+    inVault('tls:\n    vaultCABackends:\n    - a\n     \u00a0- b'),
+    `7:8 : ${NO_BREAK}`,
   ],
   [
-    'an open double quote',
-    withKey('addr', '"x'),
-    '8:1 : not YAML: a quote is not closed; close it on the same line',
+    'a no-break space that would make a comment part of a value',
+    atTheEnd('raftDir: /data\u00a0#old'),
+    `8:15 : ${NO_BREAK}`,
   ],
-  [
-    'a comment of JavaScript in a key',
-    '{\n  // of production\n  "vault": {}\n}\n',
-    '2:3 : `//` does not start a comment; write `#` instead',
-  ],
-  [
-    'a comment of JavaScript after a value',
-    '{"vault": {}, // https://vault\n "kubernetes": {}}\n',
-    '1:15 : `//` does not start a comment; write `#` instead',
-  ],
-  [
-    'a comment of JavaScript in a value',
-    withKey('addr', 'https://vault /* of production */'),
-    '2:23 : `/*` does not start a comment; write `#` instead',
-  ],
-  ['JSON without a comma', '{"vault": {}\n "kubernetes": {}}\n', `2:2 : ${JSON_MISTAKE}`],
-  ['JSON without a quote', '{"vault": {"addr": "x, "token": "y"}}\n', `1:25 : ${JSON_MISTAKE}`],
-  ['JSON with a brace too many', '{"vault": {}},\n"health": {}}\n', `1:14 : ${JSON_MISTAKE}`],
   [
     'a manifest of Kubernetes',
     'apiVersion: v1\nkind: ConfigMap\ndata: {}\n',
     '1:1 : this is a Kubernetes manifest, not the configuration inside it; write only the settings, which begin with `vault:`',
-  ],
-  [
-    'only the first of several mistakes, which causes the others',
-    'vault:\n\taddr: x\n\ttoken: @y\n',
-    '2:1 : not YAML: tabs are not allowed here; indent with two spaces',
   ],
   [
     'an unknown alias',
@@ -155,7 +131,11 @@ test('nested aliases are refused before they fill the memory', () => {
 test('too many nested levels are refused before they fill the stack', () => {
   for (const levels of [40, 1_000, 50_000]) {
     const said = problemsOf(`vault: ${'['.repeat(levels)}${']'.repeat(levels)}`);
-    assert.match(said.join('\n'), /levels/, `${levels}: ${said.slice(0, 3).join('\n')}`);
+    assert.match(
+      said.join('\n'),
+      /levels|resource exhaustion/,
+      `${levels}: ${said.slice(0, 3).join('\n')}`,
+    );
   }
 });
 
@@ -164,13 +144,21 @@ for (const [what, text] of [
     'a byte order mark, Windows line ends and document markers',
     `\uFEFF---\r\n${SMALLEST_CONFIG.replaceAll('\n', '\r\n')}...\r\n`,
   ],
-  ['the fences of a code block in Markdown', `\`\`\`yaml\n${SMALLEST_CONFIG}\`\`\`\n`],
-  ['no-break spaces', SMALLEST_CONFIG.replace('service: ', 'service:\u00a0')],
+  [
+    'no-break spaces around a value',
+    SMALLEST_CONFIG.replace(/service: (.*)/, 'service: \u00a0$1\u00a0'),
+  ],
+  ['no-break spaces in a comment', `# Note:\u00a0a\u00a0#1\n${SMALLEST_CONFIG}`],
 ] as const) {
   test(`${what} change nothing`, () => {
     assert.deepEqual(settingsOf(text), settingsOf(SMALLEST_CONFIG));
   });
 }
+
+test('a no-break space within quotes is kept', () => {
+  const text = atTheEnd('election: raft\ncluster: {insecure: true}\nraftDir: "/a:\u00a0b"');
+  assert.match(JSON.stringify(settingsOf(text).election), /\/a:\u00a0b/);
+});
 
 const TOP_KEYS =
   'valid keys here are vault, kubernetes, authorization, namespaceRoles, rollouts, healing, tokens, prometheus, health, status, election, cluster, peerPort, raftDir';

@@ -6,7 +6,6 @@ import { whyUnreadable } from '../../../../shared/config/files.ts';
 import { withoutConsequences } from '../../../../shared/config/load-settings.ts';
 import { type ConfigProblem, formatProblems, keyPath } from '../../../../shared/config/problem.ts';
 import { checkValues } from '../../../../shared/config/schema/check-values.ts';
-import { foreignComment } from '../../../../shared/config/yaml/syntax-problem.ts';
 import {
   isEmpty,
   parseTree,
@@ -71,7 +70,7 @@ function readAccessFile(
   }
   const values = tree && !isEmpty(tree) ? checkValues(ACCESS_FILE, tree, problems) : undefined;
   if (tree === undefined || values === undefined || problems.length > 0) {
-    const cause = unquotedPlaceholder(text) ?? foreignComment(text);
+    const cause = unquotedPlaceholder(text);
     throw new AccessFileError(filename, cause ? [cause] : withoutConsequences(problems));
   }
   const given = ALL_OPTIONS.flatMap(({ name, field, type }) => {
