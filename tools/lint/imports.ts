@@ -10,7 +10,8 @@ export interface ImportRule {
   readonly folder: string;
   readonly allowed: readonly string[];
   readonly forbidden: readonly string[];
-  readonly allowsPackages: boolean;
+  /** Every npm package, or only these entry points. */
+  readonly packages: 'all' | readonly string[];
 }
 
 /** Reads the table's rows: `| folders | may import | npm packages |`. */
@@ -24,7 +25,7 @@ export function parseImportRules(markdown: string): ImportRule[] {
       folder,
       allowed: allowed.includes('every folder') ? ['*/'] : paths(allowed),
       forbidden: paths(forbidden),
-      allowsPackages: packages.trim() === 'yes',
+      packages: packages.trim() === 'yes' ? 'all' : paths(packages),
     }));
   });
 }
@@ -48,7 +49,8 @@ export function checkImports(rules: readonly ImportRule[], file: string, source:
 function forbiddenTarget(rule: ImportRule, file: string, specifier: string): string | undefined {
   if (specifier.startsWith('node:')) return undefined;
   if (!specifier.startsWith('.')) {
-    return rule.allowsPackages ? undefined : `the npm package ${specifier}`;
+    const isAllowed = rule.packages === 'all' || rule.packages.includes(specifier);
+    return isAllowed ? undefined : `the npm package ${specifier}`;
   }
   const target = join(dirname(file), specifier);
   const isIn = (paths: readonly string[]) => paths.some((path) => matches(target, path));

@@ -7,7 +7,7 @@ import { whyUnreadable } from '../../shared/config/files.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
 import { InputError, TooLargeError } from '../common/manifests/input-error.ts';
-import { manifestFiles } from '../common/manifests/manifest-files.ts';
+import { invalidBytesIn, legible, manifestFiles } from '../common/manifests/manifest-files.ts';
 import { parseManifest } from '../common/manifests/manifests.ts';
 import { type Conversion, convertAll } from './conversion.ts';
 import { filesOf } from './files.ts';
@@ -109,6 +109,7 @@ async function readInput(
 ): Promise<Map<string, string>> {
   const texts = new Map<string, string>();
   let room = MAX_INPUT_MIB * 1024 * 1024;
+  const nameOf = (file: string) => (file === '-' ? 'standard input' : sanitize(file));
   const read = async (file: string) => {
     if (file === '-' && stdin.isTTY)
       throw new InputError('pipe in the objects, or name a file with -f');
@@ -121,12 +122,16 @@ async function readInput(
         );
       chunks.push(chunk);
     }
-    return decodeUnicode(Buffer.concat(chunks));
+    const bytes = Buffer.concat(chunks);
+    const text = decodeUnicode(bytes);
+    const problem = invalidBytesIn(bytes, text);
+    if (problem !== undefined && isWanted(legible(text)))
+      throw new InputError(`cannot read ${nameOf(file)}: ${problem}`);
+    return text;
   };
   for (const path of new Set(filename)) {
     try {
-      for (const file of manifestFiles(path, recursive))
-        texts.set(file === '-' ? 'standard input' : sanitize(file), await read(file));
+      for (const file of manifestFiles(path, recursive)) texts.set(nameOf(file), await read(file));
     } catch (error) {
       if (error instanceof InputError) throw error;
       const why = codeOf(error) ? ` ${whyUnreadable(error)}` : `: ${messageOf(error)}`;
@@ -134,6 +139,14 @@ async function readInput(
     }
   }
   return texts;
+}
+
+function isOperators(text: string): boolean {
+  return text.includes(`${ESO}/`) || text.includes(`${VSO}/`);
+}
+
+function isWanted(text: string): boolean {
+  return isOperators(text) || /ConfigMap|kind["']?: *["']?Namespace/.test(text);
 }
 
 /** A repository also has files that are not manifests, such as a chart's templates. Only those of an operator matter. */
@@ -144,10 +157,7 @@ function findObjects(
 ) {
   const objects = new Objects();
   const unreadable: [string, UnconvertibleError][] = [];
-  const isOperators = (text: string) => text.includes(`${ESO}/`) || text.includes(`${VSO}/`);
-  const wanted = [...texts].filter(
-    ([, text]) => isOperators(text) || /ConfigMap|kind["']?: *["']?Namespace/.test(text),
-  );
+  const wanted = [...texts].filter(([, text]) => isWanted(text));
   if (wanted.reduce((sum, [, text]) => sum + text.length, 0) > SLOW_INPUT_LENGTH)
     deps.complain('kubernetes-vault convert: reading the objects …\n');
   for (const [file, text] of wanted) {

@@ -1,4 +1,5 @@
 import { createSecretKey, type KeyObject } from 'node:crypto';
+import { encodingProblem } from './user-text.ts';
 
 const KEY_BYTES = 32;
 
@@ -26,7 +27,8 @@ function parseKey({ line, number }: { line: string; number: number }): KeyObject
   // Node ignores invalid characters in base64.
   if (key.length !== KEY_BYTES || key.toString('base64') !== line) {
     throw new ClusterKeysError(
-      `has an invalid key on line ${number} (expected ${KEY_BYTES} bytes in base64)`,
+      encodingProblem(line) ??
+        `has an invalid key on line ${number} (expected ${KEY_BYTES} bytes in base64)`,
     );
   }
   return createSecretKey(key);

@@ -1,10 +1,11 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import type { Secret } from './secret.ts';
+import { encodingProblem } from './user-text.ts';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g;
 /** `-----BEGIN` in base64, as the values of a Secret are. */
 const ENCODED = /^LS0tLS1CRUdJTi/;
-/** How a certificate in DER begins, when its bytes are read as text. */
+/** How a certificate or an RSA key in DER begins, when its bytes are read as text. */
 const DER = /^0\uFFFD/;
 
 /** The message continues "this file …". */
@@ -22,8 +23,11 @@ export function parseCertificates(pem: string): string[] {
   if (ENCODED.test(pem)) return parseCertificates(Buffer.from(pem, 'base64').toString());
   const blocks = [...pem.matchAll(CERTIFICATE)];
   if (blocks.length === 0) {
-    const form = DER.test(pem) ? ': it is DER; convert it with `openssl x509 -inform der`' : '';
-    throw new NoCertificatesError(`holds no PEM certificate${form}`);
+    throw new NoCertificatesError(
+      DER.test(pem)
+        ? 'holds no PEM certificate: it is DER; convert it with `openssl x509 -inform der`'
+        : (encodingProblem(pem) ?? 'holds no PEM certificate'),
+    );
   }
   return blocks.map(({ 1: body = '', index }, before) => {
     try {
@@ -60,7 +64,8 @@ export function checkPrivateKey(pem: string, certificate: string | undefined): v
   try {
     key = createPrivateKey(pem);
   } catch (cause) {
-    throw new UnfitKeyError('holds no PEM private key without a passphrase', { cause });
+    const encoding = DER.test(pem) ? undefined : encodingProblem(pem);
+    throw new UnfitKeyError(encoding ?? 'holds no PEM private key without a passphrase', { cause });
   }
   if (certificate !== undefined && !new X509Certificate(certificate).checkPrivateKey(key)) {
     throw new UnfitKeyError('holds the key of another certificate');

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { legacyHookDecode } from '@exodus/bytes/encoding-lite.js';
 
 /** Reads a text file that a person may have saved in any of the encodings that `decodeText` knows. */
 export function readTextSync(path: string): string {
@@ -10,22 +11,20 @@ export function decodeText(bytes: Buffer): string {
   return decodeUnicode(bytes).replace(/\r\n?/g, '\n');
 }
 
-/**
- * Decodes UTF-8, or UTF-16 as Windows saves it, and removes a byte-order mark.
- * UTF-16 without a mark is recognized by a zero byte: the files that we read start in ASCII.
- */
+/** Decodes UTF-8, or UTF-16 with a byte-order mark, and removes the mark. Invalid bytes become U+FFFD. */
 export function decodeUnicode(bytes: Buffer): string {
-  const [first, second] = bytes;
-  const isLittleEndian = (first === 0xff && second === 0xfe) || second === 0;
-  const isBigEndian = (first === 0xfe && second === 0xff) || first === 0;
-  const text = isLittleEndian
-    ? bytes.toString('utf16le')
-    : isBigEndian
-      ? Buffer.from(bytes.subarray(0, bytes.length & ~1))
-          .swap16()
-          .toString('utf16le')
-      : bytes.toString('utf8');
-  return text.replace(/^\uFEFF/, '');
+  return legacyHookDecode(bytes);
+}
+
+/**
+ * What other encodings leave in a decoded text: U+FFFD for a letter of Latin-1, and a zero beside each ASCII character
+ * of UTF-16 without a byte-order mark.
+ */
+export const MISDECODED = /[\0\uFFFD]/;
+
+/** Names the encoding as the cause, if it may be why a text is invalid. The message continues "the file …". */
+export function encodingProblem(text: string): string | undefined {
+  return MISDECODED.test(text) ? 'is not UTF-8: save it as UTF-8' : undefined;
 }
 
 /**
@@ -77,7 +76,7 @@ const NOT_ONE_CREDENTIAL: readonly [RegExp, string][] = [
 
 /** Says what a text holds instead of one token or ID, and repeats none of it. */
 export function credentialProblem(text: string): string | undefined {
-  return NOT_ONE_CREDENTIAL.find(([form]) => form.test(text))?.[1];
+  return encodingProblem(text) ?? NOT_ONE_CREDENTIAL.find(([form]) => form.test(text))?.[1];
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -30,6 +30,7 @@ for (const statement of [
 for (const [file, allowed, forbidden] of [
   ['pod/login/a.ts', '../../shared/vault/client/b.ts', '../secrets/b.ts'],
   ['pod/a.ts', 'node:fs', 'yaml'],
+  ['shared/base/user-text.ts', '@exodus/bytes/encoding-lite.js', 'yaml'],
   ['shared/config/a.ts', 'yaml', './../kube/b.ts'],
   ['controller/status/page/a.tsx', '../status.ts', '../collect/b.ts'],
   ['controller/raft/gossip/a.ts', '../msgpack/b.ts', '../../../shared/kube/b.ts'],

@@ -3,7 +3,11 @@ import { type ExecFileException, execFile } from 'node:child_process';
 import { isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { Secret } from '../../../shared/base/secret.ts';
-import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
+import {
+  type Environment,
+  encodingProblem,
+  type ReadFile,
+} from '../../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../../shared/config/files.ts';
 import type { Server } from './server.ts';
 
@@ -50,7 +54,7 @@ export function tokenIn(content: string): Secret | string {
   if (token === '') return 'has no token';
   return /^[ -~]+$/.test(token)
     ? new Secret(token)
-    : 'has a token with several lines or invalid characters';
+    : (encodingProblem(token) ?? 'has a token with several lines or invalid characters');
 }
 
 function tokenFile(path: string, readFile: ReadFile): TokenSource {

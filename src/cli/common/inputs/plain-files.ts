@@ -3,7 +3,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { codeOf } from '../../../shared/base/errors.ts';
 import { decodeUnicode } from '../../../shared/base/user-text.ts';
 import { InputError } from '../manifests/input-error.ts';
-import { isManifestName } from '../manifests/manifest-files.ts';
+import { invalidBytesIn, isManifestName, legible } from '../manifests/manifest-files.ts';
 import { parseManifest } from '../manifests/manifests.ts';
 import type { Source } from '../manifests/origins.ts';
 import type { ManifestObject } from '../manifests/shapes.ts';
@@ -37,18 +37,27 @@ export const fileAsksForSecrets = (file: string): boolean => fileMatches(file, R
 
 export function fileMatches(file: string, pattern: RegExp): boolean {
   try {
-    return statSync(file).size <= MAX_FILE_BYTES && pattern.test(textOf(file));
+    return statSync(file).size <= MAX_FILE_BYTES && pattern.test(decodeUnicode(readFileSync(file)));
   } catch {
     return false;
   }
 }
 
 export function readPlainFile(file: string): PlainFile | Skipped | Broken {
+  let bytes: Buffer;
   let text: string;
   try {
-    text = textOf(file);
+    bytes = readFileSync(file);
+    text = decodeUnicode(bytes);
   } catch (error) {
     return { error: `cannot read ${file} (${codeOf(error)})`, breaksSecrets: false };
+  }
+  const invalid = invalidBytesIn(bytes, text);
+  if (invalid !== undefined) {
+    const words = legible(text);
+    const breaksSecrets = asksForSecrets(words);
+    if (breaksSecrets || TYPE_KEYS.every((key) => key.test(words)))
+      return { error: `cannot read ${file}: ${invalid}`, breaksSecrets };
   }
   // A kustomization may omit its kind.
   const typeKeys = TYPE_KEYS.filter((key) => isKustomizationFile(file) || key.test(text)).length;
@@ -87,5 +96,3 @@ function isForeignTemplate(text: string): boolean {
   if (/\{%-?\s*(if|for|set|include)\b|\{\{[^{}]*\.(Values|Release)\b/.test(text)) return true;
   return text.includes('{{') && !asksForSecrets(text) && !/\b(secret|pkiCert) +\\?["(`]/.test(text);
 }
-
-const textOf = (file: string): string => decodeUnicode(readFileSync(file));

@@ -1,8 +1,9 @@
+import { isUtf8 } from 'node:buffer';
 import { readdirSync, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { decodeUnicode } from '../../../shared/base/user-text.ts';
+import { decodeUnicode, MISDECODED } from '../../../shared/base/user-text.ts';
 
 /**
  * The files that `-f PATH` stands for, as for kubectl: the path itself, or a folder's manifests in the order of their names.
@@ -41,5 +42,22 @@ export function isYamlOrTemplateName(path: string): boolean {
 export async function readManifest(file: string): Promise<string> {
   const { stdin } = process;
   if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-  return decodeUnicode(await (file === '-' ? buffer(stdin) : readFile(file)));
+  const bytes = await (file === '-' ? buffer(stdin) : readFile(file));
+  const text = decodeUnicode(bytes);
+  const problem = invalidBytesIn(bytes, text);
+  if (problem !== undefined) throw new Error(problem);
+  return text;
+}
+
+/** Names the first line with invalid bytes, which would silently change a value. The message continues "cannot read FILE: …". */
+export function invalidBytesIn(bytes: Buffer, decoded: string): string | undefined {
+  // Valid UTF-8 may contain U+FFFD itself, as an export from a cluster sometimes does.
+  const offset = decoded.search(isUtf8(bytes) ? /\0/ : MISDECODED);
+  if (offset < 0) return undefined;
+  return `line ${decoded.slice(0, offset).split('\n').length} is not UTF-8. Save the file as UTF-8`;
+}
+
+/** The words of a file even in UTF-16 without a byte-order mark. Use them only to decide whether the file matters. */
+export function legible(decoded: string): string {
+  return decoded.replaceAll('\0', '');
 }

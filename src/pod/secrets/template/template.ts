@@ -1,5 +1,5 @@
 import type { Fields as Json } from '../../../shared/base/json.ts';
-import type { Environment } from '../../../shared/base/user-text.ts';
+import { type Environment, MISDECODED } from '../../../shared/base/user-text.ts';
 import {
   inFolder,
   NO_FOLDER,
@@ -85,7 +85,7 @@ export function parseTemplate(
   return withPosition(source, () => {
     if (source.length > MAX_SOURCE_LENGTH)
       throw new TemplateProblem('a template cannot exceed 1 MiB');
-    const invalidAt = source.search(/[\0\uFFFD]/);
+    const invalidAt = source.search(MISDECODED);
     if (invalidAt >= 0)
       throw new TemplateProblem('this is not UTF-8: save the template as UTF-8', invalidAt);
     const nodes = new Parser(scan(source, delimiters)).template();

@@ -8,7 +8,7 @@ import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
 import { Secret } from '../../base/secret.ts';
 import { rootsOf } from '../../base/trust.ts';
-import { parseBoolean, readTextSync } from '../../base/user-text.ts';
+import { encodingProblem, parseBoolean, readTextSync } from '../../base/user-text.ts';
 import {
   type KubeconfigEntry,
   KubeconfigError,
@@ -129,7 +129,10 @@ function readConfigs(environment: NodeJS.ProcessEnv): KubeconfigEntry[] {
 function readConfig(path: string): KubeconfigEntry {
   try {
     const options = { merge: true, uniqueKeys: false, logLevel: 'error' } as const;
-    return { values: fields(parse(readTextSync(path), options)), directory: dirname(path) };
+    const content = readTextSync(path);
+    // UTF-16 without a byte-order mark would be valid YAML without any entry.
+    if (content.includes('\0')) throw new Error(`it ${encodingProblem(content)}`);
+    return { values: fields(parse(content, options)), directory: dirname(path) };
   } catch (error) {
     // The parser's own message quotes the file, which can hold a token.
     const reason =

@@ -135,7 +135,7 @@ test('an image runs as a user without rights, and names its program, version and
   }
 });
 
-test('an SBOM lists the contents of its image: npm packages only for the controller, Node and the system for all', () => {
+test('an SBOM lists the contents of its image: its npm packages, and Node and the system for all', () => {
   for (const { name, sbom, root } of images) {
     const { components } = JSON.parse(sbom) as { components: { purl?: string; name: string }[] };
     const purls = components.flatMap(({ purl }) => (purl === undefined ? [] : [purl]));
@@ -145,7 +145,9 @@ test('an SBOM lists the contents of its image: npm packages only for the control
       [system, purls.filter((purl) => /npm\/node-linux-/.test(purl)).length],
       [3, 1],
     );
-    assert.equal(bundled.length > 0, name === 'kubernetes-vault', bundled.join());
+    const decoders = bundled.filter((purl) => purl.includes('exodus/bytes@'));
+    assert.equal(decoders.length, name === 'kubernetes-vault-sample-app' ? 0 : 1, name);
+    assert.equal(bundled.length > decoders.length, name === 'kubernetes-vault', bundled.join());
     const licences = readFileSync(join(root, `usr/share/doc/${name}/copyright`), 'utf8');
     const missing = components.filter(
       (component) =>

@@ -3,7 +3,11 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { selfSignedCertificate } from '../../../../src/pod/server/self-signed-certificate.ts';
 import { ClusterKeysError, parseClusterKeys } from '../../../../src/shared/base/cluster-keys.ts';
-import { certificateBundle, parseCertificates } from '../../../../src/shared/base/pem.ts';
+import {
+  certificateBundle,
+  checkPrivateKey,
+  parseCertificates,
+} from '../../../../src/shared/base/pem.ts';
 import { decodeText } from '../../../../src/shared/base/user-text.ts';
 
 const { certificate: PEM, key: KEY } = selfSignedCertificate({
@@ -17,6 +21,7 @@ for (const [form, text] of [
   ['as it is', PEM],
   ['with a key and other text around it', `our CA\n${KEY}\n${PEM}\nend`],
   ['in UTF-16, as Windows saves it', decodeText(Buffer.from(`\uFEFF${PEM}`, 'utf16le'))],
+  ['after a comment in Latin-1', decodeText(Buffer.from(`# für uns\n${PEM}`, 'latin1'))],
   ['on one line, as `echo $CA` prints it', PEM.replaceAll('\n', ' ')],
   ['with escaped line breaks, as JSON holds it', PEM.replaceAll('\n', '\\n')],
   ['indented, as YAML holds it', PEM.replaceAll('\n', '\n    ')],
@@ -68,3 +73,10 @@ for (const [what, text, words] of WRONG) {
     assert.throws(parse, ({ message }: Error) => !lines.some((line) => message.includes(line)));
   });
 }
+
+test('UTF-16 without a byte-order mark is named as the cause', () => {
+  const saved = (text: string) => decodeText(Buffer.from(text, 'utf16le'));
+  assert.throws(() => parseCertificates(saved(PEM)), /is not UTF-8/);
+  assert.throws(() => checkPrivateKey(saved(KEY), undefined), /is not UTF-8/);
+  assert.throws(() => parseClusterKeys(saved(ONE)), /is not UTF-8/);
+});

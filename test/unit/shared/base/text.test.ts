@@ -17,16 +17,13 @@ import { anyCharacter } from '../../../support/any-character.ts';
 import { ScratchFolder } from '../../../support/real/scratch-folder.ts';
 
 const TEXT = 'key: "välue"\nnext: 1\n';
-const utf16 = Buffer.from(TEXT, 'utf16le');
 
 for (const [encoding, bytes] of [
   ['UTF-8', Buffer.from(TEXT)],
   ['UTF-8 with a byte-order mark', Buffer.from(`\uFEFF${TEXT}`)],
   ['UTF-8 with the line ends of Windows', Buffer.from(TEXT.replaceAll('\n', '\r\n'))],
   ['UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le')],
-  ['UTF-16 without a mark', utf16],
   ['big-endian UTF-16', Buffer.from(`\uFEFF${TEXT}`, 'utf16le').swap16()],
-  ['big-endian UTF-16 without a mark', Buffer.from(utf16).swap16()],
 ] as const) {
   test(`a file in ${encoding} is read`, () => assert.equal(decodeText(bytes), TEXT));
 }
@@ -37,9 +34,9 @@ test('files on disk are decoded, too', async () => {
   assert.deepEqual([await readText(path), readTextSync(path)], ['hvs.x\n', 'hvs.x\n']);
 });
 
-test('an empty file and half a character are no error', () => {
+test('an empty file is no error, and half a character is marked as invalid', () => {
   assert.equal(decodeText(Buffer.alloc(0)), '');
-  assert.equal(decodeText(Buffer.from([0xfe, 0xff, 0x00])), '');
+  assert.equal(decodeText(Buffer.from([0xfe, 0xff, 0x00])), '\uFFFD');
 });
 
 for (const [written, text] of [
@@ -81,6 +78,7 @@ for (const [text, problem] of [
   ['{"auth": {"client_token": "hvs.x"}}', /^holds JSON/],
   ['"hvs.CAESIJ"', /^holds quotes/],
   [Buffer.from('hvs.CAESIJ').toString('base64'), /^holds a token in base64/],
+  [decodeText(Buffer.from('hvs.x', 'utf16le')), /^is not UTF-8/],
   ['Key Value', /^holds more than one word/],
 ] as const) {
   test(`${JSON.stringify(text)} ${problem === undefined ? 'is' : 'is not'} one credential`, () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { decodeText } from '../../../../src/shared/base/user-text.ts';
 import {
   atTheEnd,
   inVault,
@@ -35,6 +36,9 @@ for (const [text, problem] of Object.entries(NOT_YAML)) {
 
 const FENCE = 'this line is a code fence of Markdown; remove it';
 const NO_BREAK = 'this is a no-break space (U+00A0); replace each one with an ordinary space';
+const NOT_UTF8 = 'this is not UTF-8; save the file as UTF-8';
+
+const savedAs = (encoding: BufferEncoding, text: string) => decodeText(Buffer.from(text, encoding));
 
 const BROKEN: readonly [what: string, text: string, problem: string][] = [
   ['an empty file', '', `1:1 : there are no settings; ${NOTHING}`],
@@ -43,6 +47,8 @@ const BROKEN: readonly [what: string, text: string, problem: string][] = [
   ['a list', '- vault\n', `1:1 : the settings are not \`key: value\` lines; ${NOTHING}`],
   ['a word', 'vault\n', `1:1 : the settings are not \`key: value\` lines; ${NOTHING}`],
   ['a code block of Markdown', `\`\`\`yaml\n${SMALLEST_CONFIG}\`\`\`\n`, `1:1 : ${FENCE}`],
+  ['UTF-16 without a byte-order mark', savedAs('utf16le', SMALLEST_CONFIG), `1:2 : ${NOT_UTF8}`],
+  ['a value in Latin-1', savedAs('latin1', atTheEnd('raftDir: "/für"')), `8:13 : ${NOT_UTF8}`],
   ['the end of a code block', `${SMALLEST_CONFIG}\`\`\`\n`, `8:1 : ${FENCE}`],
   [
     'no-break spaces as indentation',
@@ -148,6 +154,7 @@ for (const [what, text] of [
     'no-break spaces around a value',
     SMALLEST_CONFIG.replace(/service: (.*)/, 'service: \u00a0$1\u00a0'),
   ],
+  ['bytes of Latin-1 in a comment', savedAs('latin1', `# für uns\n${SMALLEST_CONFIG}`)],
   ['no-break spaces in a comment', `# Note:\u00a0a\u00a0#1\n${SMALLEST_CONFIG}`],
 ] as const) {
   test(`${what} change nothing`, () => {

@@ -216,6 +216,7 @@ test('proxy-url takes precedence over HTTPS_PROXY and NO_PROXY', async () => {
 
 for (const [prepare, message] of [
   [() => {}, /there is no kubeconfig: '.*config' does not exist/],
+  [() => write('.kube/config', 'a\0:\0 \0b\0'), /config': it is not UTF-8/],
   [() => write('.kube/config', 'a: b\ntoken: "secret'), /config': line 2 is not valid YAML/],
   [() => write('.kube/config', 'kind: Config'), /no current context/],
   [() => kubeconfig({}, { server: 'kube.test:6443' }), /server is not a URL/],

@@ -113,6 +113,8 @@ test('each file of a folder is a template, and the delimiters can be chosen', ()
   assert.match(problems({ ...environment, TEMPLATE_DELIMITERS: '[[' }), /is not two strings/);
   writeFileSync(join(folder, 'app.conf'), 'a = é', 'latin1');
   assert.match(problems(environment), /app.conf: line 1, column 5: this is not UTF-8/);
+  writeFileSync(join(folder, 'app.conf'), 'a = b', 'utf16le');
+  assert.match(problems(environment), /app.conf: line 1, column 2: this is not UTF-8/);
   rmSync(folder, { recursive: true });
   assert.match(problems({ TEMPLATES_PATH: folder }), /cannot be read: ENOENT/);
 });
