@@ -43,10 +43,8 @@ export function coverageOf(
   return { full, partial: copies.size - full, unrendered: distinct(unrendered.map(printed)) };
 }
 
-function isCheckedInFull({ admission, excuses, findings }: CheckedWorkload): boolean {
-  return (
-    admission !== undefined && excuses.length === 0 && !findings.some((one) => one.isUnchecked)
-  );
+function isCheckedInFull({ inputs, excuses, findings }: CheckedWorkload): boolean {
+  return inputs !== undefined && excuses.length === 0 && !findings.some((one) => one.isUnchecked);
 }
 
 function printed({ path, reason, files }: Unrendered): Unrendered {

@@ -1,6 +1,8 @@
 /** Works out what each container of a workload gets from Vault. */
+
 import { parseReferences } from '../../pod/secrets/plan/references.ts';
 import type { Volume, VolumeMount } from '../../shared/wire/kubernetes.ts';
+import { admit } from '../common/admission/admit.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
@@ -37,12 +39,12 @@ export function appsOf(
   all: readonly ManifestObject[],
   inNamespace: Pick<App, 'objects' | 'realSecrets'>,
 ): App[] {
-  const { workload, title, files, environment, findings, admission } = checked;
+  const { workload, title, files, environment, findings, inputs, layout } = checked;
   const refusal = (problems: readonly string[]): InputError =>
     new InputError(problems.map((problem) => `${title}: ${problem}`).join('\n'));
-  if (admission === undefined) throw refusal(findings.map(({ message }) => message));
+  if (inputs === undefined) throw refusal(findings.map(({ message }) => message));
   const { namespace, pod } = workload;
-  const { policy, inputs } = admission;
+  const { policy } = admit(workload, layout);
   const configMaps = configMapsIn(all, namespace);
   const shared = {
     ...inNamespace,

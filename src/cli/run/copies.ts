@@ -80,9 +80,9 @@ function copiesOfNeeded(
   return new Map(titles.map((title) => [title, byTitle.get(title) ?? []]));
 }
 
-function referencesOf({ workload: { pod, namespace }, admission }: CheckedWorkload): string[] {
+function referencesOf({ workload: { pod, namespace }, inputs }: CheckedWorkload): string[] {
   const configMaps = [
-    admission?.inputs.templates,
+    inputs?.templates,
     ...(pod.spec?.volumes ?? []).map(({ configMap }) => configMap?.name),
     ...allContainers(pod.spec).flatMap(({ env, envFrom }) => [
       ...(env ?? []).map(({ valueFrom }) => valueFrom?.configMapKeyRef?.name),

@@ -64,8 +64,11 @@ export interface CheckedWorkload
     Pick<Plan, 'files' | 'entries'> {
   readonly workload: Workload;
   readonly title: string;
-  /** Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. */
-  readonly admission?: Admission;
+  /**
+   * Undefined if the pod is invalid, or the policies can't be evaluated. A finding then says why. The evaluated
+   * policies aren't kept, because they take about 100 kB for each workload.
+   */
+  readonly inputs?: Admission['inputs'];
   /** The variables of our container. */
   readonly environment: Environment;
   /** As they were found. The report applies the excuses and `--accept`. */
@@ -152,10 +155,7 @@ export function checkWorkloads(
 function applyRules(
   written: WrittenPod,
   isListed: boolean,
-): Pick<
-  CheckedWorkload,
-  'admission' | 'environment' | 'files' | 'entries' | 'findings' | 'isServed'
-> {
+): Pick<CheckedWorkload, 'inputs' | 'environment' | 'files' | 'entries' | 'findings' | 'isServed'> {
   const { target, folder, layout } = written;
   const findings = notStrings(written);
   const unplanned = { environment: {}, files: [], findings, isServed: false };
@@ -166,9 +166,9 @@ function applyRules(
     const planned = { ...written, ...admission, ...checkPlan(written, admission.inputs, folder) };
     // If a policy can't be evaluated, as with a placeholder for a number, the other rules' findings are unreliable too.
     findings.push(...RULES.flatMap((rule) => rule(planned)));
-    const { environment } = admission.inputs;
-    const { files, entries } = planned;
-    return { admission, environment, files, entries, findings, isServed: isServed(planned) };
+    const { inputs, files, entries } = planned;
+    const { environment } = inputs;
+    return { inputs, environment, files, entries, findings, isServed: isServed(planned) };
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     if (isListed || namesSecretFromVault(written.pod))
