@@ -6,9 +6,10 @@ import { decodeUnicode, type ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
-import { InputError, TooLargeError } from '../common/manifests/input-error.ts';
+import { InputError } from '../common/manifests/input-error.ts';
 import { invalidBytesIn, legible, manifestFiles } from '../common/manifests/manifest-files.ts';
 import { parseManifest } from '../common/manifests/manifests.ts';
+import { sizeProblem } from '../common/manifests/size-limit.ts';
 import { type Conversion, convertAll } from './conversion.ts';
 import { filesOf } from './files.ts';
 import { missingAccess, missingSharedAccess } from './grants.ts';
@@ -124,7 +125,7 @@ async function readInput(
     }
     const bytes = Buffer.concat(chunks);
     const text = decodeUnicode(bytes);
-    const problem = invalidBytesIn(bytes, text);
+    const problem = sizeProblem(bytes.length) ?? invalidBytesIn(bytes, text);
     if (problem !== undefined && isWanted(legible(text)))
       throw new InputError(`cannot read ${nameOf(file)}: ${problem}`);
     return text;
@@ -164,7 +165,6 @@ function findObjects(
     try {
       for (const object of parseManifest(text, 'its file').objects) objects.add(object, namespace);
     } catch (error) {
-      if (error instanceof TooLargeError) throw new TooLargeError(file, error.bytes);
       if (!(error instanceof InputError)) throw error;
       const remedy = "correct the file, or render it first if it is a chart's template";
       if (isOperators(text))

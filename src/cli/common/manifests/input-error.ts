@@ -18,16 +18,3 @@ export class MissingProgramError extends InputError {}
 
 /** YAML that breaks a rule which kubectl and Helm don't enforce, or that has an unclosed quote or bracket. */
 export class StrictYamlError extends InputError {}
-
-/** A file that would fill Node's heap. */
-export class TooLargeError extends InputError {
-  readonly bytes: number;
-
-  constructor(file: string, bytes: number) {
-    const mebibytes = Math.ceil(bytes / 2 ** 20);
-    super(
-      `${file} needs about ${mebibytes} MiB of memory, which is more than Node may use. Pass fewer objects at a time, or set NODE_OPTIONS=--max-old-space-size=${2 * mebibytes} on a machine with that many MiB`,
-    );
-    this.bytes = bytes;
-  }
-}

@@ -1,9 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { readdirSync, statSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { createReadStream, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { decodeUnicode, MISDECODED } from '../../../shared/base/user-text.ts';
+import { MAX_MANIFEST_BYTES, PIPE_TOO_LARGE, sizeProblem } from './size-limit.ts';
 
 /**
  * The files that `-f PATH` stands for, as for kubectl: the path itself, or a folder's manifests in the order of their names.
@@ -42,11 +41,25 @@ export function isYamlOrTemplateName(path: string): boolean {
 export async function readManifest(file: string): Promise<string> {
   const { stdin } = process;
   if (file === '-' && stdin.isTTY) throw new Error('pipe in a manifest, or pass one with -f');
-  const bytes = await (file === '-' ? buffer(stdin) : readFile(file));
+  const tooLarge = file === '-' ? undefined : sizeProblem(statSync(file).size);
+  if (tooLarge !== undefined) throw new Error(tooLarge);
+  const bytes = await readUpToLimit(file === '-' ? stdin : createReadStream(file));
   const text = decodeUnicode(bytes);
   const problem = invalidBytesIn(bytes, text);
   if (problem !== undefined) throw new Error(problem);
   return text;
+}
+
+/** @throws Error */
+async function readUpToLimit(stream: AsyncIterable<Buffer>): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of stream) {
+    size += chunk.length;
+    if (size > MAX_MANIFEST_BYTES) throw new Error(PIPE_TOO_LARGE);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 /** Names the first line with invalid bytes, which would silently change a value. The message continues "cannot read FILE: …". */

@@ -1,11 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
-import { getHeapStatistics } from 'node:v8';
-import type { Document } from 'yaml';
 import { fields, fieldsIn, text } from '../../../shared/base/json.ts';
-import { BYTES_PER_PART, estimateParts } from '../../../shared/config/yaml/size.ts';
-import { TooLargeError } from './input-error.ts';
+import { InputError } from './input-error.ts';
 import { type RenderedInput, recordOrigin } from './origins.ts';
 import type { ManifestObject } from './shapes.ts';
+import { sizeProblem } from './size-limit.ts';
 import { editDocument } from './yaml/edit.ts';
 import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
 import { type LineTree, lineFinder, lineTreeOf, type Step } from './yaml/lines.ts';
@@ -19,6 +17,7 @@ export interface Manifest {
   readonly documents: readonly unknown[];
   /**
    * Returns the file's original text with the changes applied. It begins with `---`, so that files can be concatenated.
+   * @throws InputError
    */
   print(): string;
 }
@@ -29,6 +28,8 @@ export interface Manifest {
  * @throws InputError
  */
 export function parseManifest(content: string, file: string, input?: RenderedInput): Manifest {
+  const problem = sizeProblem(Buffer.byteLength(content));
+  if (problem !== undefined) throw new InputError(`cannot read ${file}: ${problem}`);
   // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
   const written = content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n');
@@ -36,9 +37,9 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
     jsonObjectsIn(written)
       ?.map(({ yaml }) => `---\n${yaml}\n`)
       .join('') ?? written;
-  const documents = parseWithinMemory(source, file).map(({ document, values }) => {
+  const documents = parseDocuments(source).map((document) => {
     const readValue = () => new DocumentValues(document, file).toJson(document.contents);
-    return { document, readValue, root: values.toJson(document.contents) };
+    return { document, readValue, root: readValue() };
   });
   const found = documents.flatMap(({ root }, index) => flattenLists(fields(root), [index]));
   const lines = linesOnDemand(written, file);
@@ -54,6 +55,10 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
       let copiedUpTo = 0;
       for (const { document, readValue, root } of documents) {
         if (isDeepStrictEqual(root, readValue())) continue;
+        // The edited text is parsed again, beside the original. Only a List can be large enough for that to matter.
+        const tooLarge = sizeProblem(document.range[2] - document.range[0], 2);
+        if (tooLarge !== undefined)
+          throw new InputError(`cannot edit a document in ${file}: ${tooLarge}`);
         printed +=
           source.slice(copiedUpTo, document.range[0]) + editDocument(source, document, root);
         copiedUpTo = document.range[2];
@@ -83,23 +88,6 @@ function linesOnDemand(source: string, file: string): () => LineTree {
     tree = { line: 1, children: new Map(documents.entries()) };
     return tree;
   };
-}
-
-/** @throws InputError */
-function parseWithinMemory(
-  source: string,
-  file: string,
-): { document: Document.Parsed; values: DocumentValues }[] {
-  const limit = getHeapStatistics().heap_size_limit;
-  const treeBytes = estimateParts(source, limit / BYTES_PER_PART) * BYTES_PER_PART;
-  if (treeBytes > limit) throw new TooLargeError(file, treeBytes);
-  const parsed = parseDocuments(source).map((document) => ({
-    document,
-    values: new DocumentValues(document, file),
-  }));
-  const bytes = parsed.reduce((sum, { values }) => sum + values.aliasedBytes(), treeBytes);
-  if (bytes > limit) throw new TooLargeError(file, bytes);
-  return parsed;
 }
 
 /**

@@ -7,7 +7,6 @@ import {
   keyPath,
   type Position,
 } from '../problem.ts';
-import { estimateParts } from './size.ts';
 import { strayCharacter } from './stray-characters.ts';
 
 /** The parsed YAML with positions. Aliases and merges are resolved. */
@@ -71,8 +70,8 @@ export function positionOfKey(tree: YamlTree, path: ConfigPath): Position {
  * values.
  */
 const MAX_VALUES = 50_000;
-/** No value has as many as five parts, even with its key. */
-const MAX_PARTS = 5 * MAX_VALUES;
+/** A ConfigMap holds no more. Rules of this size are parsed within a controller's default memory limit. */
+const MAX_BYTES = 2 ** 20;
 /** Far deeper than any configuration. */
 const MAX_DEPTH = 32;
 
@@ -88,13 +87,15 @@ interface Walk {
 
 /**
  * Parses YAML 1.2 (core schema, one document, merge keys), and adds its mistakes to `problems`.
- * Returns no tree after a syntax error or too many values. After duplicate keys or invalid aliases
+ * Returns no tree after a syntax error or beyond a limit. After duplicate keys or invalid aliases
  * it returns one, so that the other checks can run.
  */
 export function parseTree(text: string, problems: ConfigProblem[]): YamlTree | undefined {
-  if (estimateParts(text, MAX_PARTS) > MAX_PARTS) {
-    const message = `the configuration has more than ${MAX_VALUES} values`;
-    problems.push({ at: { line: 1, column: 1 }, key: '', message, remedy: 'write fewer entries' });
+  const bytes = Buffer.byteLength(text);
+  if (bytes > MAX_BYTES) {
+    const message = `the file has ${bytes} bytes, and the limit is ${MAX_BYTES} (1 MiB)`;
+    const remedy = 'write fewer entries or comments';
+    problems.push({ at: { line: 1, column: 1 }, key: '', message, remedy });
     return undefined;
   }
   const lines = new yaml.LineCounter();

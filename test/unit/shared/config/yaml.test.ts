@@ -134,6 +134,14 @@ test('nested aliases are refused before they fill the memory', () => {
   assert.equal(tooMany.length, 1, said.join('\n'));
 });
 
+test('a configuration may be as large as a ConfigMap, and no larger', () => {
+  const padded = (bytes: number) => `${SMALLEST_CONFIG}#`.padEnd(bytes, 'x');
+  assert.deepEqual(problemsOf(padded(2 ** 20)), []);
+  assert.deepEqual(problemsOf(padded(2 ** 20 + 1)), [
+    '1:1 : the file has 1048577 bytes, and the limit is 1048576 (1 MiB); write fewer entries or comments',
+  ]);
+});
+
 test('too many nested levels are refused before they fill the stack', () => {
   for (const levels of [40, 1_000, 50_000]) {
     const said = problemsOf(`vault: ${'['.repeat(levels)}${']'.repeat(levels)}`);

@@ -6,9 +6,7 @@ import {
   type Alias,
   type Document,
   isAlias,
-  isCollection,
   isMap,
-  isPair,
   isScalar,
   isSeq,
   type Node,
@@ -32,8 +30,6 @@ export function parseDocuments(source: string): Document.Parsed[] {
  * Aliases that refer to other aliases can expand a few lines into billions of values, so their expansion is limited.
  */
 const MAX_ALIASED_VALUES = 1_000_000;
-/** The least memory that a copy takes. Copies share their texts. */
-const COPY_BYTES = { scalar: 8, collection: 48 } as const;
 
 /** Converts the nodes of one document to JSON values. */
 export class DocumentValues {
@@ -61,22 +57,6 @@ export class DocumentValues {
         this.#targets.set(alias, target);
       },
     });
-  }
-
-  /** The memory that `toJson` will need for the aliases, up to its own limit. This makes no copy. */
-  aliasedBytes(): number {
-    const known = new Map<unknown, number>();
-    const sum = (nodes: readonly unknown[]) =>
-      nodes.reduce<number>((all, node) => all + bytesOf(node), 0);
-    const bytesOf = (node: unknown): number => {
-      if (isAlias(node)) return bytesOf(this.targetOf(node));
-      if (isPair(node)) return bytesOf(node.value);
-      if (!isCollection(node)) return COPY_BYTES.scalar;
-      const bytes = known.get(node) ?? COPY_BYTES.collection + sum(node.items);
-      known.set(node, bytes);
-      return bytes;
-    };
-    return Math.min(sum([...this.#targets.keys()]), MAX_ALIASED_VALUES * COPY_BYTES.collection);
   }
 
   targetOf(alias: Alias): Node | undefined {

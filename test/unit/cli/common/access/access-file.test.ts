@@ -165,7 +165,7 @@ const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['engines: { "a;b": 1 }', /is not the mount/],
   ['engines: { sys: 1 }', /is not the mount/],
   [`namespaces: ${many(2_001, 'n')}`, /more than 2000/],
-  [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(30_000)}`, /more than 50000 values/],
+  [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(20_000)}`, /more than 50000 values/],
   [
     `grants: [{ namespaces: [a], read: [${many(4_000, `a/${'b'.repeat(180)}`)}] }]`,
     /more than 900 kB/,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
 import { parseManifest } from '../../../../../src/cli/common/manifests/manifests.ts';
+import { MAX_MANIFEST_BYTES } from '../../../../../src/cli/common/manifests/size-limit.ts';
 import type { KubeObject } from '../../../../support/chart/rendered-chart.ts';
 import { inject, policyWith } from '../../../../support/inject/inject.ts';
 import { ourPod, SERVED } from '../../../../support/inject/pods.ts';
@@ -178,4 +179,13 @@ test('a manifest can be nested 500 levels deep, and one that is too deep is told
 test('what comes along when a manifest is copied from a web page is named', () => {
   assert.throws(() => parseManifest(`\`\`\`yaml\n${POD}\`\`\``, 'a'), /Markdown fence/);
   assert.throws(() => parseManifest(POD.replace(' ', '\u00a0'), 'a'), /non-breaking spaces/);
+});
+
+test('a document of more than half the size limit is read, but not edited', () => {
+  const manifest = parseManifest(
+    `kind: A\n#${'x'.repeat(MAX_MANIFEST_BYTES / 2)}\nspec: {}\n`,
+    'a.yaml',
+  );
+  Object.assign(manifest.objects[0]?.spec ?? {}, { replicas: 1 });
+  assert.throws(() => manifest.print(), /cannot edit a document in a\.yaml: its size is/);
 });
