@@ -141,11 +141,21 @@ function syntaxError({ errors, warnings }: yaml.Document, text: string): FlawInT
   const fence = text.search(/^```/m);
   if (fence >= 0)
     return { offset: fence, message: 'this line is a code fence of Markdown', remedy: 'remove it' };
+  const tab = tabNear(error.pos[0], text);
+  const code = tab === undefined ? error.code : 'TAB_AS_INDENT';
   return {
-    offset: error.pos[0],
-    message: `not YAML: ${error.code.toLowerCase().replaceAll('_', ' ')}`,
+    offset: tab ?? error.pos[0],
+    message: `not YAML: ${code.toLowerCase().replaceAll('_', ' ')}`,
     remedy: 'check the indentation, colons, quotes and brackets here and on the line before',
   };
+}
+
+/** For a tab among spaces, the library reports another error, on that line or the one before. JSON may have tabs. */
+function tabNear(offset: number, text: string): number | undefined {
+  if (text.trimStart().startsWith('{')) return undefined;
+  const lineStart = text.slice(0, offset).lastIndexOf('\n') + 1;
+  const upToTab = /^(?:.*\n)?? *\t/.exec(text.slice(lineStart))?.[0];
+  return upToTab === undefined ? undefined : lineStart + upToTab.length - 1;
 }
 
 /** The library would search the whole document for each alias. */

@@ -20,6 +20,8 @@ const NOT_YAML: Readonly<Record<string, string>> = {
   'vault:\n\taddr: x\n': '2:1 : not YAML: tab as indent',
   'vault:\n  addr: x\n\ttoken: y\n': '3:1 : not YAML: tab as indent',
   'vault:\n  addr: x\n token: y\n': '3:1 : not YAML: bad indent',
+  'vault:\n  addr: x\n \ttoken: y\n': '3:2 : not YAML: tab as indent',
+  'a:\n  - b\n \t- c\nd: e\n': '3:2 : not YAML: tab as indent',
   // Only the first error is reported, because it causes the others.
   'vault:\n\taddr: x\n\ttoken: @y\n': '2:1 : not YAML: tab as indent',
   'vault: {}\n---\nvault: {}\n': '2:1 : not YAML: multiple docs',
