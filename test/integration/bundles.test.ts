@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { InitContainer } from '../support/init/init-container.ts';
 import { builtProgram } from '../support/installation/programs.ts';
 
-const MAX_INIT_BYTES = 250_000;
+const MAX_INIT_BYTES = 276_000;
 
 for (const name of ['kubernetes-vault', 'kubernetes-vault-init'] as const) {
   test(`the bundle ${name} runs by itself`, () => {
@@ -33,11 +33,13 @@ function withStaticImports(file: string, loaded = new Set<string>()): string {
   return code + imported.map((path) => withStaticImports(path, loaded)).join('');
 }
 
-test('a pod without secrets loads little code: none for secrets, and no package', () => {
+test('a pod without secrets loads little code: none for secrets, and no package but the text decoder', () => {
   const code = withStaticImports('kubernetes-vault-init.mjs');
   assert.match(code, /waiting for the controller/);
   assert.ok(code.length <= MAX_INIT_BYTES, `${code.length} bytes`);
   assert.doesNotMatch(code, SECRETS_CODE);
+  const packages = code.match(/(?<=^\/\/ .*node_modules\/)(@[\w-]+\/)?[\w-]+/gm);
+  assert.deepEqual(new Set(packages), new Set(['@exodus/bytes']));
 });
 
 test("a pod with secrets doesn't load the writer, and the writer loads no code for files", () => {
