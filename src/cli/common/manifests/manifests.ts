@@ -32,7 +32,11 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
   if (problem !== undefined) throw new InputError(`cannot read ${file}: ${problem}`);
   // The text is edited with LF line endings. CRLF is restored on output if every line of the file had it.
   const lineEnd = content.includes('\r\n') && !/(?<!\r)\n/.test(content) ? '\r\n' : '\n';
-  const written = content.replace(/\r\n?/g, '\n').replace(/(?<=[^\n])$/, '\n');
+  // Files that were joined keep their byte-order marks, each at the start of a line.
+  const written = content
+    .replace(/\r\n?/g, '\n')
+    .replace(/^\uFEFF/gm, '')
+    .replace(/(?<=[^\n])$/, '\n');
   const source =
     jsonObjectsIn(written)
       ?.map(({ yaml }) => `---\n${yaml}\n`)

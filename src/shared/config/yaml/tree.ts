@@ -177,7 +177,11 @@ function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: P
   countValue(walk, path, at);
   if (walk.values > MAX_VALUES || path.length >= MAX_DEPTH) return scalar(at, '');
   if (yaml.isAlias(node)) return follow(walk, node, path, at);
-  if (yaml.isScalar(node)) return scalar(at, node.value === null ? '' : (node.source ?? ''));
+  if (yaml.isScalar(node)) {
+    const text = node.value === null ? '' : (node.source ?? '');
+    // YAML leaves a no-break space at the ends of a value without quotes.
+    return scalar(at, node.type === 'PLAIN' ? text.trim() : text);
+  }
   walk.around.add(node);
   const tree = yaml.isMap(node)
     ? toMapping(walk, node as YamlMapping, path, at)

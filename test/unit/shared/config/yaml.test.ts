@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeText } from '../../../../src/shared/base/user-text.ts';
+import { parseTree, scalarAt } from '../../../../src/shared/config/yaml/tree.ts';
 import {
   atTheEnd,
   inVault,
@@ -171,6 +172,10 @@ for (const [what, text] of [
     assert.deepEqual(settingsOf(text), settingsOf(SMALLEST_CONFIG));
   });
 }
+
+test('a no-break space at the end of an unquoted value reaches no setting, also of the access file', () => {
+  assert.equal(scalarAt(parseTree('read: a/b\u00a0', []) ?? assert.fail(), ['read'])?.text, 'a/b');
+});
 
 test('a no-break space within quotes is kept', () => {
   const text = atTheEnd('election: raft\ncluster: {insecure: true}\nraftDir: "/a:\u00a0b"');

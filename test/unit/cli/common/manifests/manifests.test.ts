@@ -189,3 +189,9 @@ test('a document of more than half the size limit is read, but not edited', () =
   Object.assign(manifest.objects[0]?.spec ?? {}, { replicas: 1 });
   assert.throws(() => manifest.print(), /cannot edit a document in a\.yaml: its size is/);
 });
+
+test('files with byte-order marks can be joined', () => {
+  const file = `# Saved on Windows\n${POD}`;
+  const { objects } = parseManifest(`${file}---\n\uFEFF${file}`, 'the input');
+  assert.deepEqual(objects, [objectIn(POD), objectIn(POD)]);
+});
