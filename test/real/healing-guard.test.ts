@@ -281,4 +281,6 @@ test('one value takes the right away', async () => {
   await helm.run('upgrade', CHART, '--reuse-values', '--set=healing.enabled=false');
   const right = { verb: 'delete', resource: 'pods', namespace: 'default' };
   await until('the right is gone', async () => !(await isAllowed(kube, ACCOUNT, right)));
+  const deletion = await isGuarded(controller, kept.metadata).catch((error) => error);
+  assert.equal(deletion.missingRule, '{apiGroups: [""], resources: [pods], verbs: [delete]}');
 });

@@ -124,7 +124,7 @@ const OTHER_OBSTACLES = {
   refused: ({ detail, missingRules, holdsBack }) =>
     holdsBack(
       missingRules.length > 0
-        ? forPlatform`they are missing the RBAC rule ${missingRules.join(' and ')} (docs/reference/healing.md#the-guard)`
+        ? forPlatform`they are missing the RBAC rule ${missingRules.join(' and the rule ')} (docs/reference/healing.md#the-guard)`
         : asking(contactIn(detail), `their request has failed with ${quoted(detail)}`),
     ),
 } satisfies Remedies;

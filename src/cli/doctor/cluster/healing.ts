@@ -2,7 +2,6 @@ import { isGuarded } from '../../../controller/healing/healing-api.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';
-import { isRbacRefusal } from '../../../shared/kube/guard.ts';
 import type { List, Pod } from '../../../shared/wire/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
@@ -21,8 +20,7 @@ export async function examineHealing(
       it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
     ];
   }
-  const restore =
-    'upgrade the chart to restore the guard and the RBAC rule: docs/reference/healing.md';
+  const restore = 'upgrade the chart to restore the guard: docs/reference/healing.md';
   try {
     const { path } = podScope(settings.kubernetes.watch);
     const { items } = await client.json<List<Pod>>({
@@ -36,11 +34,14 @@ export async function examineHealing(
       ? [it.ok(`in a dry run, it refuses to delete the pod ${namespace}/${name}`)]
       : [it.failed('the controllers could delete any pod, so they replace none', restore)];
   } catch (error) {
-    const { kind, detail } = asKubeError(error);
+    const failure = asKubeError(error);
+    const { kind, detail } = failure;
     if (kind === 'notFound') return [it.skipped('the pod to try it on has just been deleted')];
     const reason = `a dry run has failed, so missed pods may not be replaced: ${detail}`;
     const exempt =
       "exempt the controllers' service account from the policy or webhook that rejects their requests";
-    return [it.warning(reason, isRbacRefusal(detail) ? restore : exempt)];
+    const rule = !failure.retryable && failure.missingRule;
+    const grant = `upgrade the chart or, if you maintain the controllers' roles yourself, add the RBAC rule ${rule}: docs/reference/healing.md#the-guard`;
+    return [it.warning(reason, rule ? grant : exempt)];
   }
 }

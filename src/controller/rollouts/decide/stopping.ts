@@ -93,7 +93,11 @@ function progressFor({ kind, subject = '', detail = '', missingRules = [] }: Hol
       return { state: 'outdated', reason: kind, detail: subject };
     case 'refused':
       return missingRules.length > 0
-        ? { state: 'outdated', reason: 'no-permission', detail: missingRules.join(' and ') }
+        ? {
+            state: 'outdated',
+            reason: 'no-permission',
+            detail: missingRules.join(' and the rule '),
+          }
         : { state: 'outdated', reason: 'refused', detail };
     case 'job-started':
     case 'last-attempt':
