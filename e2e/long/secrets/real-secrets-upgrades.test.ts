@@ -119,7 +119,8 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
       after(removeRelease);
 
       test("an upgrade from the last release's chart, and its rollback, change no Secret", async () => {
-        await upgrade('', formerChart);
+        // Both charts have the same image here, so another value makes each step replace the writer.
+        await upgrade('--set refresh=2h', formerChart);
         const unchanged = await versions();
         for (const step of [upgrade, rollBack, upgrade]) {
           const former = await newestWriter();
