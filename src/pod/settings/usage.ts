@@ -59,6 +59,7 @@ Set by the admission policy:
   ANNOTATIONS_PATH     directory with a file for each annotation that requests secrets
   SECRET_REFERENCES    the variables and volumes that reference a virtual Secret, as JSON
   RUNS_TO_COMPLETION   true in a pod that runs to completion, such as a Job's
+  ON_EXPIRY            ignore: don't warn in advance that an environment variable will expire
   RESTART_CONTAINERS   the containers to restart after a change, with their own liveness probes
   RESTART_PROBES       the period, timeout, grace period and headers of those probes
   APP_START_SECONDS    how long the app may take to start; restarts are spread over ten times that

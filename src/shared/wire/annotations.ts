@@ -109,6 +109,13 @@ const TABLE = {
     effect: 'Replaces the pods, or restarts the app inside its pod',
     format: 'onChange',
   },
+  // This has no `format`, because a wrong value must never stop a pod. Any other value counts as no annotation.
+  onExpiry: {
+    name: 'vault-on-expiry',
+    topic: 'changes',
+    value: '`ignore`',
+    effect: 'Accepts that an environment variable expires while the app is running',
+  },
   renew: {
     name: 'vault-renew',
     topic: 'changes',
@@ -263,6 +270,7 @@ export const SPELLING_HINTS: readonly (readonly [AnnotationName, RegExp?])[] = [
   ['vault-templates', /templ|config.?map/],
   ['vault-refresh-at', /refr.*(at|now)$/],
   ['vault-refresh', /refr|interval/],
+  ['vault-on-expiry', /expir/],
   ['vault-on-change', /rollout/],
   ['vault-as-secret', /as.?sec/],
   ['vault-approle', /app|rol/],

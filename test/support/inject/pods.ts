@@ -85,6 +85,7 @@ export const SERVED = {
     withApp({ securityContext: { runAsUser: 4100 } }),
   ),
   once: ourPod({ env: ENV, renew: 'false', 'keep-alive': 'false' }),
+  acceptsExpiry: ourPod({ env: ENV, 'on-expiry': 'ignore' }),
   renewedToken: ourPod({ renew: 'true', 'init-port': '50123' }),
   ownRoleId: ourPod({ approle: 'Other', 'role-id': 'id-$(HOME)' }),
   chosen: ourPod(

@@ -190,6 +190,15 @@ test('the sidecar learns whether its pod runs to completion', async () => {
   }
 });
 
+test('the sidecar learns of vault-on-expiry: ignore, and another value stops no pod', async () => {
+  assert.equal(envOf(await initOf(SERVED.acceptsExpiry)).ON_EXPIRY, 'ignore');
+  const container = await initOf(
+    ourPod({ env: 'A = database/creds/a#username', 'on-expiry': 'Ignored' }),
+  );
+  assert.equal(envOf(container).ON_EXPIRY, undefined);
+  assert.equal(envOf(container).INJECTION_PROBLEMS, undefined);
+});
+
 test('a sidecar keeps its state in memory, of which each app mounts only the gate', async () => {
   const name = 'kubernetes-vault-state';
   for (const pod of [SERVED.variables, SERVED.renewedToken, SERVED.agent]) {

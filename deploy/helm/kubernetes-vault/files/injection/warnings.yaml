@@ -893,8 +893,8 @@ spec:
             'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
             'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
             'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
-            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh',
-            'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
+            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew',
+            'pod.boostport.com/vault-refresh', 'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
             'pod.boostport.com/vault-keep-pods', 'pod.boostport.com/vault-requests-cpu',
             'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
             'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
@@ -911,10 +911,10 @@ spec:
           ['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
           ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
           ['templates', 'templ|config.?map'], ['refresh-at', 'refr.*(at|now)$'], ['refresh', 'refr|interval'],
-          ['on-change', 'rollout'], ['as-secret', 'as.?sec'], ['approle', 'app|rol'], ['env', 'env|evn|var'],
-          ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'], ['keep-pods', 'ke+p.*pod'],
-          ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'], ['containers', 'con|ainer'],
-          ['init-port', 'port']
+          ['on-expiry', 'expir'], ['on-change', 'rollout'], ['as-secret', 'as.?sec'], ['approle', 'app|rol'],
+          ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'],
+          ['keep-pods', 'ke+p.*pod'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
+          ['containers', 'con|ainer'], ['init-port', 'port']
         ]
     - name: unknownAnnotations
       expression: |-
@@ -1147,7 +1147,7 @@ spec:
               'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-env',
               'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates', 'pod.boostport.com/vault-as-secret',
               'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers', 'pod.boostport.com/vault-on-change',
-              'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh-at'
+              'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh-at'
             ] ||
             (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
               dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
