@@ -38,7 +38,8 @@ spec:
     - name: text
       expression: |-
         (variables.osProblems.filter(problem, variables.asksUs || variables.hasFailedInjection) +
-          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
+          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles +
+          variables.mountedTemplates)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,600}', 1) : [])
           .flatten().join('\n')
   mutations:

@@ -30,63 +30,10 @@ spec:
           # include pieces/names-from-vault.cel
         )
   # `kubernetes-vault inject` reads these variables by name.
-  # keep warnings remarks
+  # keep errors warnings remarks
   variables:
     # include pieces/settings.yaml whole
-    # include pieces/ignored-annotations.yaml
-
-    # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
-    - name: misplacedAnnotations
-      expression: |-
-        (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
-          .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
-            key in ${misplacedKeys} ||
-            (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
-              dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
-            ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
-              ': move them to its pod template'] : []).flatten()
-
-    # MISTAKES that keep the pod from starting. A pod arrives here after its mutation, with its problems in the init
-    # container. A folded line has swallowed the next one: after a path, after a comma, or after a template.
-    - name: foldedLine
-      expression: |-
-        [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
-          r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
-          r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
-    - name: foldedLineAdvice
-      expression: "'this looks like several lines in one, so give each its own line, and in YAML write | instead of >'"
-    # A path for examples, in the folder that the pod may read.
-    - name: examplePath
-      expression: |-
-        [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
-          .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
-    # The cases are a line that asks for all fields, a line with several names, and a line with one name.
-    - name: malformedVariables
-      expression: |-
-        variables.lines.env.map(line,
-          (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
-            ? ['each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
-              'for all fields, request a .env file in vault-secrets']
-            : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
-              && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
-            ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
-            : !line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)')
-            ? ['write NAME = PATH#FIELD, such as DB_PASSWORD = ' + variables.examplePath + '#password']
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
-          ).map(advice, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
-    - name: malformedFiles
-      expression: |-
-        variables.lines.secrets.map(line,
-          (!line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)') ? ['write FILE = PATH, such as db.json = ' + variables.examplePath]
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
-          ).map(advice, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
-    - name: malformedDefinitions
-      expression: |-
-        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
-          .map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
-            ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = ' + variables.examplePath]
-            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
-          ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    # include pieces/workload-errors.yaml
 
     # REMARKS, which don't make `kubernetes-vault inject` refuse a manifest.
     - name: lateAnnotations
@@ -125,18 +72,27 @@ spec:
           .filter(name, name in ['Recreate', 'OnDelete'])
           .map(name, 'vault-on-change: rollout does not work with the strategy ' + name + ': use RollingUpdate, or restart')
 
-    # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these, and only prints the remarks.
+    - name: harmlessAnnotations
+      expression: (variables.misplacedAnnotations + variables.unknownAnnotations).filter(message, !(message in variables.errors))
+    - name: ineffectiveOnExpiry
+      expression: |-
+        variables.ourAnnotations[?'on-expiry'].orValue('ignore') == 'ignore' ? [] : ['vault-on-expiry has no effect unless it is "ignore"']
+
+    # THE WARNINGS. `kubernetes-vault inject` refuses a manifest with these if it requests secrets, and only prints the
+    # remarks. A pod arrives here after its mutation, with its problems in the init container.
     - name: warnings
       expression: |-
-        variables.misplacedAnnotations + variables.ignoredAnnotations +
-        (variables.asksUs ? variables.problems
-          : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
-            .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value))) +
-        variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions
+        (variables.errors + variables.unservedReferences + variables.ignoredRequest +
+          (variables.asksUs ? []
+            : variables.containers.filter(c, c.name.matches('^kubernetes-vault(-error)?$')).map(c, c.spec.?env.orValue([])).flatten()
+              .filter(one, one.name == 'INJECTION_PROBLEMS').map(one, string(one.value)) +
+              variables.malformedVariables + variables.malformedFiles + variables.malformedDefinitions + variables.tooLittleMemory) +
+          (request.kind.kind == 'Pod' ? [] : variables.expiringVariables)).distinct()
     - name: remarks
       expression: |-
-        variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort + variables.impossibleRollout +
-        variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles
+        variables.harmlessAnnotations + variables.lateAnnotations + variables.missingAnnotations + variables.sharedHostPort +
+        variables.impossibleRollout + variables.ineffectiveAnnotations + variables.ineffectiveOnExpiry + variables.shadowedVariables +
+        variables.unreadableFiles + variables.mountedTemplates + (request.kind.kind == 'Pod' ? variables.expiringVariables : [])
     - name: messages
       expression: variables.warnings + variables.remarks
   validations:

@@ -115,6 +115,7 @@ export const VALUE_RULES: Readonly<Record<string, JsonSchema>> = {
   'rollouts.maxChecksPerSecond': configSchema(['rollouts', 'maxChecksPerSecond']),
   'rollouts.maxConcurrent': configSchema(['rollouts', 'maxConcurrent']),
   'rollouts.minLifetime': configSchema(['rollouts', 'minLifetime']),
+  'injection.kvEngines': { type: 'array', items: { type: 'string', ...VAULT_PATH } },
   'rollouts.paths': configSchema(['rollouts', 'paths']),
   'rollouts.leaseMounts': {
     ...configSchema(['rollouts', 'leaseMounts']),

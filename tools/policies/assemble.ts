@@ -9,6 +9,8 @@ export const POLICIES = {
   'own-annotations.yaml': 'policy.yaml',
   'agent-annotations.yaml': 'agent-annotations/policy.yaml',
   'warnings.yaml': 'warnings.yaml',
+  'errors.yaml': 'errors/policy.yaml',
+  'not-injected.yaml': 'not-injected/policy.yaml',
   'event-warnings.yaml': 'event-warnings/policy.yaml',
   'repair.yaml': 'repair/policy.yaml',
 } as const;

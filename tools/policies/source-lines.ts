@@ -5,6 +5,7 @@ import { ANNOTATION_LISTS } from './annotation-lists.ts';
 
 export const SOURCES = 'deploy/policies';
 const ROOT = join(import.meta.dirname, '..', '..');
+const INCLUDE = /^ *# include (\S+)( whole)?(?: as (\w+))?( for oldObject)?$/;
 
 export interface Line {
   readonly text: string;
@@ -33,9 +34,10 @@ export function sourceLines(file: string, read: ReadSource, includedAt = SOURCES
   return texts.flatMap((text, index) => {
     const place = `${SOURCES}/${file}:${index + 1}`;
     const indentation = /^ */.exec(text)?.[0] ?? '';
-    const [, piece, whole, prefix] = /^ *# include (\S+)( whole)?(?: as (\w+))?$/.exec(text) ?? [];
+    const [, piece, whole, prefix, old] = INCLUDE.exec(text) ?? [];
     if (piece === undefined) return withLists({ text, place }, indentation);
-    return prefixed(sourceLines(piece, read, place), prefix ?? '').map((line) => ({
+    const included = sourceLines(piece, read, place);
+    return (old ? forOldObject(included) : prefixed(included, prefix ?? '')).map((line) => ({
       ...line,
       text: line.text && indentation + line.text,
       ...(whole && { isKept: true }),
@@ -59,5 +61,29 @@ function prefixed(piece: readonly Line[], prefix: string): Line[] {
   return piece.map((line) => ({
     ...line,
     text: line.text.replace(/(?<=^- name: |\bvariables\.)\w+/g, rename),
+  }));
+}
+
+/**
+ * Copies the variables that depend on `object`, so that they read `oldObject`. CEL has no functions to do that with.
+ * The other variables stay shared, because the chart and the overlays replace the settings by their names.
+ */
+function forOldObject(piece: readonly Line[]): Line[] {
+  const variables: Line[][] = [];
+  for (const line of piece) {
+    if (line.text.startsWith('- name: ')) variables.push([line]);
+    else if (line.text.startsWith(' ')) variables.at(-1)?.push(line);
+  }
+  const dependent = new Set(['dyn(object)']);
+  const copies = variables.filter((lines) => {
+    const code = lines.map(({ text }) => text).join('\n');
+    if (!code.match(/dyn\(object\)|(?<=\bvariables\.)\w+/g)?.some((name) => dependent.has(name)))
+      return false;
+    dependent.add(/\w+$/m.exec(code)?.[0] ?? '');
+    return true;
+  });
+  return prefixed(copies.flat(), 'old_').map((line) => ({
+    ...line,
+    text: line.text.replaceAll('dyn(object)', 'dyn(oldObject)'),
   }));
 }

@@ -213,6 +213,9 @@ injection:
   # Resolve references to a Secret named from-vault.NAME to the Vault secret NAME in the namespace's folder
   # (namespaceRoles.folder), without creating a Kubernetes Secret. See docs/how-to/charts.md.
   fromVault: false
+  # Mounts of further KV secrets engines, such as [legacy]. The policies never take a path in these for credentials that
+  # expire, even if it resembles one, as legacy/creds/db does. `setup` lists the engines of the access file.
+  kvEngines: []
   # Also create the policy that handles the Vault Agent Injector's annotations in namespaces with the label
   # pod.boostport.com/vault-agent-annotations=enabled. See docs/how-to/from-agent-injector.md.
   agentAnnotations: true

@@ -13,6 +13,7 @@ import {
 export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' = 'script') {
   const { cluster, vault, kv, folder, namespaces, grants = [], registry } = plan;
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
+  const kvEngines = Object.keys(plan.engines ?? {});
   const login = { mount: accounts, role: CONTROLLERS_ROLE, audience: AUDIENCES.controllers };
   return {
     ...(registry && { global: { imageRegistry: registry } }),
@@ -36,7 +37,11 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
       ...(grants.length > 0 && { grants }),
       ...(managedBy !== 'script' && { managedBy }),
     },
-    injection: { ...injectionSwitches(plan), fromVault: true },
+    injection: {
+      ...injectionSwitches(plan),
+      fromVault: true,
+      ...(kvEngines.length > 0 && { kvEngines }),
+    },
     healing: { enabled: true },
     tokens: { keepAlive: true },
     upgradeCheck: { enabled: true },

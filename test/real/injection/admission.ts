@@ -79,13 +79,19 @@ export async function mutatingWebhook(
  * The folder of a user's overlay with the component injection and a copy of its settings.
  * @param more other fields of its kustomization.yaml
  * @param components the names of the components that come after it
+ * @param first a component in place of injection
  */
-export function overlay(more: object = {}, components: readonly string[] = [], deploy = DEPLOY) {
+export function overlay(
+  more: object = {},
+  components: readonly string[] = [],
+  deploy = DEPLOY,
+  first = 'injection',
+) {
   const folder = new ScratchFolder('overlay');
   copyFileSync(join(deploy, 'components/injection/settings.yaml'), folder.file('settings.yaml'));
   const kustomization = {
     resources: ['settings.yaml'],
-    components: ['injection', ...components].map((name) =>
+    components: [first, ...components].map((name) =>
       relative(realpathSync(folder.path), join(deploy, 'components', name)),
     ),
     ...more,

@@ -9,6 +9,7 @@ const POLICIES = [
   'policy',
   'agent-annotations/policy',
   'warnings',
+  'errors/policy',
   'event-warnings/policy',
   'repair/policy',
 ].map((name) => parse(readFileSync(join(CHART, `files/injection/${name}.yaml`), 'utf8')));

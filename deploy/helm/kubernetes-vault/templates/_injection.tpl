@@ -20,6 +20,7 @@
 {{- end -}}
 {{- end -}}
 {{- $watched := include "kubernetes-vault.injection.regex" (list .Values.watchNamespace (ternary "(?i:%s)" "(?:%s)" (toString .Values.watchNamespace | regexMatch "[A-Z]"))) -}}
+{{- $isWatched := printf "request.namespace.matches(%s)" (toRawJson $watched) -}}
 {{- $resources := dict -}}
 {{- range $kind, $sizes := $injection.resources -}}
 {{- $_ := set $resources $kind (include "kubernetes-vault.injection.texts" $sizes | fromJson) -}}
@@ -34,7 +35,8 @@
 {{- if not (contains "{namespace}" $layout) }}{{ $layout = printf "%s/{namespace}" $layout }}{{ end -}}
 {{- /* An empty setting leaves the default in the policy. */ -}}
 {{- dict
-  "watched" (printf "request.namespace.matches(%s)" (toRawJson $watched))
+  "watched" $isWatched
+  "watched-workload" $isWatched
   "image" (include "kubernetes-vault.image" (list . .Values.initImage) | toRawJson)
   "env" (toRawJson $env)
   "roleIds" (toRawJson $roleIds)
@@ -49,6 +51,7 @@
   "login" (and $login.mount (dict "mount" $login.mount "audience" $login.audience "type" ($login.type | default "kubernetes") | toRawJson))
   "namespaceRoles" (and $roles.enabled (toRawJson $rolesForPods))
   "fromVault" (and $injection.fromVault (toRawJson $layout) | default "")
+  "kvEngines" (toRawJson $injection.kvEngines)
   "mesh" (toRawJson $injection.mesh)
   "meshOptions" (include "kubernetes-vault.injection.texts" $injection.meshOptions)
   "imagePullSecrets" (include "kubernetes-vault.pullSecrets" (list . $injection.imagePullSecrets))
@@ -92,7 +95,7 @@
 {{- $_ := set . "expression" (get $settings .name | default .expression) -}}
 {{- end -}}
 {{- $skipped := first $object.spec.matchConstraints.namespaceSelector.matchExpressions -}}
-{{- $_ := set $skipped "values" (list "kube-system" $root.Release.Namespace | uniq) -}}
+{{- $_ := set $skipped "values" (append (without $skipped.values "kubernetes-vault") $root.Release.Namespace | uniq) -}}
 {{- end -}}
 {{- $metadata := dict "name" $name "labels" $labels -}}
 {{- $api := include "kubernetes-vault.policyApi" $root | default "v1" -}}

@@ -6,7 +6,7 @@ the image that `inject` adds to other people's pods. An older API server also ne
 */ -}}
 {{- if and .Values.injection.manual (not .Values.injection.enabled) -}}
 {{- $files := dict "own-annotations" "policy" "warnings" "warnings" -}}
-{{- if eq (include "kubernetes-vault.injection.settings" . | fromJson).agentAnnotations "true" -}}
+{{- if .Values.injection.agentAnnotations -}}
 {{- $_ := set $files "agent-annotations" "agent-annotations/policy" -}}
 {{- end -}}
 {{- range $suffix, $file := $files }}
@@ -32,5 +32,10 @@ spec:
       - { apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: '*' }
   validations:
     - expression: 'true'
+{{- end }}
+{{- range list "policy" "binding" }}
+{{- $text := $.Files.Get (printf "files/injection/not-injected/%s.yaml" .) }}
+---
+{{ include "kubernetes-vault.injection.object" (list $ $text (printf "%s-errors" (include "kubernetes-vault.injection.name" $)) dict) }}
 {{- end }}
 {{- end }}

@@ -40,6 +40,8 @@ export interface Admission {
   readonly policy: PolicyVariables['ownNative'];
   readonly warnings: PolicyVariables['ownWarning'];
   readonly inputs: ContainerInputs;
+  /** Whether the manifest is the output of `inject`, which needs no admission policy. */
+  readonly wasInjected: boolean;
 }
 
 /**
@@ -50,7 +52,8 @@ export interface Admission {
 export function admit(workload: Workload, layout: string, env: Environment = {}): Admission {
   const { pod, namespace } = workload;
   policies ??= policiesIn(parseManifest(policyFiles(), 'the policies').objects);
-  if (uninject(pod, possibleAdditions(policies))) dropEmptyProbes(pod);
+  const wasInjected = uninject(pod, possibleAdditions(policies)) !== undefined;
+  if (wasInjected) dropEmptyProbes(pod);
   const login = { mount: 'any', audience: 'any' };
   const settings = {
     login: JSON.stringify(login),
@@ -76,5 +79,5 @@ export function admit(workload: Workload, layout: string, env: Environment = {})
   };
   const annotations = policy.projectedAnnotations;
   const templates = text(annotationsOf(pod)[ANNOTATION.templates])?.trim();
-  return { policy, warnings, inputs: { environment, annotations, templates } };
+  return { policy, warnings, wasInjected, inputs: { environment, annotations, templates } };
 }

@@ -50,6 +50,8 @@ const INDEPENDENT = [
   'unserved-namespace',
   'network-policy',
   'shadowed-variable',
+  'mounted-template',
+  'expiring-variable',
 ];
 /** A placeholder in a setting says nothing about the lines. */
 const ABOUT_SETTINGS = ['invalid-annotation', 'ignored-annotation', 'not-checked'];

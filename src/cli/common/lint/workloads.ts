@@ -26,10 +26,12 @@ import { type Finding, mistake, warning } from './finding.ts';
 import { Locator } from './locator.ts';
 import type { OwnFolder } from './own-folder.ts';
 import {
+  expiringVariables,
   ignoredAnnotations,
   injectorAnnotations,
   invalidAnnotations,
   misplacedAnnotations,
+  mountedTemplates,
   notStrings,
   ownInitContainer,
   policyRemarks,
@@ -95,6 +97,8 @@ const RULES: readonly Rule[] = [
   misspeltVariables,
   templateErrors,
   emptySubPaths,
+  mountedTemplates,
+  expiringVariables,
   missingConfigMap,
   lateConfigMap,
   unservedNamespace,

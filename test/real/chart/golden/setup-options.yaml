@@ -522,6 +522,20 @@ objects:
     - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"kv/teams","loginMount":"prod-accounts","mount":"prod-pods"}
     - mesh = ""
     - fromVault = "kv/teams/{namespace}"
+  ValidatingAdmissionPolicy kubernetes-vault-errors:
+    - watched-workload = request.namespace.matches("^.*$")
+    - image = "registry.example.com/platform/kubernetes-vault-init:VERSION"
+    - env = {"VAULT_ADDR":"https://vault.vault:8200","VAULT_CACERT_BYTES":"-----BEGIN CERTIFICATE-----\nQ0E=\n-----END CERTIFICATE-----\n","VAULT_NAMESPACE":"platform","VAULT_TLS_SERVER_NAME":"vault.example.com"}
+    - caConfigMap = ""
+    - caKey = "ca.crt"
+    - clientCertificateSecret = ""
+    - resources = {"limits":{"memory":"128Mi"},"requests":{"cpu":"10m","memory":"64Mi"}}
+    - 'securityContext = {"allowPrivilegeEscalation": dyn(false), "capabilities": dyn({"drop": dyn(["ALL"])}), "readOnlyRootFilesystem": dyn(true), "runAsNonRoot": dyn(true), "seccompProfile": dyn({"type": dyn("RuntimeDefault")})}'
+    - matchingLimits = {"cpu":"250m","ephemeral-storage":"64Mi","memory":"128Mi"}
+    - minRefresh = "30s"
+    - namespaceRoles = {"audience":"kubernetes-vault","controllers":"kubernetes-vault.kubernetes-vault.svc:28200","folder":"kv/teams","loginMount":"prod-accounts","mount":"prod-pods"}
+    - mesh = ""
+    - fromVault = "kv/teams/{namespace}"
   ValidatingAdmissionPolicy kubernetes-vault-healing:
     - the-controllers = request.userInfo.username == "system:serviceaccount:kubernetes-vault:kubernetes-vault"
   ValidatingAdmissionPolicy kubernetes-vault-rollouts:
@@ -532,6 +546,10 @@ objects:
     policyName: kubernetes-vault
     validationActions:
       - Warn
+  ValidatingAdmissionPolicyBinding kubernetes-vault-errors:
+    policyName: kubernetes-vault-errors
+    validationActions:
+      - Deny
   ValidatingAdmissionPolicyBinding kubernetes-vault-healing:
     policyName: kubernetes-vault-healing
     validationActions:

@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - policy.yaml
   - agent-annotations
+  - errors
   - event-warnings
   - repair
   - warnings.yaml

@@ -138,9 +138,13 @@ const FOREIGN_KEY = /^(?!.*b[ost]{2,5}p).*\//i;
 const SIMILAR_KEY = /v[aul]+t|\/(env|secrets?|templates?|(app)?role)$/i;
 
 export function unknownAnnotations(planned: PlannedPod): Finding[] {
-  return planned.warnings.unknownAnnotations.map((message) =>
-    unknownAnnotation(message, annotationsOf(planned.pod), isServed(planned)),
-  );
+  const { unknownAnnotations, misspeltRequests } = planned.warnings;
+  return unknownAnnotations.map((message) => {
+    const found = unknownAnnotation(message, annotationsOf(planned.pod), isServed(planned));
+    return misspeltRequests.includes(message)
+      ? mistake('unknown-annotation', found.message)
+      : found;
+  });
 }
 
 /** @param remark the policy's warning, which begins with the key */
@@ -179,10 +183,10 @@ export function unusablePort(value: string): Finding[] {
   return [warning('invalid-annotation', 'vault-init-port must be a port from 1024 to 65535')];
 }
 
-export function invalidAnnotations({ policy, folder }: PlannedPod): Finding[] {
+export function invalidAnnotations({ policy, warnings, folder }: PlannedPod): Finding[] {
   if (!policy.asksUs) return [];
   // The verdict on a virtual Secret explains what is wrong with a reference.
-  return policy.problems
+  return [...policy.problems, ...warnings.tooLittleMemory]
     .filter((one) => !policy.referenceProblems.includes(one))
     .map((one) => mistake('invalid-annotation', withOwnExample(one, folder)));
 }
@@ -205,9 +209,32 @@ export function injectorAnnotations(planned: PlannedPod): Finding[] {
   ];
 }
 
+/** The API server never denies a bare pod. */
+export function expiringVariables({
+  policy,
+  warnings,
+  object,
+  locate,
+  pod,
+}: PlannedPod): Finding[] {
+  if (!policy.asksUs) return [];
+  const origin = locate.annotation(
+    ANNOTATION.env in annotationsOf(pod) ? ANNOTATION.env : ANNOTATION.asSecret,
+  );
+  const toFinding = object.kind === 'Pod' ? warning : mistake;
+  return warnings.expiringVariables.map((one) => toFinding('expiring-variable', one, origin));
+}
+
+export function mountedTemplates({ warnings }: PlannedPod): Finding[] {
+  return warnings.mountedTemplates.map((one) => mistake('mounted-template', one));
+}
+
 /** A remark is a warning if the app may not get a value. */
 export function policyRemarks({ warnings }: PlannedPod): Finding[] {
-  return warnings.remarks.map((one) => {
+  const { harmlessAnnotations, expiringVariables, mountedTemplates } = warnings;
+  const haveOwnRule = [...harmlessAnnotations, ...expiringVariables, ...mountedTemplates];
+  return warnings.remarks.flatMap((one) => {
+    if (haveOwnRule.includes(one)) return [];
     if (warnings.shadowedVariables.includes(one)) return warning('shadowed-variable', one);
     return warnings.unreadableFiles.includes(one) ? warning('unreadable-file', one) : note(one);
   });

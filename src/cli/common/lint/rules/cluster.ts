@@ -14,7 +14,7 @@ import { byName } from '../../model/scope.ts';
 import { hasAssumedNamespace, isLeftAlone, namespaceAssumption } from '../../model/target.ts';
 import { annotationsOf } from '../../model/workloads.ts';
 import { NEARLY_PREFIX } from '../../references/places.ts';
-import { type Finding, warning } from '../finding.ts';
+import { type Finding, mistake, warning } from '../finding.ts';
 import { lackedConnections } from '../network.ts';
 import { asInGrant, isInFolder } from '../own-folder.ts';
 import { renamedConfigMaps } from '../template-configmap.ts';
@@ -109,8 +109,9 @@ function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
 export function unservedNamespace(pod: PlannedPod): Finding[] {
   const { namespace, target } = pod;
   if (!(asksOnlyByAnnotation(pod) && isLeftAlone({ ...target, namespace }))) return [];
+  const isDenied = namespace === 'kube-system' && !pod.wasInjected;
   return [
-    warning(
+    (isDenied ? mistake : warning)(
       'unserved-namespace',
       inNamespaceOf(
         pod,

@@ -882,6 +882,20 @@ spec:
               (c.spec.env[i].?value.orValue('').contains('$(' + name + ')')
                 ? ', and $(' + name + ') is not expanded there: give the secret another name in vault-env'
                 : ': remove that entry')]).flatten()).flatten()
+    # A container that mounts the ConfigMap of vault-templates gets the text of the templates. A chart may always mount it,
+    # and the ConfigMap may have other keys, so this is no error.
+    - name: templateVolumes
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).filter(v, 'templates' in variables.ourAnnotations &&
+          ([dyn(v)] + v.?projected.?sources.orValue([]).map(s, dyn(s))).exists(s, s.?configMap.?name.orValue('') == variables.ourAnnotations.templates))
+          .map(v, v.?name.orValue(''))
+    - name: mountedTemplates
+      expression: |-
+        variables.injectedApps.filter(c, variables.asksUs || variables.isInjected).map(c,
+          c.spec.?volumeMounts.orValue([]).filter(mount, mount.?name.orValue('') in variables.templateVolumes).map(mount,
+            'the container ' + c.name + ' mounts the ConfigMap ' + variables.ourAnnotations.templates + ' at ' + string(mount.?mountPath.orValue('')) +
+            ', where it reads the text of the templates instead of the secrets: remove that mount, and read the files in ' + variables.folder +
+            ' or choose their directory with vault-folder')).flatten()
 
     # FILES THAT AN APP CAN'T READ. First, what the policy that serves the pod has found out about its files.
     - name: servesAgent
@@ -953,7 +967,8 @@ spec:
     - name: text
       expression: |-
         (variables.osProblems.filter(problem, variables.asksUs || variables.hasFailedInjection) +
-          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles)
+          variables.ignoredAnnotations + variables.ineffectiveAnnotations + variables.shadowedVariables + variables.unreadableFiles +
+          variables.mountedTemplates)
           .transformList(i, line, i < 5 ? line.findAll('^.{0,600}', 1) : [])
           .flatten().join('\n')
   mutations:

@@ -1,0 +1,1031 @@
+# Written by `make generate` from deploy/policies/errors.yaml and its pieces. Change those.
+#
+# Denies a workload whose pods can't start, would start without their secrets, or would outlive a variable. It denies
+# only the request that introduces an error, so a workload that already has one can be scaled, restarted and deleted.
+# If one of its expressions fails, it denies nothing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  # The chart, and errors/kustomization.yaml, replace the name and remove the namespace.
+  name: kubernetes-vault
+  namespace: errors
+  labels:
+    app: kubernetes-vault
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    # Pods are never denied, so that an evicted one always returns.
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector:
+      matchExpressions:
+        - { key: kubernetes.io/metadata.name, operator: NotIn, values: [kubernetes-vault] }
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets], scope: '*' }
+      - { apiGroups: [argoproj.io], apiVersions: [v1alpha1], operations: [CREATE, UPDATE], resources: [rollouts], scope: '*' }
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [jobs, cronjobs], scope: '*' }
+  matchConditions:
+    # `kubernetes-vault inject` takes a policy with a condition named `watched` for the one that warns.
+    - name: watched-workload
+      expression: 'true'
+    # The denial of an owned object would only reach its controller. A restore brings back what has run before.
+    - name: applied-by-a-user
+      expression: |-
+        !has(object.metadata.ownerReferences) &&
+        !(request.operation == 'CREATE' && 'velero.io/restore-name' in object.metadata.?labels.orValue({}))
+  # The components of kustomize set these in every validating policy.
+  # keep agentAnnotations fromVault
+  variables:
+    # The Helm chart or the kustomize component replaces these values, which the chart's values.yaml explains. They are not
+    # parameters in a ConfigMap, because the API server would refuse every pod of the cluster while that ConfigMap is missing.
+    # Overlays patch the settings by their position, so every policy has all of them, and a new one goes last.
+    - name: image
+      expression: "'kubernetes-vault-init:2.0.0-rc.1'"
+    - name: env
+      expression: "{'VAULT_ADDR': 'https://vault.vault:8200'}"
+    # [{'approle': 'web', 'namespaces': '^shop$', 'roleId': '…'}]
+    - name: roleIds
+      expression: '[]'
+    - name: renew
+      expression: 'true'
+    - name: caConfigMap
+      expression: "''"
+    - name: caKey
+      expression: "'ca.crt'"
+    - name: clientCertificateSecret
+      expression: "''"
+    - name: resources
+      expression: "{'requests': {'cpu': '10m', 'memory': '64Mi'}, 'limits': {'memory': '128Mi'}}"
+    - name: securityContext
+      expression: |-
+        {'runAsNonRoot': dyn(true), 'allowPrivilegeEscalation': dyn(false), 'readOnlyRootFilesystem': dyn(true),
+          'capabilities': dyn({'drop': ['ALL']}), 'seccompProfile': dyn({'type': 'RuntimeDefault'})}
+    # Limits that the init container gets only if every container of the pod has one.
+    - name: matchingLimits
+      expression: "{'cpu': '250m', 'memory': '128Mi', 'ephemeral-storage': '64Mi'}"
+    - name: minRefresh
+      expression: "'30s'"
+    # {'mount': 'kubernetes', 'audience': 'vault'}: where pods log in with an existing role. Empty if they cannot.
+    - name: login
+      expression: '{}'
+    # {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps'}, or empty.
+    # The optional key 'controllers' is the HOST:PORT to which pods open reverse connections.
+    - name: namespaceRoles
+      expression: '{}'
+    # The service mesh: 'istio', 'linkerd', or empty.
+    - name: mesh
+      expression: "''"
+    # {'excludeVault': 'false', 'defaultInboundPorts': '9090', 'defaultOutboundPorts': '3306,5432'}. Each key is optional.
+    - name: meshOptions
+      expression: '{}'
+    # [{'name': 'registry'}]: the Secrets in each app's namespace with which the kubelet pulls our image.
+    - name: imagePullSecrets
+      expression: '[]'
+    # The chart sets this to true if the cluster has OpenShift's API, because `kubernetes-vault inject` sees no namespaces.
+    - name: isOpenShift
+      expression: "'openshift.io/sa.scc.uid-range' in dyn(namespaceObject).metadata.?annotations.orValue({})"
+    # Whether the API server derives a pod's own limits from those of its containers. The chart sets this to false before 1.37.
+    - name: derivesPodLimits
+      expression: 'true'
+    # Whether the policy for the injector's annotations is installed.
+    - name: agentAnnotations
+      expression: 'true'
+    # Whether the controllers roll out workloads.
+    - name: rollouts
+      expression: 'true'
+
+    - name: defaultPort
+      expression: '50000'
+    # For the warnings and for `kubernetes-vault inject`, the pod can also be the template of a workload.
+    - name: pod
+      expression: |-
+        request.kind.kind in ['Pod', 'Event'] ? dyn(object)
+        : request.kind.kind == 'CronJob' ? dyn(object).spec.jobTemplate.spec.template
+        : dyn(object).spec.template
+    - name: annotations
+      expression: variables.pod.?metadata.?annotations.orValue({})
+    # The annotations pod.boostport.com/vault-*, without that prefix.
+    # vault-refresh-at is left out, because it is meant for running pods and asks nothing of a new one.
+    - name: ourAnnotations
+      expression: |-
+        variables.annotations.map(key, string(key))
+          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+          .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.annotations[key]).trim()})
+    - name: podOs
+      expression: variables.pod.spec.?os.?name.orValue('')
+    - name: podSecurityContext
+      expression: variables.pod.spec.?securityContext.orValue({})
+    # All containers, each with its JSON path and the names of its variables. Here and below, -1 stands for a user or group
+    # that the manifest doesn't set. As root, a container reads any file, unless it drops that capability.
+    - name: containers
+      expression: |-
+        ['initContainers', 'containers'].map(kind, variables.pod.spec[?kind].orValue([]).transformList(i, c, {
+          'name': dyn(c.?name.orValue('')),
+          'path': dyn('/spec/' + kind + '/' + string(i)),
+          'isInit': dyn(kind == 'initContainers'),
+          'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
+          'spec': dyn(c)
+        })).flatten()
+    # A pod with vault-init-container already has an init container, its own or another policy's. So no pod gets two, in
+    # whichever order the policies run. A mirror pod can't be changed: it only shows what a kubelet runs from a file.
+    - name: canInject
+      expression: "!('init-container' in variables.ourAnnotations || 'kubernetes.io/config.mirror' in variables.annotations)"
+
+    # A reference is a place where the pod names a Secret that we serve from Vault: docs/how-to/charts.md. Each reference
+    # is pointed at a volume in memory, and the init container gets a description of what to write there.
+    #
+    # A setting: the folder in Vault that holds the secrets for the names from-vault.NAME, such as 'secret/apps/{namespace}'.
+    # If it is empty, those names are left alone.
+    - name: fromVault
+      expression: "''"
+    # The other names that we serve. Each line of vault-as-secret begins with one: `NAME/ = PATH` or `NAME/KEY = PATH#FIELD`.
+    - name: definedSecrets
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+          .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
+    # The pod's `secret` and `projected` volumes, both in the form of a projected one. A source of another kind has no name.
+    # Kubernetes' default mode is 0644, which is 420 in decimal.
+    - name: secretVolumes
+      expression: |-
+        variables.pod.spec.?volumes.orValue([]).transformList(i, v, !has(v.secret) && !has(v.projected) ? [] : [{
+          'name': dyn(v.?name.orValue('')),
+          'path': dyn('/spec/volumes/' + string(i)),
+          'kind': dyn(has(v.secret) ? 'secret' : 'projected'),
+          'defaultMode': dyn((has(v.secret) ? v.secret : v.projected).?defaultMode.orValue(420)),
+          'owner': dyn(dyn(has(v.secret) ? v.secret : v.projected).?defaultUser.orValue(-1)),
+          'sources': dyn((has(v.secret) ? [dyn(v.secret)] : v.projected.?sources.orValue([]).map(s, dyn(s.?secret.orValue({})))).map(s, {
+            'name': dyn(has(v.secret) ? s.?secretName.orValue('') : s.?name.orValue('')),
+            'optional': dyn(s.?optional.orValue(false)),
+            'items': dyn(s.?items.orValue([]))}))
+        }]).flatten()
+    # The Secrets that the pod's variables and volumes name, and those of them that we serve.
+    - name: namedSecrets
+      expression: |-
+        variables.containers.map(c,
+          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
+        variables.secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+    - name: vaultSecrets
+      expression: |-
+        variables.namedSecrets.filter(name, name in variables.definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+    # No pod gets two init containers, so an app that has moved here with the Vault Agent Injector's annotations keeps those.
+    # The Event with which the controllers probe this policy has no spec, and uses an annotation to stand for a reference.
+    - name: hasReferences
+      expression: |-
+        request.kind.kind == 'Event'
+          ? 'as-secret' in variables.ourAnnotations && (variables.ourAnnotations['as-secret'] == '' || variables.fromVault != '')
+        : size(variables.vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.annotations &&
+          variables.ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
+          dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
+
+    # The references in `env`, with their positions, and the volumes that have a reference.
+    - name: envReferences
+      expression: |-
+        variables.containers.filter(c, variables.hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+          !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.vaultSecrets) ? [] : [{
+            'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
+            'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
+            'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
+          }]).flatten()).flatten()
+    - name: volumeReferences
+      expression: variables.secretVolumes.filter(v, variables.hasReferences && v.sources.exists(s, s.name in variables.vaultSecrets))
+    # The containers that mount one of those volumes, with the init containers last.
+    - name: volumeReaders
+      expression: |-
+        (variables.containers.filter(c, !c.isInit) + variables.containers.filter(c, c.isInit)).filter(c,
+          variables.volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+
+    # The description, as JSON: the init container's variable SECRET_REFERENCES. Nothing has validated the pod yet, so every
+    # text is quoted, and src/pod/secrets/plan/references.ts checks it.
+    - name: referencesJson
+      expression: |-
+        '{"folder":' + strings.quote(variables.fromVault) +
+        ',"fsGroup":' + string(variables.podSecurityContext.?fsGroup.orValue(-1)) +
+        ',"env":[' + variables.envReferences.map(r,
+          '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
+          ',"optional":' + string(r.optional) + '}').join(',') +
+        '],"volumes":[' + variables.volumeReferences.map(v,
+          '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
+          (v.owner == -1 ? '' : ',"owner":' + string(v.owner)) + ',"sources":[' + v.sources.map(s,
+            '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
+              '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
+              (has(item.user) ? ',"owner":' + string(item.user) : '') +
+              (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
+        '],"readers":[' + variables.volumeReaders.map(c,
+          '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
+          '],"runAsNonRoot":' + string(c.spec.?securityContext.?runAsNonRoot.orValue(variables.podSecurityContext.?runAsNonRoot.orValue(false))) +
+          ',"rootReadsAll":' + string(c.rootReadsAll) +
+          ',"mounts":[' + c.spec.volumeMounts.map(mount,
+            '[' + strings.quote(mount.?name.orValue('')) + ',' + strings.quote(mount.?mountPath.orValue('')) + ']').join(',') + ']}').join(',') +
+        ']}'
+
+    # What can't be served. A variable of a process holds at most 128 KiB, which limits the description.
+    - name: referenceProblems
+      expression: |-
+        !variables.hasReferences ? []
+        : variables.containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
+            .filter(name, name in variables.vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
+              ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+          variables.volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.vaultSecrets)))
+            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+          variables.pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
+          (size(variables.envReferences) <= 500 && size(variables.referencesJson) <= 100 * 1024 ? []
+            : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
+
+    # Whether the pod asks for something that this installation offers.
+    - name: asksUs
+      expression: |-
+        variables.canInject && ('approle' in variables.ourAnnotations || ('role' in variables.ourAnnotations && size(variables.login) > 0) ||
+          (size(variables.namespaceRoles) > 0 &&
+            (['env', 'secrets', 'templates'].exists(key, key in variables.ourAnnotations) || variables.hasReferences)))
+    # The role is empty if the pod uses the role of its namespace.
+    - name: role
+      expression: |-
+        'approle' in variables.ourAnnotations ? variables.ourAnnotations.approle.lowerAscii() : variables.ourAnnotations[?'role'].orValue('')
+    # The role_id of a named AppRole is an identifier, not a secret: it appears in the spec of every pod that uses the role.
+    - name: roleId
+      expression: |-
+        variables.ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
+    # 'approle' for a named AppRole, 'namespace' for a role of the pod's namespace, and 'role' for an existing role of the
+    # Kubernetes or JWT auth method.
+    - name: loginMethod
+      expression: |-
+        !('approle' in variables.ourAnnotations) ? ('role' in variables.ourAnnotations ? 'role' : 'namespace')
+        : variables.roleId == '' && size(variables.namespaceRoles) > 0 && (variables.role + '.').startsWith(request.namespace + '.')
+          ? 'namespace' : 'approle'
+    # The lines of vault-env and vault-secrets, without comments. The init container refuses more than 100.
+    - name: lines
+      expression: |-
+        ['env', 'secrets'].transformMapEntry(i, key, {key:
+          ('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    # The names of the variables in vault-env, and of those marked [optional]. A line can have several: A, B = PATH.
+    # One name over the limit is enough to notice that there are too many.
+    - name: envNames
+      expression: |-
+        variables.lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
+          .join(',').findAll(r'[\w.-]+', 101).distinct()
+    - name: hasAnnotatedSecrets
+      expression: size(variables.lines.env) + size(variables.lines.secrets) > 0 || 'templates' in variables.ourAnnotations
+    # The warnings also see pods after their references have been rewritten.
+    - name: hasSecrets
+      expression: variables.hasAnnotatedSecrets || variables.hasReferences || variables.containers.exists(c, 'SECRET_REFERENCES' in c.env)
+    - name: restartsOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'restart'
+    - name: rollsOutOnChange
+      expression: variables.ourAnnotations[?'on-change'].orValue('') == 'rollout'
+    # Whether the pod reads the versions of secrets that the leader has recorded for its revision.
+    - name: keepsVersions
+      expression: variables.rollsOutOnChange && variables.rollouts
+    - name: isSidecar
+      expression: |-
+        'renew' in variables.ourAnnotations ? variables.ourAnnotations.renew == 'true'
+        : variables.restartsOnChange || (variables.hasSecrets && variables.renew && !variables.rollsOutOnChange)
+    # An ordinary init container has ended before the apps start, so only a sidecar has to avoid their ports.
+    - name: takenPorts
+      expression: |-
+        variables.containers.filter(c, variables.isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    # The port on which the init container waits for the controller, and a sidecar answers probes. If an app has the default,
+    # it is the first free one above Linux's ephemeral ports.
+    # A vault-init-port that is not an unprivileged port is ignored here, and reported by the controllers.
+    - name: port
+      expression: |-
+        ('init-port' in variables.ourAnnotations
+          ? variables.ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
+          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.takenPorts))
+        )[?0].orValue(variables.defaultPort)
+    # The folder in which the apps find their files, without a slash at its end.
+    - name: folder
+      expression: variables.ourAnnotations[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
+    - name: listedContainers
+      expression: variables.ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    # The containers that a pod declares only to tune its mesh. One that the pod lists is an app, and so is a gateway, which
+    # is the pod's only container.
+    - name: meshContainers
+      expression: |-
+        variables.containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.listedContainers) && (c.isInit || size(variables.pod.spec.containers) > 1)).map(c, c.name)
+    - name: chosenContainers
+      expression: variables.containers.filter(c, size(variables.listedContainers) == 0 || c.name in variables.listedContainers)
+    # The apps are the containers that get the secrets. A mesh's containers get only the folder: the mesh may move them
+    # before ours, and the kubelet would then wait forever for their variables.
+    - name: apps
+      expression: variables.chosenContainers.filter(c, !(c.name in variables.meshContainers))
+    # A pod that has nothing but references gets no folder, so that each container sees only what it names.
+    - name: appsWithFolder
+      expression: |-
+        !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
+          ? variables.chosenContainers : []
+    # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
+    # every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
+    # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
+    # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
+    # a period of 10 seconds and a threshold of 3.
+    - name: restartedApps
+      expression: |-
+        variables.apps.filter(c, variables.restartsOnChange && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
+            'container': dyn(c),
+            'probe': dyn(probe),
+            'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
+            'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
+            'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
+            'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
+              [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
+          })[0])
+
+    # This part only produces text. The init container fails with that text, and `kubectl apply` prints it as a warning,
+    # which is why these checks are not left to the init container. First, the format that each annotation must have.
+    - name: formats
+      expression: |-
+        [
+          {'key': '^(renew)$', 'value': '^(true|false)$', 'text': '"true" or "false"'},
+          {'key': '^(on-change)$', 'value': '^(restart|rollout)$', 'text': '"restart" or "rollout"'},
+          {'key': '^(folder)$', 'value': r'^(/\.?[\w@+-][\w.@+-]*)+/?$', 'text': 'the absolute path of a folder, such as /etc/shop/secrets'},
+          {'key': '^(templates)$', 'value': '^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$', 'text': 'the name of one ConfigMap, such as shop-templates'},
+          {'key': '^(refresh)$', 'value': r'^(\d{1,5}[hms]){1,3}$', 'text': 'a time with a unit, such as 30s or 1h'},
+          {'key': '^(requests-cpu|limits-cpu)$', 'value': r'^(\d{1,6}m|\d{0,3}\.?\d{1,3})$', 'text': 'an amount of CPU, such as 100m'},
+          {'key': '^(requests-memory|limits-memory|requests-ephemeral-storage|limits-ephemeral-storage)$', 'value': r'^(0|\d{1,9}(\.\d{1,3})?([kMG]|[KMG]i))$', 'text': 'a size, such as 128Mi'}
+        ]
+    - name: formatProblems
+      expression: |-
+        variables.formats.map(format,
+          variables.ourAnnotations.filter(key, key.matches(format.key) && !variables.ourAnnotations[key].matches(format.value)).sort()
+            .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
+    - name: roleIdAdvice
+      expression: |-
+        ', or set the annotation pod.boostport.com/vault-role-id' +
+        (size(variables.namespaceRoles) == 0 ? '' : ", or remove vault-approle to use the namespace's own role")
+    # The names that we need and the pod has taken. A pod may declare our volume in memory, to mount single files from it.
+    - name: takenNames
+      expression: |-
+        variables.containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    - name: osProblems
+      expression: |-
+        variables.podOs != 'windows' && variables.pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+    # Where the request doesn't fit the settings, or the rest of the pod.
+    - name: conflicts
+      expression: |-
+        variables.osProblems +
+        (variables.loginMethod != 'approle' || variables.roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.role) + ' has no role_id in the namespace ' + request.namespace +
+            ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        variables.takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
+        variables.listedContainers.filter(name, !variables.containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.folder, variables.folder + '/']))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.folder + ': remove that mount, or choose another directory') +
+        variables.containers
+          .filter(c, variables.isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+    - name: loginProblems
+      expression: |-
+        variables.loginMethod == 'role' && size(variables.login) == 0
+          ? ['vault-role is not enabled in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
+        : variables.loginMethod == 'role' && variables.role == '' ? ['vault-role is empty: specify the name of a role in Vault']
+        : variables.loginMethod != 'approle' && 'role-id' in variables.ourAnnotations
+          ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: rolloutProblems
+      expression: |-
+        (variables.isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+        variables.pod.spec.?volumes.orValue([]).filter(v, variables.keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault reserves that name: rename yours')
+    - name: restartedAppProblems
+      expression: |-
+        variables.restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+          .map(app, 'vault-on-change would stop the container ' + app.container.name +
+            ' permanently: remove its restartPolicy Never, or leave it out of vault-containers') +
+        variables.restartedApps
+          .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+            app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+          .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+            ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+    - name: onChangeProblems
+      expression: |-
+        !variables.restartsOnChange && !variables.rollsOutOnChange ? []
+        : !variables.hasSecrets ? ['vault-on-change has no secrets to watch: add vault-env or vault-secrets']
+        : variables.rollsOutOnChange ? variables.rolloutProblems
+        : !variables.isSidecar ? ['vault-on-change requires the sidecar: remove vault-renew']
+        : variables.pod.spec.?restartPolicy.orValue('Always') != 'Always'
+          ? ['vault-on-change requires a pod with restartPolicy Always: remove the annotation']
+        : variables.restartedAppProblems
+    - name: tooManyLines
+      expression: |-
+        ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.envNames) > 100) ||
+          size(('\n' + variables.ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
+            : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
+    # The limit of 2000 variables keeps the patch within the API server's cost budget for CEL.
+    - name: problems
+      expression: |-
+        variables.conflicts + variables.tooManyLines +
+        (size(variables.apps) * size(variables.envNames) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        variables.referenceProblems + variables.loginProblems + variables.formatProblems + variables.onChangeProblems
+
+    # IGNORED ANNOTATIONS: the pod starts, but not with what its author meant. First, annotations that are almost ours.
+    - name: misspelt
+      expression: |-
+        variables.annotations.map(key, string(key)).filter(key,
+          !(key in [
+            'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
+            'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
+            'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
+            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew',
+            'pod.boostport.com/vault-refresh', 'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
+            'pod.boostport.com/vault-keep-pods', 'pod.boostport.com/vault-requests-cpu',
+            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
+            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
+            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
+            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
+            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+          ]) &&
+          (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
+            (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+    # Our annotations, each with a regular expression for its usual misspellings. The first that matches is suggested.
+    - name: spellingHints
+      expression: |-
+        [
+          ['role-id', 'role.?id'], ['requests-cpu', 'req.*cpu|cpu.*req'], ['limits-cpu', 'cpu'],
+          ['requests-memory', 'req.*mem|mem.*req'], ['limits-memory', 'mem|limit'], ['folder', 'fold|dir|path|mount'],
+          ['templates', 'templ|config.?map'], ['refresh-at', 'refr.*(at|now)$'], ['refresh', 'refr|interval'],
+          ['on-expiry', 'expir'], ['on-change', 'rollout'], ['as-secret', 'as.?sec'], ['approle', 'app|rol'],
+          ['env', 'env|evn|var'], ['secrets', 'sec|crets?$|file'], ['on-change', 'cha|restart'], ['renew', 'ren'],
+          ['keep-pods', 'ke+p.*pod'], ['keep-alive', 'ke+p|live'], ['init-container', 'init.*con'],
+          ['containers', 'con|ainer'], ['init-port', 'port']
+        ]
+    - name: unknownAnnotations
+      expression: |-
+        variables.misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
+          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
+            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+
+    - name: whyNoLogin
+      expression: |-
+        'role' in variables.ourAnnotations && size(variables.login) == 0
+          ? 'vault-role is not enabled in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
+        : size(variables.namespaceRoles) > 0 && variables.canInject
+          ? 'the pod requests no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod specifies no AppRole: add pod.boostport.com/vault-approle'
+
+    # ANNOTATIONS IN THE WRONG PLACE: on a workload or its job template, and not on its pods.
+    - name: misplacedAnnotations
+      expression: |-
+        (request.kind.kind == 'Pod' ? [] : [dyn(object), dyn(object).spec.?jobTemplate.orValue({})])
+          .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.annotations) && (
+            key in [
+              'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-env',
+              'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates', 'pod.boostport.com/vault-as-secret',
+              'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers', 'pod.boostport.com/vault-on-change',
+              'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh-at'
+            ] ||
+            (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
+              dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
+            ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
+              ': move them to its pod template'] : []).flatten()
+
+    # LINES that the init container rejects. A folded line has swallowed the next one: after a path, after a comma, or after a template.
+    - name: foldedLine
+      expression: |-
+        [r'^[^=]+= *[\w-]+/[^"\x27{]* = ', r'^[^{]*#[^\s#]*[,;] ?[\w.-]+ ?= ?[^\s#]+/[^\s#]+#',
+          r'\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+/[^\s#{]+#\w|= +[\w-]+/[\w-]+/)',
+          r'\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) '].join('|')
+    - name: foldedLineAdvice
+      expression: "'this looks like several lines in one, so give each its own line, and in YAML write | instead of >'"
+    # A path for examples, in the folder that the pod may read.
+    - name: examplePath
+      expression: |-
+        [string(variables.namespaceRoles[?'folder'].orValue('secret/apps'))]
+          .map(layout, layout + (layout.contains('{namespace}') ? '/db' : '/{namespace}/db'))[0].split('{namespace}').join(request.namespace)
+    # Only the init container knows what $(NAME) stands for, and which characters outside ASCII are only spacing.
+    - name: unjudgedLine
+      expression: r'\$\(|[^\t -~]'
+    # The cases are a line that asks for all fields, a line with several names, and a line with one name.
+    - name: malformedVariables
+      expression: |-
+        variables.lines.env.filter(line, !line.matches(variables.unjudgedLine)).map(line,
+          (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
+            ? ['each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
+              'for all fields, request a .env file in vault-secrets']
+            : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
+              && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
+            ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
+            : !line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)')
+            ? ['write NAME = PATH#FIELD, such as DB_PASSWORD = ' + variables.examplePath + '#password']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: malformedFiles
+      expression: |-
+        variables.lines.secrets.filter(line, !line.matches(variables.unjudgedLine)).map(line,
+          (!line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)') ? ['write FILE = PATH, such as db.json = ' + variables.examplePath]
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: malformedDefinitions
+      expression: |-
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+          .filter(line, !line.matches(variables.unjudgedLine)).map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = ' + variables.examplePath]
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+
+    # REQUESTS THAT ARE LOST. A misplaced or misspelt annotation is an error only if the app loses secrets by it. Otherwise
+    # the revision works, and `kubectl rollout undo` must be able to return to it.
+    - name: getsNoSecrets
+      expression: variables.canInject && !variables.asksUs && !('vault.hashicorp.com/agent-inject' in variables.annotations)
+    - name: misplacedRequests
+      expression: |-
+        variables.getsNoSecrets && request.kind.kind != 'Pod' && [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].exists(outer,
+          ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(key, 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
+          ? variables.misplacedAnnotations : []
+    # A key without our prefix may be another tool's.
+    - name: misspeltRequests
+      expression: |-
+        variables.unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
+          variables.canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.annotations[key]).matches('=.*[/{]') ||
+            (variables.getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+              ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(name, message.endsWith('/vault-' + name))))))
+    - name: requestWithoutLogin
+      expression: |-
+        variables.getsNoSecrets && (['env', 'secrets', 'templates'] + ['role']).exists(key, key in variables.ourAnnotations) ? [variables.whyNoLogin] : []
+    # `kubernetes-vault inject`, whose request has no operation, can serve this namespace.
+    - name: requestInKubeSystem
+      expression: |-
+        has(request.operation) && request.namespace == 'kube-system' && variables.asksUs
+          ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+          : []
+
+    # Node.js can't start with this much. A limit of 0 means none.
+    - name: tooLittleMemory
+      expression: |-
+        [variables.ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.formatProblems) == 0 &&
+          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('8Mi')))
+          .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
+
+    # VARIABLES THAT EXPIRE. A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
+    - name: kvEngines
+      expression: '[]'
+    - name: kvPrefixes
+      expression: |-
+        (dyn(variables.kvEngines) + [string(variables.namespaceRoles[?'folder'].orValue('secret')), variables.fromVault].map(folder, folder.split('/')[0]))
+          .map(mount, string(mount) + '/')
+    - name: longRunningContainers
+      expression: |-
+        variables.containers.filter(c, variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
+          (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always')).map(c, c.name)
+    # The lines of vault-env and vault-as-secret from which those containers get a variable.
+    - name: variableLines
+      expression: |-
+        variables.lines.env.filter(line, variables.apps.exists(c, c.name in variables.longRunningContainers)) +
+        ('\n' + variables.ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][^\n]*', 100).map(line, line.trim())
+          .filter(line, [line.findAll(r'^[^\s=\[]*', 1)[0]].all(name, variables.envReferences.exists(r,
+            name in [r.secret + '/', r.secret + '/' + r.key] && r.container in variables.longRunningContainers)))
+    # A policy can't ask Vault for an engine's type, so it goes by the shape of the path: MOUNT/creds/ROLE, for example.
+    # The user name of a static role never changes.
+    - name: expiringPaths
+      expression: |-
+        variables.variableLines.filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$'))
+          .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
+          .map(found, found.findAll(r'[\w.$].*', 1)[0])
+          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+    - name: undecidedPaths
+      expression: |-
+        'on-change' in variables.ourAnnotations || variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore' ? [] : variables.expiringPaths
+    # A rollout needs the controllers to keep the lease alive, and can't get ahead of a static role's rotation.
+    - name: expiryAdvice
+      expression: |-
+        variables.rollouts && variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' &&
+        request.kind.kind != 'Pod' && !variables.expiringPaths.exists(path, path.contains('/static-cred')) &&
+        !['strategy', 'updateStrategy'].exists(key, dyn(object).spec[?key].?type.orValue('') in ['Recreate', 'OnDelete'])
+          ? 'add pod.boostport.com/vault-on-change: rollout to the pod template (or restart, if the secret lasts less than an hour)'
+        : (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
+          'add pod.boostport.com/vault-on-change: restart to the pod template'
+    - name: expiringVariables
+      expression: |-
+        size(variables.undecidedPaths) == 0 ? [] : ['the environment variable from ' + variables.undecidedPaths[0] +
+          ' will stop working while the app is running: ' + variables.expiryAdvice +
+          ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"]
+
+    # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
+    - name: errors
+      expression: |-
+        variables.misplacedRequests + variables.misspeltRequests + variables.requestWithoutLogin + variables.requestInKubeSystem +
+        (!variables.asksUs ? [] : variables.problems + variables.malformedVariables + variables.malformedFiles +
+          variables.malformedDefinitions + variables.tooLittleMemory)
+
+    # THE SAME FOR THE WORKLOAD BEFORE AN UPDATE. These are evaluated only if it has an error after the update.
+    - name: old_pod
+      expression: |-
+        request.kind.kind in ['Pod', 'Event'] ? dyn(oldObject)
+        : request.kind.kind == 'CronJob' ? dyn(oldObject).spec.jobTemplate.spec.template
+        : dyn(oldObject).spec.template
+    - name: old_annotations
+      expression: variables.old_pod.?metadata.?annotations.orValue({})
+    - name: old_ourAnnotations
+      expression: |-
+        variables.old_annotations.map(key, string(key))
+          .filter(key, key.startsWith('pod.boostport.com/vault-') && key != 'pod.boostport.com/vault-refresh-at')
+          .transformMapEntry(i, key, {key.substring(size('pod.boostport.com/vault-')): string(variables.old_annotations[key]).trim()})
+    - name: old_podOs
+      expression: variables.old_pod.spec.?os.?name.orValue('')
+    - name: old_podSecurityContext
+      expression: variables.old_pod.spec.?securityContext.orValue({})
+    - name: old_containers
+      expression: |-
+        ['initContainers', 'containers'].map(kind, variables.old_pod.spec[?kind].orValue([]).transformList(i, c, {
+          'name': dyn(c.?name.orValue('')),
+          'path': dyn('/spec/' + kind + '/' + string(i)),
+          'isInit': dyn(kind == 'initContainers'),
+          'env': dyn(c.?env.orValue([]).map(entry, entry.?name.orValue(''))),
+          'user': dyn(c.?securityContext.?runAsUser.orValue(variables.old_podSecurityContext.?runAsUser.orValue(-1))),
+          'groups': dyn([c.?securityContext.?runAsGroup.orValue(variables.old_podSecurityContext.?runAsGroup.orValue(-1))].filter(id, id >= 0) +
+            variables.old_podSecurityContext.?supplementalGroups.orValue([])),
+          'rootReadsAll': dyn(c.?securityContext.?privileged.orValue(false) ||
+            c.?securityContext.?capabilities.?add.orValue([]).exists(name, name in ['ALL', 'DAC_OVERRIDE', 'DAC_READ_SEARCH']) ||
+            !c.?securityContext.?capabilities.?drop.orValue([]).exists(name, name.lowerAscii() in ['all', 'dac_override'])),
+          'spec': dyn(c)
+        })).flatten()
+    - name: old_canInject
+      expression: "!('init-container' in variables.old_ourAnnotations || 'kubernetes.io/config.mirror' in variables.old_annotations)"
+    - name: old_definedSecrets
+      expression: |-
+        ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][a-z0-9.-]*/', 100)
+          .map(start, start.findAll('[a-z0-9.-]+', 1)[0])
+    - name: old_secretVolumes
+      expression: |-
+        variables.old_pod.spec.?volumes.orValue([]).transformList(i, v, !has(v.secret) && !has(v.projected) ? [] : [{
+          'name': dyn(v.?name.orValue('')),
+          'path': dyn('/spec/volumes/' + string(i)),
+          'kind': dyn(has(v.secret) ? 'secret' : 'projected'),
+          'defaultMode': dyn((has(v.secret) ? v.secret : v.projected).?defaultMode.orValue(420)),
+          'owner': dyn(dyn(has(v.secret) ? v.secret : v.projected).?defaultUser.orValue(-1)),
+          'sources': dyn((has(v.secret) ? [dyn(v.secret)] : v.projected.?sources.orValue([]).map(s, dyn(s.?secret.orValue({})))).map(s, {
+            'name': dyn(has(v.secret) ? s.?secretName.orValue('') : s.?name.orValue('')),
+            'optional': dyn(s.?optional.orValue(false)),
+            'items': dyn(s.?items.orValue([]))}))
+        }]).flatten()
+    - name: old_namedSecrets
+      expression: |-
+        variables.old_containers.map(c,
+          c.spec.?env.orValue([]).filter(e, has(e.valueFrom) && has(e.valueFrom.secretKeyRef)).map(e, e.valueFrom.secretKeyRef.?name.orValue('')) +
+          c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))).flatten() +
+        variables.old_secretVolumes.map(v, v.sources.map(s, s.name)).flatten()
+    - name: old_vaultSecrets
+      expression: |-
+        variables.old_namedSecrets.filter(name, name in variables.old_definedSecrets || (variables.fromVault != '' && name.startsWith('from-vault.')))
+    - name: old_hasReferences
+      expression: |-
+        request.kind.kind == 'Event'
+          ? 'as-secret' in variables.old_ourAnnotations && (variables.old_ourAnnotations['as-secret'] == '' || variables.fromVault != '')
+        : size(variables.old_vaultSecrets) > 0 && !('vault.hashicorp.com/agent-inject' in variables.old_annotations &&
+          variables.old_ourAnnotations.all(key, key in ['refresh-at', 'keep-alive', 'keep-pods', 'init-port']) &&
+          dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')
+    - name: old_envReferences
+      expression: |-
+        variables.old_containers.filter(c, variables.old_hasReferences).map(c, c.spec.?env.orValue([]).transformList(i, e,
+          !(has(e.valueFrom) && e.valueFrom.?secretKeyRef.?name.orValue('') in variables.old_vaultSecrets) ? [] : [{
+            'container': dyn(c.name), 'path': dyn(c.path + '/env/'), 'index': dyn(i), 'variable': dyn(e.?name.orValue('')),
+            'secret': dyn(e.valueFrom.secretKeyRef.name), 'key': dyn(e.valueFrom.secretKeyRef.?key.orValue('')),
+            'optional': dyn(e.valueFrom.secretKeyRef.?optional.orValue(false))
+          }]).flatten()).flatten()
+    - name: old_volumeReferences
+      expression: variables.old_secretVolumes.filter(v, variables.old_hasReferences && v.sources.exists(s, s.name in variables.old_vaultSecrets))
+    - name: old_volumeReaders
+      expression: |-
+        (variables.old_containers.filter(c, !c.isInit) + variables.old_containers.filter(c, c.isInit)).filter(c,
+          variables.old_volumeReferences.exists(v, c.spec.?volumeMounts.orValue([]).exists(mount, mount.?name.orValue('') == v.name)))
+    - name: old_referencesJson
+      expression: |-
+        '{"folder":' + strings.quote(variables.fromVault) +
+        ',"fsGroup":' + string(variables.old_podSecurityContext.?fsGroup.orValue(-1)) +
+        ',"env":[' + variables.old_envReferences.map(r,
+          '{"container":' + strings.quote(r.container) + ',"secret":' + strings.quote(r.secret) + ',"key":' + strings.quote(r.key) +
+          ',"optional":' + string(r.optional) + '}').join(',') +
+        '],"volumes":[' + variables.old_volumeReferences.map(v,
+          '{"name":' + strings.quote(v.name) + ',"kind":"' + string(v.kind) + '","defaultMode":' + string(v.defaultMode) +
+          (v.owner == -1 ? '' : ',"owner":' + string(v.owner)) + ',"sources":[' + v.sources.map(s,
+            '{"secret":' + strings.quote(s.name) + ',"optional":' + string(s.optional) + ',"items":[' + s.items.map(item,
+              '{"key":' + strings.quote(item.?key.orValue('')) + ',"path":' + strings.quote(item.?path.orValue('')) +
+              (has(item.user) ? ',"owner":' + string(item.user) : '') +
+              (has(item.mode) ? ',"mode":' + string(item.mode) : '') + '}').join(',') + ']}').join(',') + ']}').join(',') +
+        '],"readers":[' + variables.old_volumeReaders.map(c,
+          '{"container":' + strings.quote(c.name) + ',"user":' + string(c.user) + ',"groups":[' + c.groups.map(id, string(id)).join(',') +
+          '],"runAsNonRoot":' + string(c.spec.?securityContext.?runAsNonRoot.orValue(variables.old_podSecurityContext.?runAsNonRoot.orValue(false))) +
+          ',"rootReadsAll":' + string(c.rootReadsAll) +
+          ',"mounts":[' + c.spec.volumeMounts.map(mount,
+            '[' + strings.quote(mount.?name.orValue('')) + ',' + strings.quote(mount.?mountPath.orValue('')) + ']').join(',') + ']}').join(',') +
+        ']}'
+    - name: old_referenceProblems
+      expression: |-
+        !variables.old_hasReferences ? []
+        : variables.old_containers.map(c, c.spec.?envFrom.orValue([]).map(e, e.?secretRef.?name.orValue(''))
+            .filter(name, name in variables.old_vaultSecrets).map(name, 'the container ' + c.name + ' has envFrom with ' + name +
+              ', but environment variables from Vault must be listed individually: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)')).flatten() +
+          variables.old_volumeReferences.filter(v, v.sources.exists(s, !(s.name in variables.old_vaultSecrets)))
+            .map(v, 'the projected volume ' + v.name + ' mixes a virtual Secret with other sources: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)') +
+          variables.old_pod.spec.?volumes.orValue([]).filter(v, v.?name.orValue('') == 'kubernetes-vault-env')
+            .map(v, 'the pod already has a volume kubernetes-vault-env, and kubernetes-vault reserves that name: rename yours') +
+          (size(variables.old_envReferences) <= 500 && size(variables.old_referencesJson) <= 100 * 1024 ? []
+            : ['the pod has more than 500 variables from Vault, or its references take more than 100 KiB to describe: use fewer, or mount whole Secrets'])
+    - name: old_asksUs
+      expression: |-
+        variables.old_canInject && ('approle' in variables.old_ourAnnotations || ('role' in variables.old_ourAnnotations && size(variables.login) > 0) ||
+          (size(variables.namespaceRoles) > 0 &&
+            (['env', 'secrets', 'templates'].exists(key, key in variables.old_ourAnnotations) || variables.old_hasReferences)))
+    - name: old_role
+      expression: |-
+        'approle' in variables.old_ourAnnotations ? variables.old_ourAnnotations.approle.lowerAscii() : variables.old_ourAnnotations[?'role'].orValue('')
+    - name: old_roleId
+      expression: |-
+        variables.old_ourAnnotations[?'role-id'].orValue(
+          variables.roleIds.filter(entry, entry.approle == variables.old_role && request.namespace.matches(entry.namespaces))
+            .map(entry, string(entry.roleId))[?0].orValue(''))
+    - name: old_loginMethod
+      expression: |-
+        !('approle' in variables.old_ourAnnotations) ? ('role' in variables.old_ourAnnotations ? 'role' : 'namespace')
+        : variables.old_roleId == '' && size(variables.namespaceRoles) > 0 && (variables.old_role + '.').startsWith(request.namespace + '.')
+          ? 'namespace' : 'approle'
+    - name: old_lines
+      expression: |-
+        ['env', 'secrets'].transformMapEntry(i, key, {key:
+          ('\n' + variables.old_ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())})
+    - name: old_envNames
+      expression: |-
+        variables.old_lines.env.map(line, line.findAll(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)*', 1)).flatten()
+          .join(',').findAll(r'[\w.-]+', 101).distinct()
+    - name: old_hasAnnotatedSecrets
+      expression: size(variables.old_lines.env) + size(variables.old_lines.secrets) > 0 || 'templates' in variables.old_ourAnnotations
+    - name: old_hasSecrets
+      expression: variables.old_hasAnnotatedSecrets || variables.old_hasReferences || variables.old_containers.exists(c, 'SECRET_REFERENCES' in c.env)
+    - name: old_restartsOnChange
+      expression: variables.old_ourAnnotations[?'on-change'].orValue('') == 'restart'
+    - name: old_rollsOutOnChange
+      expression: variables.old_ourAnnotations[?'on-change'].orValue('') == 'rollout'
+    - name: old_keepsVersions
+      expression: variables.old_rollsOutOnChange && variables.rollouts
+    - name: old_isSidecar
+      expression: |-
+        'renew' in variables.old_ourAnnotations ? variables.old_ourAnnotations.renew == 'true'
+        : variables.old_restartsOnChange || (variables.old_hasSecrets && variables.renew && !variables.old_rollsOutOnChange)
+    - name: old_takenPorts
+      expression: |-
+        variables.old_containers.filter(c, variables.old_isSidecar).map(c, c.spec.?ports.orValue([]).map(port, port.?containerPort.orValue(0))).flatten()
+    - name: old_port
+      expression: |-
+        ('init-port' in variables.old_ourAnnotations
+          ? variables.old_ourAnnotations['init-port'].findAll(r'^\d{4,5}$', 1).map(text, int(text)).filter(port, port >= 1024 && port <= 65535)
+          : [variables.defaultPort, 61000, 61001, 61002].filter(port, !(port in variables.old_takenPorts))
+        )[?0].orValue(variables.defaultPort)
+    - name: old_folder
+      expression: variables.old_ourAnnotations[?'folder'].orValue('/var/run/secrets/boostport.com').findAll(r'^.*[^/]', 1).join('')
+    - name: old_listedContainers
+      expression: variables.old_ourAnnotations[?'containers'].orValue('').findAll(r'[^,\s]+', 100)
+    - name: old_meshContainers
+      expression: |-
+        variables.old_containers.filter(c, c.name.matches('^(istio|linkerd)-(proxy|init|validation|network-validator)$') &&
+          !(c.name in variables.old_listedContainers) && (c.isInit || size(variables.old_pod.spec.containers) > 1)).map(c, c.name)
+    - name: old_chosenContainers
+      expression: variables.old_containers.filter(c, size(variables.old_listedContainers) == 0 || c.name in variables.old_listedContainers)
+    - name: old_apps
+      expression: variables.old_chosenContainers.filter(c, !(c.name in variables.old_meshContainers))
+    - name: old_appsWithFolder
+      expression: |-
+        !variables.old_hasReferences || variables.old_hasAnnotatedSecrets || 'approle' in variables.old_ourAnnotations || 'role' in variables.old_ourAnnotations
+          ? variables.old_chosenContainers : []
+    - name: old_restartedApps
+      expression: |-
+        variables.old_apps.filter(c, variables.old_restartsOnChange && (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always'))
+          .map(c, [c.spec.?livenessProbe.orValue({'periodSeconds': 5, 'timeoutSeconds': 3})].map(probe, {
+            'container': dyn(c),
+            'probe': dyn(probe),
+            'action': dyn(probe.?httpGet.orValue(probe.?tcpSocket.orValue({}))),
+            'headers': dyn(probe.?httpGet.?httpHeaders.orValue([]).map(h, {'name': h.name, 'value': h.?value.orValue('')})),
+            'timeout': dyn([1, int(probe.?timeoutSeconds.orValue(1))].max()),
+            'threshold': dyn([[1, int(probe.?periodSeconds.orValue(10))].max()].map(period,
+              [3, int(probe.?failureThreshold.orValue(3)), (15 + period - 1) / period + 1].max())[0])
+          })[0])
+    - name: old_formatProblems
+      expression: |-
+        variables.formats.map(format,
+          variables.old_ourAnnotations.filter(key, key.matches(format.key) && !variables.old_ourAnnotations[key].matches(format.value)).sort()
+            .map(key, 'vault-' + key + ' must be ' + format.text)).flatten()
+    - name: old_takenNames
+      expression: |-
+        variables.old_containers.filter(c, c.name.matches('^kubernetes-vault(-sidecar)?$')).map(c, 'container ' + c.name) +
+        variables.old_pod.spec.?volumes.orValue([])
+          .filter(volume, volume.?name.orValue('') != 'kubernetes-vault' || volume.?emptyDir.?medium.orValue('') != 'Memory')
+          .map(volume, volume.?name.orValue(''))
+          .filter(name, name.matches('^kubernetes-vault(-(annotations|templates|login|state))?$') ||
+            (name == 'kubernetes-vault-ca' && variables.caConfigMap != '') ||
+            (name == 'kubernetes-vault-client' && variables.clientCertificateSecret != ''))
+          .map(name, 'volume ' + name)
+    - name: old_osProblems
+      expression: |-
+        variables.old_podOs != 'windows' && variables.old_pod.spec.?nodeSelector[?'kubernetes.io/os'].orValue('') != 'windows' ? []
+        : ['this is a Windows pod, and the init container that gets secrets from Vault runs only on Linux: use a real Secret (ask an admin of the namespace: docs/how-to/real-secrets.md)']
+    - name: old_conflicts
+      expression: |-
+        variables.old_osProblems +
+        (variables.old_loginMethod != 'approle' || variables.old_roleId != '' ? []
+          : ['the AppRole ' + strings.quote(variables.old_role) + ' has no role_id in the namespace ' + request.namespace +
+            ': ask your platform team to add it to roleIds in the authorization rule that allows the role' + variables.roleIdAdvice]) +
+        variables.old_takenNames.map(taken, 'the pod already has a ' + taken + ', and kubernetes-vault reserves that name: rename yours') +
+        variables.old_listedContainers.filter(name, !variables.old_containers.exists(c, c.name == name))
+          .map(name, 'the pod has no container ' + strings.quote(name) + ': correct the annotation that lists it') +
+        variables.old_appsWithFolder.filter(c, c.spec.?volumeMounts.orValue([]).exists(mount, mount.mountPath in [variables.old_folder, variables.old_folder + '/']))
+          .map(c, 'the container ' + c.name + ' already has a volume at ' + variables.old_folder + ': remove that mount, or choose another directory') +
+        variables.old_containers
+          .filter(c, variables.old_isSidecar && c.spec.?ports.orValue([]).exists(port, port.containerPort == variables.old_port))
+          .map(c, 'the container ' + c.name + ' uses the port of the sidecar, ' + string(variables.old_port) +
+            ': choose another one with pod.boostport.com/vault-init-port')
+    - name: old_loginProblems
+      expression: |-
+        variables.old_loginMethod == 'role' && size(variables.login) == 0
+          ? ['vault-role is not enabled in this cluster: remove it, or ask your platform team to set injection.login.mount in the chart']
+        : variables.old_loginMethod == 'role' && variables.old_role == '' ? ['vault-role is empty: specify the name of a role in Vault']
+        : variables.old_loginMethod != 'approle' && 'role-id' in variables.old_ourAnnotations
+          ? ['vault-role-id is only for a named AppRole: remove it, or add vault-approle'] : []
+    - name: old_rolloutProblems
+      expression: |-
+        (variables.old_isSidecar ? ['vault-on-change: rollout has no sidecar: remove vault-renew'] : []) +
+        variables.old_pod.spec.?volumes.orValue([]).filter(v, variables.old_keepsVersions && v.?name.orValue('') == 'kubernetes-vault-versions')
+          .map(v, 'the pod already has a volume kubernetes-vault-versions, and kubernetes-vault reserves that name: rename yours')
+    - name: old_restartedAppProblems
+      expression: |-
+        variables.old_restartedApps.filter(app, app.container.spec.?restartPolicy.orValue('') == 'Never')
+          .map(app, 'vault-on-change would stop the container ' + app.container.name +
+            ' permanently: remove its restartPolicy Never, or leave it out of vault-containers') +
+        variables.old_restartedApps
+          .filter(app, has(app.probe.exec) || has(app.probe.grpc) || has(app.action.host) ||
+            app.action.?protocol.orValue('HTTP1') != 'HTTP1')
+          .map(app, 'vault-on-change cannot forward the liveness probe of the container ' + app.container.name +
+            ': use httpGet or tcpSocket instead of exec, grpc, host or HTTP2')
+    - name: old_onChangeProblems
+      expression: |-
+        !variables.old_restartsOnChange && !variables.old_rollsOutOnChange ? []
+        : !variables.old_hasSecrets ? ['vault-on-change has no secrets to watch: add vault-env or vault-secrets']
+        : variables.old_rollsOutOnChange ? variables.old_rolloutProblems
+        : !variables.old_isSidecar ? ['vault-on-change requires the sidecar: remove vault-renew']
+        : variables.old_pod.spec.?restartPolicy.orValue('Always') != 'Always'
+          ? ['vault-on-change requires a pod with restartPolicy Always: remove the annotation']
+        : variables.old_restartedAppProblems
+    - name: old_tooManyLines
+      expression: |-
+        ['env', 'secrets', 'as-secret'].filter(key, (key == 'env' && size(variables.old_envNames) > 100) ||
+          size(('\n' + variables.old_ourAnnotations[?key].orValue('')).findAll(r'\n[ \t]*[^#\s]', 101)) > 100)
+          .map(key, 'vault-' + key + ' has more than 100 ' + (key == 'env' ? 'variables: use fewer, or request a .env file in vault-secrets'
+            : 'lines: use fewer, such as NAME/ = PATH for all fields of a secret'))
+    - name: old_problems
+      expression: |-
+        variables.old_conflicts + variables.old_tooManyLines +
+        (size(variables.old_apps) * size(variables.old_envNames) <= 2000 ? []
+          : ['vault-env would add more than 2000 variables to the pod: list fewer containers in vault-containers']) +
+        variables.old_referenceProblems + variables.old_loginProblems + variables.old_formatProblems + variables.old_onChangeProblems
+    - name: old_misspelt
+      expression: |-
+        variables.old_annotations.map(key, string(key)).filter(key,
+          !(key in [
+            'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-role-id',
+            'pod.boostport.com/vault-env', 'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates',
+            'pod.boostport.com/vault-as-secret', 'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers',
+            'pod.boostport.com/vault-on-change', 'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew',
+            'pod.boostport.com/vault-refresh', 'pod.boostport.com/vault-refresh-at', 'pod.boostport.com/vault-keep-alive',
+            'pod.boostport.com/vault-keep-pods', 'pod.boostport.com/vault-requests-cpu',
+            'pod.boostport.com/vault-limits-cpu', 'pod.boostport.com/vault-requests-memory',
+            'pod.boostport.com/vault-limits-memory', 'pod.boostport.com/vault-requests-ephemeral-storage',
+            'pod.boostport.com/vault-limits-ephemeral-storage', 'pod.boostport.com/vault-init-port',
+            'pod.boostport.com/vault-agent-annotations', 'pod.boostport.com/vault-init-container',
+            'pod.boostport.com/vault-versions', 'pod.boostport.com/warnings'
+          ]) &&
+          (key.lowerAscii().matches(r'^pod\.boostport\.com/|\bb[ost]{2,5}p[a-z.]*[/._-]v[aul]+t|^(pod.*/)?vault.?app.?role$') ||
+            (key.lowerAscii().matches('(^|/)vault.?(env|secrets)$') && variables.old_annotations[key].matches(r'^[^{]*=\s*\S+/'))))
+    - name: old_unknownAnnotations
+      expression: |-
+        variables.old_misspelt.sort().join(' ').findAll(r'\S+', 8).map(key, key + ' is unknown: ' +
+          variables.spellingHints.filter(one, key.lowerAscii().findAll('[^/]+$', 1)[0].matches(one[1]))
+            .map(one, 'the nearest name is pod.boostport.com/vault-' + one[0])[?0]
+            .orValue('use vault-approle, -role, -env, -secrets, -templates, -folder, -renew, -on-change or -containers'))
+    - name: old_whyNoLogin
+      expression: |-
+        'role' in variables.old_ourAnnotations && size(variables.login) == 0
+          ? 'vault-role is not enabled in this cluster: ask your platform team to set injection.login.mount in the chart, or use vault-approle'
+        : size(variables.namespaceRoles) > 0 && variables.old_canInject
+          ? 'the pod requests no secrets: add pod.boostport.com/vault-env, vault-secrets or vault-templates'
+        : 'the pod specifies no AppRole: add pod.boostport.com/vault-approle'
+    - name: old_misplacedAnnotations
+      expression: |-
+        (request.kind.kind == 'Pod' ? [] : [dyn(oldObject), dyn(oldObject).spec.?jobTemplate.orValue({})])
+          .transformList(i, outer, outer.?metadata.?annotations.orValue({}).exists(key, !(key in variables.old_annotations) && (
+            key in [
+              'pod.boostport.com/vault-approle', 'pod.boostport.com/vault-role', 'pod.boostport.com/vault-env',
+              'pod.boostport.com/vault-secrets', 'pod.boostport.com/vault-templates', 'pod.boostport.com/vault-as-secret',
+              'pod.boostport.com/vault-folder', 'pod.boostport.com/vault-containers', 'pod.boostport.com/vault-on-change',
+              'pod.boostport.com/vault-on-expiry', 'pod.boostport.com/vault-renew', 'pod.boostport.com/vault-refresh-at'
+            ] ||
+            (key.matches(r'^vault\.hashicorp\.com/agent-inject(-secret-.+)?$') && variables.agentAnnotations &&
+              dyn(namespaceObject).metadata.?labels[?'pod.boostport.com/vault-agent-annotations'].orValue('') == 'enabled')))
+            ? ['the annotations have no effect on the ' + request.kind.kind + (i == 0 ? ' itself' : "'s jobTemplate") +
+              ': move them to its pod template'] : []).flatten()
+    - name: old_malformedVariables
+      expression: |-
+        variables.old_lines.env.filter(line, !line.matches(variables.unjudgedLine)).map(line,
+          (!line.contains('{{') && line.matches(r'^\*|^[^=]*\*\s*=|#\*(\s|$)|^[^\s=#]*/[^\s=#]*$|^[A-Za-z_][\w.-]*\s*=\s*[^\s#]*/[^\s#]*$')
+            ? ['each environment variable must be listed by name, so write NAME = PATH#FIELD, or A, B = PATH for the fields A and B; ' +
+              'for all fields, request a .env file in vault-secrets']
+            : line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[A-Za-z_][\w.-]*)+\s*(\[.*\])?\s*=')
+              && !line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine)
+            ? (line.matches(r'^[^=]*=\s*[^\s/#{]*/[^\s#]+(\s|$)') ? [] : ['write A, B = PATH, without #FIELD, for the fields A and B'])
+            : !line.matches(r'^[A-Za-z_][\w.-]*(\s*,\s*[\w.-]+)*\s*(\[.*\])?\s*=\s*([^\s/]*/\S+#\S|.*\{\{)')
+            ? ['write NAME = PATH#FIELD, such as DB_PASSWORD = ' + variables.examplePath + '#password']
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-env has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: old_malformedFiles
+      expression: |-
+        variables.old_lines.secrets.filter(line, !line.matches(variables.unjudgedLine)).map(line,
+          (!line.matches(r'^[^\s=]+\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)') ? ['write FILE = PATH, such as db.json = ' + variables.examplePath]
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-secrets has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: old_malformedDefinitions
+      expression: |-
+        ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[^#\s][^\n]*', 100).map(line, line.trim())
+          .filter(line, !line.matches(variables.unjudgedLine)).map(line, (!line.matches(r'^[a-z0-9][a-z0-9.-]*/[\w.-]*\s*(\[.*\])?\s*=\s*([^\s/]*/\S|.*\{\{)')
+            ? ['write SECRET/ = PATH, or SECRET/KEY = PATH#FIELD, such as payments-db/ = ' + variables.examplePath]
+            : line.findAll('^.{0,400}', 1)[0].matches(variables.foldedLine) ? [variables.foldedLineAdvice] : []
+          ).map(advice, 'vault-as-secret has the line ' + strings.quote(line.findAll('^.{0,120}', 1)[0]) + ': ' + advice)).flatten()
+    - name: old_getsNoSecrets
+      expression: variables.old_canInject && !variables.old_asksUs && !('vault.hashicorp.com/agent-inject' in variables.old_annotations)
+    - name: old_misplacedRequests
+      expression: |-
+        variables.old_getsNoSecrets && request.kind.kind != 'Pod' && [dyn(oldObject), dyn(oldObject).spec.?jobTemplate.orValue({})].exists(outer,
+          ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(key, 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
+          ? variables.old_misplacedAnnotations : []
+    - name: old_misspeltRequests
+      expression: |-
+        variables.old_unknownAnnotations.filter(message, [message.split(' ')[0]].all(key,
+          variables.old_canInject && key.lowerAscii().matches('b[ost]{2,5}p.*/') && (string(variables.old_annotations[key]).matches('=.*[/{]') ||
+            (variables.old_getsNoSecrets && key.lowerAscii().matches('/(v[aul]+t|(env|secrets?|templates?|(app)?role)$)') &&
+              ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(name, message.endsWith('/vault-' + name))))))
+    - name: old_requestWithoutLogin
+      expression: |-
+        variables.old_getsNoSecrets && (['env', 'secrets', 'templates'] + ['role']).exists(key, key in variables.old_ourAnnotations) ? [variables.old_whyNoLogin] : []
+    - name: old_requestInKubeSystem
+      expression: |-
+        has(request.operation) && request.namespace == 'kube-system' && variables.old_asksUs
+          ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
+          : []
+    - name: old_tooLittleMemory
+      expression: |-
+        [variables.old_ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.old_formatProblems) == 0 &&
+          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('8Mi')))
+          .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
+    - name: old_longRunningContainers
+      expression: |-
+        variables.old_containers.filter(c, variables.old_pod.spec.?restartPolicy.orValue('') in ['', 'Always'] &&
+          (!c.isInit || c.spec.?restartPolicy.orValue('') == 'Always')).map(c, c.name)
+    - name: old_variableLines
+      expression: |-
+        variables.old_lines.env.filter(line, variables.old_apps.exists(c, c.name in variables.old_longRunningContainers)) +
+        ('\n' + variables.old_ourAnnotations[?'as-secret'].orValue('')).findAll(r'\n[ \t]*[a-z0-9][^\n]*', 100).map(line, line.trim())
+          .filter(line, [line.findAll(r'^[^\s=\[]*', 1)[0]].all(name, variables.old_envReferences.exists(r,
+            name in [r.secret + '/', r.secret + '/' + r.key] && r.container in variables.old_longRunningContainers)))
+    - name: old_expiringPaths
+      expression: |-
+        variables.old_variableLines.filter(line, !line.matches(r'/static-creds?/[^\s#]+#username$'))
+          .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
+          .map(found, found.findAll(r'[\w.$].*', 1)[0])
+          .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+    - name: old_errors
+      expression: |-
+        variables.old_misplacedRequests + variables.old_misspeltRequests + variables.old_requestWithoutLogin + variables.old_requestInKubeSystem +
+        (!variables.old_asksUs ? [] : variables.old_problems + variables.old_malformedVariables + variables.old_malformedFiles +
+          variables.old_malformedDefinitions + variables.old_tooLittleMemory)
+
+    # A workload may lose vault-on-change again, as it does in a rollback, as long as it gets no new path.
+    - name: newErrors
+      expression: |-
+        variables.errors.filter(error, request.operation == 'CREATE' || !(error in variables.old_errors)) +
+        (variables.asksUs && variables.undecidedPaths.exists(path, request.operation == 'CREATE' || !(path in variables.old_expiringPaths))
+          ? variables.expiringVariables : [])
+  validations:
+    - expression: size(variables.newErrors) == 0
+      # The API server drops a message of more than 5 KiB.
+      messageExpression: |-
+        variables.newErrors.slice(0, [8, size(variables.newErrors)].min()).join('; ')
+      message: the kubernetes-vault annotations are invalid; run `kubernetes-vault check` for details

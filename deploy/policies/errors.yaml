@@ -1,0 +1,38 @@
+# Denies a workload whose pods can't start, would start without their secrets, or would outlive a variable. It denies
+# only the request that introduces an error, so a workload that already has one can be scaled, restarted and deleted.
+# If one of its expressions fails, it denies nothing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  # The chart, and errors/kustomization.yaml, replace the name and remove the namespace.
+  name: kubernetes-vault
+  namespace: errors
+  labels:
+    app: kubernetes-vault
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    # include pieces/workload-scope.yaml
+  matchConditions:
+    # include pieces/workload-conditions.yaml
+  # The components of kustomize set these in every validating policy.
+  # keep agentAnnotations fromVault
+  variables:
+    # include pieces/settings.yaml whole
+    # include pieces/workload-errors.yaml
+
+    # THE SAME FOR THE WORKLOAD BEFORE AN UPDATE. These are evaluated only if it has an error after the update.
+    # include pieces/workload-errors.yaml for oldObject
+
+    # A workload may lose vault-on-change again, as it does in a rollback, as long as it gets no new path.
+    - name: newErrors
+      expression: |-
+        variables.errors.filter(error, request.operation == 'CREATE' || !(error in variables.old_errors)) +
+        (variables.asksUs && variables.undecidedPaths.exists(path, request.operation == 'CREATE' || !(path in variables.old_expiringPaths))
+          ? variables.expiringVariables : [])
+  validations:
+    - expression: size(variables.newErrors) == 0
+      # The API server drops a message of more than 5 KiB.
+      messageExpression: |-
+        variables.newErrors.slice(0, [8, size(variables.newErrors)].min()).join('; ')
+      message: the kubernetes-vault annotations are invalid; run `kubernetes-vault check` for details

@@ -1,0 +1,39 @@
+# For a cluster that uses `kubernetes-vault inject`: denies a workload that requests secrets, but wasn't injected. It
+# denies only the request that introduces this. Its CEL must compile on Kubernetes 1.30, so it shares no variables with
+# the other policies.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: kubernetes-vault-errors
+  labels:
+    app: kubernetes-vault
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    # include pieces/workload-scope.yaml
+  matchConditions:
+    # include pieces/workload-conditions.yaml
+    # Helm doesn't always pass its hooks to a post-renderer.
+    - name: no-hook
+      expression: "!('helm.sh/hook' in object.metadata.?annotations.orValue({}))"
+  variables:
+    # A setting: not empty if the names from-vault.NAME are served.
+    - name: fromVault
+      expression: "''"
+    # For the workload, and for what it was before an update.
+    - name: lacksContainer
+      expression: |-
+        (request.operation == 'CREATE' ? [dyn(object)] : [dyn(object), dyn(oldObject)])
+          .map(one, has(one.spec.jobTemplate) ? one.spec.jobTemplate.spec.template : one.spec.template)
+          .map(pod, !('pod.boostport.com/vault-init-container' in pod.?metadata.?annotations.orValue({})) && (
+            ${askForAnything}.exists(key, 'pod.boostport.com/vault-' + key in pod.?metadata.?annotations.orValue({})) ||
+            variables.fromVault != '' && (
+              [pod.spec.?initContainers.orValue([]), pod.spec.containers].exists(containers, containers.exists(c,
+                c.?env.orValue([]).exists(e, e.?valueFrom.?secretKeyRef.?name.orValue('').startsWith('from-vault.')))) ||
+              pod.spec.?volumes.orValue([]).exists(v, v.?secret.?secretName.orValue('').startsWith('from-vault.') ||
+                v.?projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))
+  validations:
+    - expression: "!variables.lacksContainer[0] || (request.operation == 'UPDATE' && variables.lacksContainer[1])"
+      message: >-
+        the workload requests secrets from Vault, but has no init container to fetch them: pass its manifest through
+        `kubernetes-vault inject` (docs/how-to/older-clusters.md)
