@@ -89,9 +89,13 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
 
   test('a database user in variables is announced, outlives a killed sidecar, and is named when it has ended', async () => {
     await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
-    await applyObjects(
-      workload('Deployment', podAskingFor({ env: USER }, { containers: [IDLE_APP] })),
+    // A restore is never denied, so it stands for a workload from before the policy.
+    const restored = workload(
+      'Deployment',
+      podAskingFor({ env: USER }, { containers: [IDLE_APP] }),
     );
+    restored.metadata.labels = { 'velero.io/restore-name': 'old' };
+    await applyObjects(restored);
     const pod = await readyPod();
     await warningOf(
       pod,

@@ -84,6 +84,7 @@ export const REFERENCING = {
   job: podWith({ ...PASSWORD, restartPolicy: 'Never' }),
   defined: podWith(withApp({ env: [keyRef('USER', 'username', { name: 'payments-db' })] }), {
     'as-secret': '# a comment\npayments-db/ = database/creds/shop',
+    'on-expiry': 'ignore',
   }),
   withAnnotations: podWith(PASSWORD, { env: ENV, 'on-change': 'restart', refresh: '1m' }),
   refreshed: podWith(PASSWORD, { refresh: '1m' }),

@@ -41,6 +41,27 @@ test('a variable stays if a line keeps it, or if its piece is included whole', (
   }
 });
 
+test('for oldObject, only the variables that depend on the object are copied', () => {
+  const files: Record<string, string> = {
+    'piece.yaml': [
+      variable('setting'),
+      variable('kind', 'dyn(object).kind'),
+      variable('result', 'variables.setting && variables.kind'),
+    ].join(''),
+    'policy.yaml': `spec:
+  variables:
+    # include piece.yaml
+    # include piece.yaml for oldObject
+  validations:
+    - expression: variables.result == variables.old_result`,
+  };
+  const { variables } = parse(policyFrom('policy.yaml', (file) => files[file])).spec;
+  assert.deepEqual(variables.slice(3), [
+    { name: 'old_kind', expression: 'dyn(oldObject).kind' },
+    { name: 'old_result', expression: 'variables.setting && variables.old_kind' },
+  ]);
+});
+
 test('a list of annotations is filled in', () => {
   const policy = assembled(variable('result', `'env' in \${askForSecrets}`));
   assert.match(policy, /'env' in \['env', 'secrets', 'templates'/);

@@ -46,7 +46,7 @@
       pod.boostport.com/vault-env: |
         DB_PASSWORD = ./{{ .Values.stage }}#password
   check: fails
-  node: VaultSecretFailed .*DB_PASSWORD
+  node: 'refused: .*has the line'
 
 - name: lines as a map
   values: |
@@ -69,7 +69,7 @@
     annotations:
       pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
   check: fails
-  node: 'wrong: DB_PASSWORD'
+  node: 'refused: .*move them'
 
 - name: annotations in a value that the chart lacks
   values: |
@@ -103,7 +103,7 @@
     envFromSecret: from-vault.db
   wants: { password: s3cret }
   check: fails
-  node: VaultSecretFailed .*envFrom
+  node: 'refused: .*envFrom'
 
 - name: a hook that runs before its ConfigMap exists
   values: |

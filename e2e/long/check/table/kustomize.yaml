@@ -123,7 +123,7 @@
               path: /metadata/annotations
               value: { pod.boostport.com/vault-env: DB_PASSWORD = ./db#password }
   check: fails
-  node: 'wrong: DB_PASSWORD'
+  node: 'refused: .*move them'
 
 - name: a patch annotates the Deployment, and the pod keeps the base's lines
   annotations: |

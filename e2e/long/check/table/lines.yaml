@@ -108,14 +108,14 @@
     pod.boostport.com/vault-env: |
       DB_PASSWORD = ./db
   check: fails
-  node: VaultSecretFailed .*DB_PASSWORD
+  node: 'refused: .*listed by name'
 
 - name: a colon in place of the equals sign
   annotations: |
     pod.boostport.com/vault-env: |
       DB_PASSWORD: ./db#password
   check: fails
-  node: VaultSecretFailed .*line 1
+  node: 'refused: .*write NAME = PATH'
 
 - name: an apostrophe in a variable
   annotations: |

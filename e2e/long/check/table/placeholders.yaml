@@ -87,7 +87,7 @@
       resources: [web.yaml]
   substitute: { STAGE: prod }
   check: warns
-  node: VaultSecretFailed .*line 2
+  node: 'refused: .*has the line'
 
 - name: a shell's variable
   annotations: |

@@ -5,7 +5,7 @@
     annotations:
       pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
   check: fails
-  node: 'wrong: DB_PASSWORD'
+  node: 'refused: .*move them'
 
 - name: an annotation among the labels
   labels: |
@@ -94,13 +94,13 @@
   annotations: |
     pod.boostport.com/vault-envs: DB_PASSWORD = ./db#password
   check: fails
-  node: 'wrong: DB_PASSWORD'
+  node: 'refused: .*nearest name'
 
 - name: a misspelt prefix
   annotations: |
     pod.boostport.io/vault-env: DB_PASSWORD = ./db#password
   check: fails
-  node: 'wrong: DB_PASSWORD'
+  node: 'refused: .*nearest name'
 
 - name: another tool's annotation with a name like ours
   annotations: |
@@ -121,21 +121,21 @@
     pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
     pod.boostport.com/vault-containers: app
   check: fails
-  node: VaultSecretFailed .*app
+  node: 'refused: .*no container'
 
 - name: a duration in words
   annotations: |
     pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
     pod.boostport.com/vault-refresh: 5 minutes
   check: fails
-  node: VaultSecretFailed .*refresh
+  node: 'refused: .*vault-refresh'
 
 - name: a quantity with a wrong unit
   annotations: |
     pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
     pod.boostport.com/vault-limits-memory: 256MB
   check: fails
-  node: VaultSecretFailed .*limits-memory
+  node: 'refused: .*limits-memory'
 
 - name: a leftover variable that replaces the secret
   annotations: |
@@ -149,8 +149,8 @@
   annotations: |
     pod.boostport.com/vault-env: DB_PASSWORD = ./db#password
   namespace: kube-system
-  check: warns
-  node: 'wrong: DB_PASSWORD'
+  check: fails
+  node: 'refused: .*another namespace'
 
 - name: a named AppRole that no rule allows
   annotations: |

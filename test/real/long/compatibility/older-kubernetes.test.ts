@@ -154,7 +154,14 @@ test('1.34 is served through inject, even with the beta API, for which our polic
     ),
   );
   assert.equal(await policyState(plane), 'unsupported');
+  const apply = 'kubectl apply --dry-run=server -f app.yaml';
+  const denial = await until('the small policy is in effect', () =>
+    user.withApp(FILES, apply).then(() => undefined, String),
+  );
+  assert.match(denial, /denied request: .* pass its manifest through `kubernetes-vault inject`/);
+  await user.withApp(podAskingFor({}), apply);
   for (const pod of [FILES, VOLUME, ROLLOUT]) assertInjected(await user.injects(pod));
+  await assert.rejects(user.withApp(VOLUME, apply), /denied request/);
   assert.match(
     await user.withApp(agentPod(), 'kubernetes-vault inject --report -f app.yaml'),
     /1 of 1 apps/,

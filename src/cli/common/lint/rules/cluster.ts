@@ -109,7 +109,8 @@ function asksOnlyByAnnotation({ policy, inputs }: PlannedPod): boolean {
 export function unservedNamespace(pod: PlannedPod): Finding[] {
   const { namespace, target } = pod;
   if (!(asksOnlyByAnnotation(pod) && isLeftAlone({ ...target, namespace }))) return [];
-  const isDenied = namespace === 'kube-system' && !pod.wasInjected;
+  const isDenied =
+    namespace === 'kube-system' && !pod.wasInjected && !hasAssumedNamespace(pod.original, target);
   return [
     (isDenied ? mistake : warning)(
       'unserved-namespace',
