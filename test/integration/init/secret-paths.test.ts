@@ -243,6 +243,15 @@ test('an optional secret may be deleted, but its engine may not vanish unnoticed
   );
 });
 
+test("Vault's answers for a deleted and a destroyed version are not taken for a gateway's", async () => {
+  await store('secret/data/shop/gone', { data: V });
+  using pod = await realReader(vault);
+  for (const action of ['delete', 'destroy']) {
+    await post(`secret/${action}/shop/gone`, { versions: [1] });
+    assert.equal(await pod.reader.read(wanted('secret/shop/gone', { optional: true })), undefined);
+  }
+});
+
 test('a path copied from the UI gets a suggestion', async () => {
   using narrow = await realReader(vault, { allowed: ['secret/data/shop/*'] });
   using wide = await realReader(vault);

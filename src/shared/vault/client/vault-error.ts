@@ -1,7 +1,7 @@
 import { shortened } from '../../base/bounded.ts';
 import { TRY_HTTPS } from '../../base/connection-problem.ts';
 import { RequestError } from '../../base/errors.ts';
-import { count, elements, fields, fieldsIn } from '../../base/json.ts';
+import { count, elements, type Fields, fields, fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { HttpAnswer } from './http-round-trip.ts';
@@ -30,7 +30,7 @@ export class RetryableVaultError extends RequestError<RetryableKind> {
   override readonly retryable = true;
   /** Whether Vault may have carried out the request: it was sent, but its result was lost. */
   readonly maybeDone: boolean;
-  /** The HTTP status of an answer 5xx. */
+  /** The HTTP status of an answer 5xx, except for a gateway's own 500. */
   readonly status: number | undefined;
   /** From the Retry-After header of an answer 429; 0 without one. */
   readonly retryAfterMs: number;
@@ -143,8 +143,10 @@ export function errorOfAnswer(
     return new RetryableVaultError('throttled', name, detail, { maybeDone, retryAfterMs });
   }
   if (status >= 500 && !errors?.includes(CIDR_MISMATCH)) {
+    // A gateway's 500 must not count as the failure of an engine, which would show that Vault is running.
+    const known = status === 500 && errors === undefined ? {} : { status };
     // Even after 503: a Vault that is sealed amid a login has used the secret_id up (OpenBao 2.7).
-    return new RetryableVaultError('unavailable', name, detail, { maybeDone: true, status });
+    return new RetryableVaultError('unavailable', name, detail, { maybeDone: true, ...known });
   }
   const isOutsideApi = status === 404 && errors === '' && ALWAYS_THERE.test(path);
   // A proxy's own 403 or 404 says nothing about a role: only an answer of Vault's is final.
@@ -219,16 +221,30 @@ const TEMPORARY = [
 /** Vault answers 500 if the CIDR blocks of a secret_id are not within those of its role. */
 export const CIDR_MISMATCH = 'failed to verify subset relationship between CIDR blocks';
 
-/**
- * The texts in `{"errors": [...]}`; undefined if the body is not an error of Vault. For a deleted version of a KV
- * secret, Vault answers 404 without errors, and for a path that lacks `data/`, with a warning instead.
- */
+/** The texts of Vault's errors or warnings; undefined if the body is not from Vault. */
 function errorsIn(body: string): string | undefined {
-  const { errors, warnings, request_id: id } = fieldsIn(body);
-  if (!Array.isArray(errors) && typeof id !== 'string') return undefined;
-  const texts = elements(errors ?? warnings)
+  const json = fieldsIn(body);
+  if (!isErrorResponse(json) && !isLogicalResponse(json)) return undefined;
+  const texts = elements(json['errors'] ?? json['warnings'])
     .filter((text) => typeof text === 'string')
     .join('; ');
   // Vault puts most errors into a list with a heading, even a single one.
   return texts.replace(/^\d+ errors? occurred:\s*\* /, '').replace(/\s+/g, ' ');
+}
+
+/**
+ * What `RespondError` and `RespondErrorAndData` write in Vault and OpenBao. A gateway may have `errors` too, but as
+ * objects, or next to fields of its own.
+ */
+function isErrorResponse({ errors, ...others }: Fields): boolean {
+  const hasTexts = Array.isArray(errors) && errors.every((text) => typeof text === 'string');
+  return hasTexts && Object.keys(others).every((name) => name === 'data');
+}
+
+/**
+ * An engine can send an ordinary response with any status (`RespondWithStatusCode`). KV does so with 404 for a deleted
+ * version, and for a path that lacks `data/`. A `request_id` alone proves nothing, because Kong's errors have one too.
+ */
+function isLogicalResponse({ request_id: id, lease_id: leaseId }: Fields): boolean {
+  return typeof id === 'string' && typeof leaseId === 'string';
 }

@@ -8,7 +8,11 @@ import {
   type VaultClientOptions,
   type VaultRequest,
 } from '../../../../src/shared/vault/client/vault-client.ts';
-import { isVaultError, type VaultError } from '../../../../src/shared/vault/client/vault-error.ts';
+import {
+  isEngineError,
+  isVaultError,
+  type VaultError,
+} from '../../../../src/shared/vault/client/vault-error.ts';
 import { answeringServer, json, type Reaction } from '../../../support/servers/answering-server.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
@@ -64,7 +68,11 @@ test('a query follows the path, and only the path is encoded', async () => {
 });
 
 test('a deleted version of a KV secret is missing: its 404 has no errors', async () => {
-  const body = { request_id: '1', data: { data: null, metadata: { deletion_time: 'x' } } };
+  const body = {
+    request_id: '1',
+    lease_id: '',
+    data: { data: null, metadata: { deletion_time: 'x' } },
+  };
   const error = await errorFor(json(body, 404));
   assert.deepEqual([error.kind, error.retryable], ['missing', false]);
 });
@@ -148,6 +156,35 @@ for (const [what, reaction, kind, maybeDone] of [
     assert.equal('maybeDone' in error ? error.maybeDone : undefined, maybeDone);
   });
 }
+
+for (const [gateway, body] of [
+  ['Kong', { message: 'no Route matched with those values', request_id: '6d1f0c2e' }],
+  ['AWS API Gateway', { message: 'Missing Authentication Token' }],
+  ['Azure API Management', { statusCode: 404, message: 'Resource not found' }],
+  ['Apigee', { fault: { faultstring: 'Unable to identify proxy', detail: { errorcode: 'x' } } }],
+  ['a gateway with data', { code: 404, data: null, request_id: '6d1f0c2e' }],
+  ['a gateway whose errors are objects', { errors: [{ status: '404', title: 'Not Found' }] }],
+  ['a gateway with more than errors', { errors: [], message: 'Not Found' }],
+] as const) {
+  test(`an error of ${gateway} counts as one in HTML`, async () => {
+    for (const status of [400, 401, 403, 404, 405, 412, 429, 500, 503]) {
+      const error = await errorFor(json(body, status));
+      const inHtml = await errorFor({ status, body: '<h1>' });
+      assert.deepEqual([error.kind, error.retryable], [inHtml.kind, true], `${status}`);
+    }
+  });
+}
+
+test("a 500 is an engine's failure only if Vault has sent it", async () => {
+  assert.equal(isEngineError(await errorFor(json(errors('connection refused'), 500))), true);
+  const ofGateway = await errorFor(json({ message: 'Internal server error' }, 500));
+  assert.deepEqual([isEngineError(ofGateway), isOutage(ofGateway)], [false, true]);
+});
+
+test("an error with data is Vault's", async () => {
+  const error = await errorFor(json({ ...errors('permission denied'), data: {} }, 403));
+  assert.equal(error.kind, 'denied');
+});
 
 test("the error has all of Vault's messages", async () => {
   const error = await errorFor(json(errors('one', 'two'), 400));
