@@ -45,6 +45,10 @@ for (const url of [LOOK_UP, UNWRAP, LOGIN]) {
       { kind: 'answer', status: 503, body: '{"errors":["Vault is sealed"]}' },
     ],
     ['is behind a gateway that finds it away', { kind: 'answer', status: 502, body: '<h1>' }],
+    [
+      'is behind a gateway that denies the request',
+      { kind: 'answer', status: 403, body: '{"message":"Forbidden","request_id":"6d1f0c2e"}' },
+    ],
     ['throttles', { kind: 'answer', status: 429, body: '{"errors":["quota"]}' }],
     ['answers with nothing', { kind: 'answer', status: 204 }],
   ] as const) {
@@ -99,14 +103,42 @@ test('S23 a token that a standby does not know yet is looked up again', async ()
   assert.equal(proxy.callsTo('sys/wrapping/lookup').length - before, 4);
 });
 
+/** The answer of Vault before 0.8. */
+const NO_LOOKUPS = {
+  kind: 'answer',
+  status: 400,
+  body: '{"errors":["missing client token"]}',
+} as const;
+
 test('S23 it reports that a Vault without token lookups cannot be pinned to a role', async () => {
   await using container = await listening();
-  const fault = { kind: 'answer', status: 403, body: '{"errors":["permission denied"]}' } as const;
-  const withdraw = proxy.faults.order({ fault, url: LOOK_UP });
+  const withdraw = proxy.faults.order({ fault: NO_LOOKUPS, url: LOOK_UP });
   const reply = await container.push(await approle.push('web'));
   assert.ok(reply.kind === 'answered' && reply.result === 'pin-mismatch');
   assert.match(reply.reason, /does not support token lookups/);
   withdraw();
+  await exchanged(container);
+});
+
+test('S23 without a role, a token is unwrapped unchecked only if Vault has no token lookups', async () => {
+  const environment = { VAULT_ROLE_ID: approle.roleId('web'), VAULT_ADDR: proxy.url };
+  await using container = await InitContainer.listening({ environment });
+  const unwraps = proxy.callsTo('sys/wrapping/unwrap').length;
+  for (const [status, text] of [
+    [403, 'permission denied'],
+    [404, 'namespace not found'],
+    [400, 'failed to parse JSON input'],
+  ] as const) {
+    const fault = { kind: 'answer', status, body: JSON.stringify({ errors: [text] }) } as const;
+    const withdraw = proxy.faults.order({ fault, url: LOOK_UP });
+    const reply = await container.push(await approle.push('web'));
+    withdraw();
+    assert.ok(reply.kind === 'answered');
+    assert.partialDeepStrictEqual(reply, { result: 'login-refused', tokenUsed: false });
+    assert.match(reply.reason, new RegExp(`^look up a wrapping token: .*${text}$`));
+  }
+  assert.equal(proxy.callsTo('sys/wrapping/unwrap').length, unwraps);
+  proxy.faults.order({ fault: NO_LOOKUPS, url: LOOK_UP });
   await exchanged(container);
 });
 

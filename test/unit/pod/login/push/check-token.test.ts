@@ -102,10 +102,14 @@ test('S24 a pinned namespace is used instead of the pushed one, and the log name
   assert.match(lines.join(), /VAULT_NAMESPACE is team, but .* team\/a/);
 });
 
-test('a token that Vault refuses to look up is accepted only if no role is pinned', async () => {
-  const send = () => Promise.reject(new FinalVaultError('denied', 'look up', 'HTTP 403'));
+test('a token is accepted unchecked only if Vault has no lookups, and no role is pinned', async () => {
   const log = createLog('error', systemClock, assert.fail);
-  const kindWith = async (role?: RoleName) =>
-    (await checkToken(aPush(), { ...aTarget({ send, close() {} }), role }, log, {})).kind;
-  assert.deepEqual([await kindWith(), await kindWith(WEB)], ['accepted', 'refused']);
+  const kindAfter = async (error: FinalVaultError, role?: RoleName) => {
+    const target = aTarget({ send: () => Promise.reject(error), close() {} });
+    return (await checkToken(aPush(), { ...target, role }, log, {})).kind;
+  };
+  const noLookups = new FinalVaultError('rejected', 'look up', 'HTTP 400: missing client token');
+  assert.equal(await kindAfter(noLookups), 'accepted');
+  assert.equal(await kindAfter(noLookups, WEB), 'refused');
+  assert.equal(await kindAfter(new FinalVaultError('denied', 'look up', 'HTTP 403')), 'refused');
 });
