@@ -62,7 +62,7 @@ function parseSource(
     const line = isTemplate ? undefined : parseLine(`key [${option}] = ${text}`, '{{').source;
     const source = withFullPaths(
       line?.kind === 'secret'
-        ? { ...line, format }
+        ? { ...line, format, acceptsNull: true }
         : { kind: 'template', template: { ...parseTemplate(text), noValue } },
       folder,
     );

@@ -50,6 +50,7 @@ const MISTAKES: Readonly<
     { path, field: 'pasword', suggestion: 'password' },
     { path, field: 'USER', name: 'USER', suggestion: 'user' },
     { path, field: 'data' },
+    { path, field: 'password', found: 'null' },
   ],
   'missing-key': [{ path, field: 'admin-password', suggestion: 'password' }],
   'missing-role': [{ path: creds }],

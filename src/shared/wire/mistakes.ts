@@ -16,6 +16,8 @@ const NO_DETAILS = {
   /** As the user has typed it. */
   path: '',
   field: '',
+  /** `null` if the field counts as missing because that is its value. */
+  found: '',
   /** The path or field that was probably meant. */
   suggestion: '',
   /** The pod's own folder in Vault, with a slash at its end. */
@@ -71,15 +73,32 @@ const missingRule =
 /** The mistake has a name only for the line `A, B = PATH`, in which there is no field to correct. */
 const lacksField =
   (remedy: AssignedAdvice) =>
-  ({ name, path, field, suggestion }: Details): Wording => ({
-    subject: `${path} has no field "${field}"`,
-    predicate: '',
-    remedy: name ? forApp`${remedy}, or write ${name} = ${path}#${suggestion || 'FIELD'}` : remedy,
-  });
+  (details: Details): Wording => {
+    const { name, path, field, found, suggestion } = details;
+    if (found === 'null') return nullField(details);
+    return {
+      subject: `${path} has no field "${field}"`,
+      predicate: '',
+      remedy: name
+        ? forApp`${remedy}, or write ${name} = ${path}#${suggestion || 'FIELD'}`
+        : remedy,
+    };
+  };
+
+function nullField({ path, field }: Details): Wording {
+  return {
+    subject: `the field "${field}" of ${path}`,
+    predicate: ' is null',
+    plural: ' are null',
+    remedy: NAMED_VERSION.test(path)
+      ? forApp`change or remove ?version= in the path`
+      : forApp`set it to a value, which may be an empty string`,
+  };
+}
 
 /** Vault's API wraps all fields in `data`, which users mistake for a field. */
-function meansAllFields({ kind, name, field }: Mistake): boolean {
-  return field === 'data' && !name && kind !== 'missing-key';
+function meansAllFields({ kind, name, field, found }: Mistake): boolean {
+  return field === 'data' && !name && !found && kind !== 'missing-key';
 }
 
 const REMOVE_DATA = forApp`replace #data with the name of a field, or remove it to get all fields in a file (in a template, use .Data.data.NAME for KV version 2, and otherwise .Data.NAME)`;

@@ -87,7 +87,7 @@ const MESSAGES = {
   ],
   // The sidecar does not send the exact cause, which would tell any caller something about the value.
   unusable: () => [
-    'the new value cannot be used (usually a field was removed, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
+    'the new value cannot be used (usually a field was removed or is null, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
     `${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
   ],
   'vault-unavailable': ({ time }) => [

@@ -20,6 +20,7 @@ await secrets.put('apps/shop/db', {
   password: 'hunter2',
   odd: "hunter'\n\0",
   next: 'pki/cert/hunter',
+  unset: null,
 });
 await secrets.put('apps/shop/hunter2', { a: 'hunter3' });
 await secrets.vault.request('POST', 'old/db', { a: 'hunter4' });
@@ -94,6 +95,17 @@ test('it finds what only Vault can tell, and prints no value', async () => {
   for (const [, expected] of cases) assert.match(printed, expected);
   assert.match(printed, /^1 .*:32: from-vault.db#user.*db\/a has <no value>/s);
   assert.doesNotMatch(printed, /hunter/);
+});
+
+test('it finds a null field, except in a real Secret', async () => {
+  const reference = { secretKeyRef: { name: 'from-vault.db', key: 'unset' } };
+  const printed = await check([
+    webWith({ env: 'A = ./db#unset' }, { env: [{ name: 'R', valueFrom: reference }] }),
+  ]);
+  assert.match(printed, /^1 .* A: the field "unset" of secret\/apps\/shop\/db is null/s);
+  assert.match(printed, /from-vault.db#unset: the field "unset" .* is null/);
+  const entry = { keys: { a: './db#unset' } };
+  assert.match(await check(writerWith(entry), '--vault --show db/a'), /^0 \|/);
 });
 
 test('JSON has the line of a missing field, and no value', async () => {

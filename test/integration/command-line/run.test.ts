@@ -85,6 +85,13 @@ test('the guide prints what it shows', async () => {
   assert.equal(stderr + stdout, block('text'));
 });
 
+test('a null field prevents the start', async () => {
+  await put('apps/shop/unset', { key: null });
+  const { stdout, stderr, ending } = await run(webWith({ env: 'A = ./unset#key' }), 'echo ran');
+  assert.deepEqual([stdout, ending === 0], ['', false]);
+  assert.match(stderr, /the field "key" of secret\/apps\/shop\/unset is null/);
+});
+
 test('the command gets the variables, files and volumes of its container, but no token', async () => {
   const app = webWith(
     {

@@ -39,7 +39,7 @@ export class ModelVault {
   /** The path prefixes that are denied to tokens created from now on. Earlier tokens keep their own list. */
   roleLacks: readonly string[] = [];
   readonly #lacks = new Map<Life, readonly string[]>();
-  readonly kv = new Map<string, Readonly<Record<string, string>>>();
+  readonly kv = new Map<string, Readonly<Record<string, string | null>>>();
   /** Added to the metadata of every KV secret. */
   kvMetadata: object = {};
   readonly tokens = new Map<string, Life>();

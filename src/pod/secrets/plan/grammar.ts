@@ -39,6 +39,8 @@ export interface SecretSource extends RequestedSecret {
   readonly isListed?: boolean;
   /** Turns the value of `field` into text, in place of `formatField`. */
   readonly format?: (field: string, value: unknown) => string;
+  /** Whether a field that is null has a value. Otherwise, it counts as missing if the line names it. */
+  readonly acceptsNull?: boolean;
 }
 
 export interface ParsedSecrets {

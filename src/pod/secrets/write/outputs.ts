@@ -187,14 +187,18 @@ async function renderFile(
   }
   const answer = source.kind === 'secret' && (await read(source));
   if (!answer) return [];
+  // Other engines send null for a field that doesn't apply, such as the session token of an AWS IAM user. Nobody can
+  // give such a field a value.
+  const acceptsNull = source.acceptsNull || kvVersionOf(answer) === undefined;
   try {
-    return renderSecret(path, mode, source, fieldsOf(answer));
+    return renderSecret(path, mode, { ...source, acceptsNull }, fieldsOf(answer));
   } catch (error) {
     if (!(error instanceof MissingFieldError)) throw error;
     if (reference?.optional) return [];
     throw missingField(source.request, answer, error.field, {
       isListed: source.isListed,
       isKey: reference !== undefined,
+      isNull: error.isNull,
     });
   }
 }
@@ -204,7 +208,11 @@ function missingField(
   request: SecretRequest,
   answer: SecretAnswer,
   field: string,
-  { isListed, isKey }: Partial<Record<'isListed' | 'isKey', boolean | undefined>> = {},
+  {
+    isListed,
+    isKey,
+    isNull,
+  }: Partial<Record<'isListed' | 'isKey' | 'isNull', boolean | undefined>> = {},
 ): InitError {
   // A path to a secret's metadata can be read too, but lacks the secret's fields.
   const meantPath = suggestPath(answer.request.path, answer.engine);
@@ -216,7 +224,9 @@ function missingField(
       name: isListed && !meantPath ? field : undefined,
       path: typedPath(request),
       field,
-      suggestion: meantPath ?? nearestName(field, Object.keys(fieldsOf(answer))),
+      ...(isNull
+        ? { found: 'null' }
+        : { suggestion: meantPath ?? nearestName(field, Object.keys(fieldsOf(answer))) }),
     }),
   );
 }

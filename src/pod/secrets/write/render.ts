@@ -25,10 +25,12 @@ export class UnusableSecretError extends Error {
 
 export class MissingFieldError extends UnusableSecretError {
   readonly field: string;
+  readonly isNull: boolean;
 
-  constructor(field: string) {
-    super(`the field ${sanitize(field)} is not in the secret`);
+  constructor(field: string, isNull = false) {
+    super(`the field ${sanitize(field)} is ${isNull ? 'null' : 'not'} in the secret`);
     this.field = field;
+    this.isNull = isNull;
   }
 }
 
@@ -40,20 +42,25 @@ export class MissingFieldError extends UnusableSecretError {
 export function renderSecret(
   path: string,
   mode: number | undefined,
-  { field, only, base64, format = formatField }: SecretSource,
+  { field, only, base64, format = formatField, acceptsNull = false }: SecretSource,
   data: Fields,
 ): RenderedFile[] {
   if (field !== undefined) {
-    const text = format(field, fieldOf({ ...fullChainOf(data), ...data }, field));
+    const text = format(field, fieldOf({ ...fullChainOf(data), ...data }, field, acceptsNull));
     return [{ path, mode, content: base64 ? decodeBase64(text, field) : text }];
   }
-  const fields = only === undefined ? data : pick(data, only);
+  const fields = only === undefined ? data : pick(data, only, acceptsNull || canHoldNull(path));
   if (!path.endsWith('/'))
     return [{ path, mode, content: formatFields(path, fields, only !== undefined) }];
   return Object.entries(fields).map(([name, value]) => {
     if (!isFileName(name)) throw nameError(name, 'file');
     return { path: `${path}${name}`, mode, content: formatField(name, value) };
   });
+}
+
+/** JSON and YAML have a null of their own. In the other formats, it would become an empty string. */
+function canHoldNull(path: string): boolean {
+  return !/(?:\/|\.env|\.properties)$/.test(path);
 }
 
 /** Builds the extra field `full_chain`: the certificate followed by its CAs, in the order that TLS servers expect. */
@@ -121,12 +128,12 @@ function plainText(value: unknown): string {
   return value === null ? '' : JSON.stringify(value);
 }
 
-function pick(data: Fields, names: readonly string[]): Fields {
-  return Object.fromEntries(names.map((name) => [name, fieldOf(data, name)]));
+function pick(data: Fields, names: readonly string[], acceptsNull: boolean): Fields {
+  return Object.fromEntries(names.map((name) => [name, fieldOf(data, name, acceptsNull)]));
 }
 
 /** @param field the name of a field, or a JSON pointer (RFC 6901) */
-function fieldOf(data: Fields, field: string): unknown {
+function fieldOf(data: Fields, field: string, acceptsNull: boolean): unknown {
   const unescaped = (step: string) => step.replaceAll('~1', '/').replaceAll('~0', '~');
   const steps = field.startsWith('/') ? field.slice(1).split('/').map(unescaped) : [field];
   let value: unknown = data;
@@ -136,6 +143,7 @@ function fieldOf(data: Fields, field: string): unknown {
     }
     value = Reflect.get(value, step);
   }
+  if (value === null && !acceptsNull) throw new MissingFieldError(field, true);
   return value;
 }
 

@@ -196,3 +196,13 @@ for (const path of ['a/../../../env/env', '/other/a']) {
     assert.match(await failureOf({ sources }), /^bad-settings/);
   });
 }
+
+test('a null key is missing: an optional one is left out, and a required one keeps its last value', async () => {
+  const env = [variable('a'), variable('b', { optional: true })];
+  using rig = await aPod(referencing({ env, sources: [{ secret: APP }] }));
+  rig.vault.kv.set('app', { a: null, b: null });
+  await rig.advanceSeconds(100);
+  assert.equal(variablesOf(rig.pod), "from-vault.app#a='one'\n");
+  assert.ok((await rig.problems()).includes('unusable from-vault.app#a'));
+  assert.deepEqual(filesOf(rig.pod), { a: '', b: '' });
+});

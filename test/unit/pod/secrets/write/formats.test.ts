@@ -145,3 +145,20 @@ test('a field with an unusable name is refused with the option that leaves it ou
   assert.throws(() => render('d/ = a/b', { 'x/y': 'k', A: 'a' }), /x\/y .*\[only=/);
   assert.deepEqual(render('d/ [only=A] = a/b', { 'x/y': 'k', A: 'a' }), { 'd/A': 'a' });
 });
+
+test('a null field that a line names is missing, unless the format has a null', () => {
+  const data = { ...DATA, empty: '', nested: { none: null } };
+  for (const line of [
+    'f = a/b#none',
+    'f = a/b#/nested/none',
+    'f [base64] = a/b#none',
+    'f.env [only=user,none] = a/b',
+    'f.properties [only=none] = a/b',
+    'f/ [only=none] = a/b',
+  ])
+    assert.throws(() => render(line, data), { isNull: true }, line);
+  assert.deepEqual(render('f [only=none] = a/b', data), { f: '{"none":null}' });
+  assert.deepEqual(render('f = a/b#empty', data), { f: '' });
+  assert.deepEqual(render('f/ = a/b', { none: null }), { 'f/none': '' });
+  assert.deepEqual(render('f.env = a/b', { none: null }), { 'f.env': 'none=\n' });
+});
