@@ -70,12 +70,35 @@ const missingRule =
       forPlatform`add path "${it.rule}" { capabilities = ["${capability}"] } to a Vault policy that only this role has${caveat}`,
     )(it);
 
+/**
+ * Whether a path or a field seems to be meant as a pattern. Vault takes `*` literally, so this only chooses the words
+ * for a request that has failed. A domain such as `*.example.com` is a common name for a certificate's secret.
+ */
+export function hasWildcard(name: string): boolean {
+  return /\*(?!(?:\.[\w-]+){2})/.test(name);
+}
+
+export const REMOVE_PATH_WILDCARD = 'write the name of each secret, on a line of its own';
+export const REMOVE_FIELD_WILDCARD =
+  'write the name of each field, or request all fields as files with a line such as DIRECTORY/ = PATH';
+
+const wildcardIn = (subject: string, remedy: string): Wording => ({
+  subject,
+  predicate: " has a *, but wildcards aren't supported",
+  plural: " have a *, but wildcards aren't supported",
+  remedy: forApp`${remedy}`,
+});
+
+const wildcardPath = ({ path }: Details): Wording => wildcardIn(path, REMOVE_PATH_WILDCARD);
+
 /** The mistake has a name only for the line `A, B = PATH`, in which there is no field to correct. */
 const lacksField =
   (remedy: AssignedAdvice) =>
   (details: Details): Wording => {
     const { name, path, field, found, suggestion } = details;
     if (found === 'null') return nullField(details);
+    if (hasWildcard(field))
+      return wildcardIn(`the field "${field}" of ${path}`, REMOVE_FIELD_WILDCARD);
     return {
       subject: `${path} has no field "${field}"`,
       predicate: '',
@@ -103,7 +126,9 @@ function meansAllFields({ kind, name, field, found }: Mistake): boolean {
 
 const REMOVE_DATA = forApp`replace #data with the name of a field, or remove it to get all fields in a file (in a template, use .Data.data.NAME for KV version 2, and otherwise .Data.NAME)`;
 
-function missingSecret({ name, path, secret, version }: Details): Wording {
+function missingSecret(details: Details): Wording {
+  const { name, path, secret, version } = details;
+  if (hasWildcard(path) && !version) return wildcardPath(details);
   // At the start of a sentence, a plain word without quotes would get a capital.
   const subject = `${name.replace(/^[a-z]+$/, '"$&"') || 'the pod'} needs ${path}`;
   const otherVersion = NAMED_VERSION.test(path) && 'change or remove ?version= in the path';
@@ -134,10 +159,15 @@ const WORDINGS = {
   'missing-field': lacksField(forApp`add it`),
   /** The field stands for a key of a Secret, whose name a chart may have fixed. */
   'missing-key': lacksField(forApp`add it`),
-  'missing-role': pathIs(
-    "for a role that doesn't exist in Vault",
-    forPlatform`correct the name or create the role`,
-  ),
+  'missing-role': (it) =>
+    hasWildcard(it.path)
+      ? wildcardPath(it)
+      : pathIs(
+          "for a role that doesn't exist in Vault",
+          forPlatform`correct the name or create the role`,
+        )(it),
+  /** Vault has denied the path. No advice may open it, because a policy does take `*` for a wildcard. */
+  'denied-wildcard': wildcardPath,
   /** No write to Vault can add this field, because an engine generates the secret, or the path names a version. */
   'unknown-field': lacksField(forApp`specify a field that the secret contains`),
   /** The controllers advise the grant, because only they know how `setup` is run. */
@@ -223,7 +253,11 @@ const NAMED_VERSION = /[?&]version=[1-9]/;
 
 /** A write makes a new version, which doesn't help a path that names an old one. */
 function canBeCreated(mistake: Mistake): boolean {
-  return isMissing(mistake) && !meansAllFields(mistake) && !NAMED_VERSION.test(mistake.path ?? '');
+  const { path = '', field, found } = mistake;
+  const meansPattern = !found && hasWildcard(field ?? path);
+  return (
+    isMissing(mistake) && !meansAllFields(mistake) && !meansPattern && !NAMED_VERSION.test(path)
+  );
 }
 
 /** The kubelet restarts an init container that has exited, unless the pod's `restartPolicy` is `Never`. */
@@ -270,7 +304,7 @@ function wordingOf(mistake: Mistake): Wording & { readonly question: string } {
   for (const key of DETAIL_KEYS) details[key] = sanitize(mistake[key] ?? '');
   const { suggestion, field, name } = details;
   const meant = field && !suggestion.includes('/') ? `"${suggestion}"` : suggestion;
-  const asks = suggestion !== '' && !(field && name);
+  const asks = suggestion !== '' && !(field && name) && !hasWildcard(field);
   return {
     ...WORDINGS[mistake.kind](details),
     ...(meansAllFields(mistake) && { remedy: REMOVE_DATA }),
@@ -284,7 +318,7 @@ function listOf(items: readonly string[]): string {
 
 const DETAIL_KEYS = Object.keys(NO_DETAILS) as (keyof Details)[];
 /** No space, quote or colon, and nothing that a shell would run. */
-const WORD = /^[\w.@/+=?~-]{0,200}$/;
+const WORD = /^[\w.@/+=?~*-]{0,200}$/;
 export const MAX_MISTAKES = 8;
 
 /** Returns undefined unless every mistake is valid, because a part of the list could hide the true cause. */

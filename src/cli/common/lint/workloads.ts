@@ -54,6 +54,7 @@ import {
   misspeltVariables,
   templateErrors,
   trailingComments,
+  wildcards,
 } from './rules/lines.ts';
 import { isServed, type Plan, type Rule, type WrittenPod, withOwnExample } from './rules/rule.ts';
 import { entriesOfSharedWriter } from './rules/shared-writer.ts';
@@ -95,6 +96,7 @@ const RULES: readonly Rule[] = [
   helmEscapes,
   trailingComments,
   misspeltVariables,
+  wildcards,
   templateErrors,
   emptySubPaths,
   mountedTemplates,

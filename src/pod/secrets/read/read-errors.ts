@@ -14,6 +14,7 @@ import {
   type VaultError,
 } from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../shared/wire/diagnosis.ts';
+import { hasWildcard } from '../../../shared/wire/mistakes.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { explainDenial, type LoginInfo, withoutDataSegment } from './denial.ts';
 import { type Engine, kvPathOf, pathsToRead, suggestPath } from './engine.ts';
@@ -78,6 +79,8 @@ export function explainReadError(
   const folderHint =
     request.hadTrailingSlash && diagnose({ kind: 'folder-path', path: `${request.path}/` });
   if (kind === 'denied') {
+    if (hasWildcard(request.path))
+      return new InitError('secret-denied', diagnose({ kind: 'denied-wildcard', path }));
     // The policy covers what is in the pod's folder, but not the folder itself. A grant wouldn't help.
     const isOwnFolder =
       `${withoutDataSegment(request.path, engine)}/` === loginInfo.serviceAccountLogin?.folder;

@@ -8,6 +8,7 @@ import {
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
+import { hasWildcard } from '../../../shared/wire/mistakes.ts';
 import { EXCHANGE_BUDGET_MS } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import type { RetryDeps } from '../../base/retry.ts';
@@ -176,9 +177,10 @@ export class SecretReader {
       throw new EngineChangedError(request.path, mismatch.change);
     }
     if (!optional || result.kind !== 'missing') throw result;
-    const hint = mismatch
-      ? this.explain(result, request).message
-      : didYouMean(request.path, engine);
+    const hint =
+      mismatch || hasWildcard(request.path)
+        ? this.explain(result, request).message
+        : didYouMean(request.path, engine);
     if (hint !== '') this.warnOnce(request.path, `an [optional] secret has no file: ${hint}`);
     return undefined;
   }

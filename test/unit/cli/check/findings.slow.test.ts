@@ -178,6 +178,18 @@ expectHeading('has warnings', [
   ['a field that YAML drops', yaml(`${SECRETS}: a = ./db #a`), /yaml-comment/],
   ['a boolean', yaml(`${ENV}: ${env}`, 'pod.boostport.com/vault-renew: true'), /in quotes/],
   ['a comment after a template', webWith({ env: `A = ${TEMPLATE} # ours` }), /comment-in-value/],
+  [
+    'a wildcard in a path',
+    webWith({ secrets: 'all/ = ./folder/*' }),
+    /folder\/\*, but wildcards aren't supported: write the name of each secret.*\[wildcard/,
+  ],
+  ["a wildcard in a variable's path", webWith({ env: 'A = ./db-*#a' }), /\[wildcard/],
+  ['a wildcard in a template', webWith({ env: 'A = {{ (secret "./*").Data }}' }), /\[wildcard/],
+  [
+    'a wildcard for fields',
+    webWith({ secrets: 'a.env [only=DB_*] = ./db' }),
+    /each field.*\[wildcard/,
+  ],
   ["Helm's escape", webWith({ env: `A = {{\`${TEMPLATE}\`}}` }), /helm-escape/],
   [
     "the shell's spelling",

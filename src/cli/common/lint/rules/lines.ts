@@ -3,10 +3,16 @@
 import { join } from 'node:path/posix';
 import { ANNOTATED_FOLDER } from '../../../../pod/secrets/plan/annotations.ts';
 import { overlap } from '../../../../pod/secrets/plan/grammar.ts';
+import { secretsRequestedBy } from '../../../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../../../pod/secrets/plan/planned-file.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { PLACEHOLDER } from '../../../../shared/base/placeholder.ts';
 import { allContainers } from '../../../../shared/kube/containers.ts';
+import {
+  hasWildcard,
+  REMOVE_FIELD_WILDCARD,
+  REMOVE_PATH_WILDCARD,
+} from '../../../../shared/wire/mistakes.ts';
 import { findTemplateError } from '../../model/template-check.ts';
 import { type Finding, mistake, warning } from '../finding.ts';
 import { configMapOf, linesOf, type PlannedPod, settingsOf, templatesOf } from './rule.ts';
@@ -84,6 +90,27 @@ export function misspeltVariables(pod: PlannedPod): Finding[] {
       );
     }),
   );
+}
+
+/** This is only a warning, because a secret or a field can have a `*` in its name. */
+export function wildcards({ files, locate }: Pick<PlannedPod, 'files' | 'locate'>): Finding[] {
+  return files.flatMap((file) => {
+    const { path, source, reference } = file;
+    if (source.kind === 'variables') return wildcards({ files: source.variables, locate });
+    if (source.kind === 'volume') return wildcards({ files: source.files, locate });
+    const paths = secretsRequestedBy(file).map(({ request }) => request.path);
+    const fields = source.kind === 'secret' ? (source.only ?? [source.field ?? '']) : [];
+    const report = (what: string, remedy: string) =>
+      warning(
+        'wildcard',
+        `${reference?.name ?? path} requests ${what}, but wildcards aren't supported: ${remedy}`,
+        locate.output(path),
+      );
+    return [
+      ...paths.filter(hasWildcard).map((one) => report(one, REMOVE_PATH_WILDCARD)),
+      ...fields.filter(hasWildcard).map((one) => report(`the field ${one}`, REMOVE_FIELD_WILDCARD)),
+    ];
+  });
 }
 
 /** Such an error may be in a branch that never runs. */
