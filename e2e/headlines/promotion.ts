@@ -7,7 +7,6 @@ import { blocksIn } from '../../test/support/docs/markdown.ts';
 import { scrapeControllers } from '../support/controllers.ts';
 import { diagnosed } from '../support/diagnostics.ts';
 import { eventually } from '../support/eventually.ts';
-import { podsOf } from '../support/pods.ts';
 import { passage } from '../support/reader.ts';
 import { environmentOf, guide, IDLE_APP } from '../support/shop.ts';
 import { Team } from './team.ts';
@@ -72,18 +71,16 @@ export function promotion(staging: Team): void {
     assert.equal(await production.hasEvent('web', /^Vault/), false);
   });
 
-  test("a pod that crashes in Init on a missing secret counts as its own team's mistake", async () => {
+  test("a pod with rollouts waits for a missing secret, which counts as its own team's mistake", async () => {
     staging.developer.writes('web.yaml', MANIFEST.replace('./db', './absent'));
     await staging.developer.typed('kubectl apply -f web.yaml');
-    await eventually('the init container has been restarted', async () =>
-      (await podsOf('staging', 'app=web')).some(
-        ({ status }) => status.initContainerStatuses?.[0]?.restartCount,
-      ),
-    );
     const stuck =
       /^kubernetesvault_pods_stuck\{(?=.*"secret-missing")(?=.*fixed_by="app")(?=.*"staging").* 1$/m;
     await eventually('the metric has the namespace', async () =>
       stuck.test((await scrapeControllers()).join('')),
     );
+    await staging.put('absent', { password: 'late' });
+    await staging.kubectl('rollout', 'status', 'deployment/web', '--timeout=2m');
+    assert.equal(await passwordIn(staging), 'late');
   });
 }

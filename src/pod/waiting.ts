@@ -1,6 +1,7 @@
 /** With WAIT_FOR_SECRETS, a pod outlasts a missing secret or an outage of Vault (docs/adr/0033-waiting-pods.md). */
 import { pause } from '../shared/base/clock.ts';
 import type { ClientToken } from '../shared/vault/token.ts';
+import { blamesVersion } from '../shared/wire/diagnosis.ts';
 import { isMissing } from '../shared/wire/mistakes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import type { OwnPod } from './context/pod.ts';
@@ -50,12 +51,15 @@ export class Wait implements Disposable {
    * @throws InitError if this run of the container should give up
    */
   async after(error: InitError): Promise<void> {
-    const { clock, random, timeoutAt } = this.#deps.pod;
+    const { clock, random, settings, timeoutAt } = this.#deps.pod;
     const isDenied = ({ reason }: InitError) => reason === 'secret-denied';
     // To a token that was revoked or has expired, everything is denied. That is not why the pod has not started.
     if (error.parts.some(isDenied)) await this.#renewal?.recheck();
     if (this.#renewal?.isSpent) throw this.#announced;
     if (clock.now() >= timeoutAt) throw error;
+    // The leader learns of a bad version only from this container's exit, and then halts that version's rollouts.
+    if (settings.reportVersions && error.parts.some((one) => blamesVersion(one.diagnosis)))
+      throw error;
     const mayBeLag = error.parts.every((one) => mayPass(one) || isDenied(one));
     let delayMs = mayBeLag ? this.#quickRetries.shift() : undefined;
     if (delayMs === undefined) {

@@ -181,10 +181,7 @@ export const POD_REPORTS: readonly Section[] = [
       ...keysOf(MISTAKES).flatMap((kind) =>
         MISTAKES[kind].flatMap((details) => reported(kind, mistaken({ kind, ...details }), POD)),
       ),
-      ...reported(
-        'in a Job, or with rollouts',
-        new InitError('secret-missing', diagnose(missing('api'))),
-      ),
+      ...reported('in a Job', new InitError('secret-missing', diagnose(missing('api')))),
       ...reported(
         'three errors',
         mistaken(missing('api'), missing('mail'), {

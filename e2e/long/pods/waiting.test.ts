@@ -16,13 +16,17 @@ import {
   IDLE_APP,
   installBySetup,
   SHOP,
+  UPGRADE,
   uninstall,
   warningOf,
 } from '../../support/shop.ts';
+import { TeamApp } from '../../support/team-app.ts';
+import { deleteNamespaces } from '../../support/users.ts';
 
 const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
+const ROLLING = 'rolling';
 
 const put = (name: string, data: object) =>
   vault.request('POST', `secret/data/apps/shop/${name}`, { data });
@@ -76,7 +80,7 @@ describe('a pod that cannot start yet', {
     }),
   );
   after(async () => {
-    await uninstall(reader);
+    await Promise.all([uninstall(reader), deleteNamespaces(ROLLING)]);
     await vault[Symbol.asyncDispose]();
   });
 
@@ -109,6 +113,53 @@ describe('a pod that cannot start yet', {
     await eventually('no pod is stuck', async () =>
       /No pod is stuck/.test(await reader.typed('kubernetes-vault status || true')),
     );
+  });
+
+  test('starts as soon after its secret with rollouts as without', async (t) => {
+    const env = 'KEY = secret/apps/shop/later#key';
+    const pods = [];
+    for (const at of [1, 2, 3]) {
+      pods.push(await create(`default-${at}`, { env }));
+      pods.push(await create(`rollout-${at}`, { env, 'on-change': 'rollout' }));
+    }
+    for (const pod of pods)
+      await warningOf(
+        pod,
+        'VaultSecretFailed',
+        messageFor('VaultSecretFailed', 'missing-secret', 'shop/later'),
+      );
+    await put('later', { key: 'here' });
+    const writtenAt = Date.now();
+    for (const pod of pods) await assertStarts(pod);
+    for (const { metadata } of pods) {
+      const { status } = await kubectlJson<KubeObject>('get', 'pod', SHOP, metadata.name);
+      // The status has whole seconds.
+      const seconds =
+        Date.parse(status.containerStatuses[0].state.running.startedAt) / 1_000 -
+        Math.floor(writtenAt / 1_000);
+      t.diagnostic(`${metadata.name} started ${seconds} s after its secret`);
+    }
+  });
+
+  test('with rollouts, exits for a version that lacks its field, which stalls the rollout at once', async (t) => {
+    await reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+    const app = new TeamApp(reader, ROLLING);
+    await kubectl('create', 'namespace', ROLLING);
+    await app.deploy();
+    await app.event(messageFor('VaultSecretFailed', 'missing-secret', app.secret));
+    await app.put('first');
+    await app.serves('first');
+    await app.isRecorded();
+
+    await reader.typed(`vault kv put ${app.secret} other=value`);
+    await app.event(/^VaultRolloutStarted/);
+    const startedAt = Date.now();
+    // A pod that waited would make the rollout stuck only after ten minutes, and for another reason.
+    await app.event(messageFor('VaultRolloutStuck', 'pod-unready'));
+    t.diagnostic(`stuck ${Math.round((Date.now() - startedAt) / 1_000)} s after the rollout began`);
+    await app.serves('first', 1, 1);
+    await app.put('second');
+    await app.serves('second');
   });
 
   test('has no warning if it is just slow', async () => {

@@ -7,6 +7,7 @@ import { namedSecrets } from '../../shared/kube/named-secrets.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
+import { blamesVersion } from '../../shared/wire/diagnosis.ts';
 import type {
   ContainerEnd,
   ContainerStatus,
@@ -30,7 +31,7 @@ export interface RolloutPod extends Replica, Holder {
   readonly refreshRequest?: string | undefined;
   /**
    * Since when the pod has been trying its secrets without becoming ready. It is undefined for a pod that is unready for
-   * another reason, such as a missing node or image, or an outage of Vault. Such a pod says nothing about a value.
+   * another reason, such as a missing node, image or secret, or an outage of Vault. Such a pod says nothing about a value.
    */
   readonly tryingSince: number | undefined;
   /** Until this time, one of the pod's containers counts as failing repeatedly with its secrets. It is 0 if none does. */
@@ -85,11 +86,10 @@ export function decodeRolloutPod(
   const held = hasOnlyRealSecrets
     ? { deliveredAt: replica.createdAt, report: EMPTY_REPORT }
     : facts.held;
-  const rejectsValue = ['secret-unusable', 'secret-missing'].includes(facts.failure?.reason ?? '');
   return {
     ...replica,
     ...asHolder({ ...facts, held }, keepsTokensAlive),
-    ...healthOf(replica, status, held?.deliveredAt ?? (rejectsValue ? 0 : undefined)),
+    ...healthOf(replica, status, held?.deliveredAt ?? (rejectsValue(facts) ? 0 : undefined)),
     role: sanitize(roleOf(facts) ?? ''),
     versionsAnnotation: readVersionsAnnotation(metadata),
     refreshRequest: refreshRequestOf(metadata),
@@ -100,6 +100,15 @@ export function decodeRolloutPod(
     realSecrets: realSecretsOf(facts, spec),
     hasOnlyRealSecrets,
   };
+}
+
+/** Whether the init container has exited because of what it has read. A failure has the reason of its first problem only. */
+function rejectsValue({ failure, waitsForSecrets }: PodFacts): boolean {
+  const { reason, diagnosis } = failure ?? {};
+  if (reason === 'secret-unusable' || (diagnosis && blamesVersion(diagnosis))) return true;
+  // A container that waits for a secret also exits, at its timeout. That must not halt the versions of its other secrets.
+  const hasOnlyWaited = waitsForSecrets && diagnosis?.mistakes !== undefined && !diagnosis.more;
+  return reason === 'secret-missing' && !hasOnlyWaited;
 }
 
 /** @param readAt when the pod read its secrets, if it has. After a reboot, it may have waited for Vault since long before. */

@@ -3,6 +3,7 @@ import { createLog, type Logger } from '../../shared/base/logger.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import type { VaultClient, VaultClientOptions } from '../../shared/vault/client/vault-client.ts';
 import { EXAMPLE_FOLDER } from '../../shared/wire/namespace-folder.ts';
+import { InitError } from '../../shared/wire/termination.ts';
 import type { Files } from '../base/files.ts';
 import { requireDirectories } from '../credential/credential-files.ts';
 import { selfSignedCertificate } from '../server/self-signed-certificate.ts';
@@ -96,12 +97,24 @@ function withOwnFolder({ variable, problem, mistake }: Problem, settings: Settin
 
 /**
  * Starts the HTTPS server with a new self-signed certificate for the pod's addresses. A pod that expects neither a
- * credential pushed by the controller nor the kubelet's probes gets no server.
+ * credential pushed by the controller, nor the kubelet's probes, nor the leader's question why it waits, gets no server.
  * @throws InitError
  */
 export async function listen(pod: OwnPod): Promise<Server> {
+  const { environment, settings } = pod;
+  if (!logsInItself(settings) || settings.keepRenewing) return await openPort(pod);
+  // A pod with rollouts has no sidecar, so its Event can name a missing secret only if it answers the leader. But it
+  // starts without that, and so must neither fail for the port nor, with hostNetwork, take it from the node's other pods.
+  const hasOwnAddress = environment['POD_IP'] !== environment['HOST_IP'];
+  if (!settings.reportVersions || !settings.waitForSecrets || !hasOwnAddress) return NO_SERVER;
+  return await openPort(pod).catch((error: unknown) => {
+    if (!(error instanceof InitError)) throw error;
+    return NO_SERVER;
+  });
+}
+
+async function openPort(pod: OwnPod): Promise<Server> {
   const { clock, log, settings, ownAddresses, startServer } = pod;
-  if (logsInItself(settings) && !settings.keepRenewing) return NO_SERVER;
   const { listenAddress: host, listenPort: port, timeoutMs: validForMs } = settings;
   const addresses = host === undefined ? ownAddresses() : [host];
   const identity = selfSignedCertificate({ addresses, now: clock.wallClock(), validForMs });

@@ -106,9 +106,7 @@ export function readSettings(
   const tokenFile = readTokenFile(reader, mode, credentialsPath, directories);
   const hasSecrets = asksForSecrets(environment);
   const reportVersions = reader.parsed('REPORT_VERSIONS', strictBoolean) ?? false;
-  // A rollout learns of a bad version from this container's exit.
-  const waitForSecrets =
-    reader.parsed('WAIT_FOR_SECRETS', strictBoolean) === true && !reportVersions;
+  const waitForSecrets = reader.parsed('WAIT_FOR_SECRETS', strictBoolean) ?? false;
   const general: Omit<Settings, 'revision'> = {
     ...login,
     mode,

@@ -6,7 +6,13 @@ import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import { TIMEOUTS } from '../base/timeouts.ts';
 import { type MissingGrant, mergeGrants, parseGrant, withGrant } from './grant.ts';
-import { describeMistakes, MAX_MISTAKES, type Mistake, parseMistakes } from './mistakes.ts';
+import {
+  describeMistakes,
+  MAX_MISTAKES,
+  type Mistake,
+  type MistakeKind,
+  parseMistakes,
+} from './mistakes.ts';
 import { diagnosisIn } from './released-sentences.ts';
 
 /**
@@ -42,6 +48,24 @@ export function mergeDiagnoses(all: readonly Diagnosis[]): Diagnosis {
     cause: all.find(({ cause }) => cause)?.cause,
     ...(others.length === 0 && { mistakes }),
   };
+}
+
+const MISTAKES_OF_A_VERSION: readonly MistakeKind[] = [
+  'missing-field',
+  'missing-key',
+  'unknown-field',
+  'value-binary',
+  'value-too-large',
+  'value-with-crlf',
+  'value-with-quote',
+];
+
+/**
+ * Whether Vault has a version of a secret that lacks a field, is unusable or is deleted. A secret or role that doesn't
+ * exist, and an outage, say nothing about any version.
+ */
+export function blamesVersion({ mistakes = [] }: Diagnosis): boolean {
+  return mistakes.some(({ kind, version }) => MISTAKES_OF_A_VERSION.includes(kind) || version);
 }
 
 /** These limits keep a diagnosis within an answer to a push, a termination message and an Event. */

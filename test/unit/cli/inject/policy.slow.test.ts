@@ -464,7 +464,8 @@ test('our container waits for a missing secret, except in a Job and with rollout
   for (const [pod, waits] of [
     [ourPod({ env }), 'true'],
     [ourPod({ env, renew: 'false' }), 'true'],
-    [ourPod({ env, 'on-change': 'rollout' }), undefined],
+    [ourPod({ env, 'on-change': 'rollout' }), 'true'],
+    [ourPod({ env, 'on-change': 'rollout' }, { restartPolicy: 'Never' }), undefined],
     [ourPod({ env }, { restartPolicy: 'OnFailure' }), undefined],
     [ourPod({ env }, { restartPolicy: 'Never' }), undefined],
   ] as const) {

@@ -8,6 +8,13 @@ import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { DEPLOYMENT } from '../../../../src/shared/kube/workloads/deployment.ts';
 import { rbacRuleFor } from '../../../../src/shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
+import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
+import type { Mistake } from '../../../../src/shared/wire/mistakes.ts';
+import {
+  encodeFailure,
+  type FailureReason,
+  InitError,
+} from '../../../../src/shared/wire/termination.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
 import { aPod } from '../../../support/kube/pods.ts';
 import { messageFor } from '../../../support/messages.ts';
@@ -137,6 +144,7 @@ function decoded(
   app: object,
   init: object = { ready: true, state: { terminated: { exitCode: 0 } } },
   metadata = {},
+  env: readonly object[] = [],
 ) {
   const pod = aPod()
     .annotated('web')
@@ -154,6 +162,7 @@ function decoded(
   const json = asPod({
     ...pod,
     metadata: { ...pod.metadata, creationTimestamp: ago(500), ...metadata },
+    spec: { ...pod.spec, initContainers: pod.spec.initContainers?.map((one) => ({ ...one, env })) },
     status,
   });
   const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
@@ -183,6 +192,41 @@ test('a pod is evidence against a value only from when it has tried that value',
     assert.deepEqual([pod.tryingSince, isCrashing(pod, NOW)], [undefined, false]);
   assert.equal(decoded(running).tryingSince, NOW - 20_000);
   assert.ok(isCrashing(failing('secret-unusable'), NOW));
+});
+
+test('a wait that has timed out is no evidence against a value, but a bad version beside it is', () => {
+  const hasTried = (waits: string, reason: FailureReason, ...mistakes: Mistake[]) => {
+    const message = encodeFailure(new InitError(reason, diagnose(...mistakes)));
+    const init = {
+      state: { running: { startedAt: ago(20) } },
+      restartCount: 1,
+      lastState: { terminated: { exitCode: 1, message, finishedAt: ago(21) } },
+    };
+    const env = [{ name: 'WAIT_FOR_SECRETS', value: waits }];
+    return decoded({ state: { waiting: {} } }, init, {}, env).tryingSince !== undefined;
+  };
+  const absent = { kind: 'missing-secret', path: 'secret/a' } as const;
+  const noField = { kind: 'missing-field', path: 'secret/b', field: 'key' } as const;
+  assert.deepEqual(
+    {
+      absent: hasTried('true', 'secret-missing', absent),
+      absentWithoutWaiting: hasTried('false', 'secret-missing', absent),
+      deleted: hasTried('true', 'secret-missing', { ...absent, secret: 'secret/a', version: '2' }),
+      besideNoField: hasTried('true', 'secret-missing', absent, noField),
+      besideBinary: hasTried('true', 'secret-missing', absent, { kind: 'value-binary', name: 'B' }),
+      besideUnlisted: hasTried('true', 'secret-missing', ...Array(8).fill(absent), noField),
+      outageBesideNoField: hasTried('true', 'vault-unavailable', { kind: 'no-answer' }, noField),
+    },
+    {
+      absent: false,
+      absentWithoutWaiting: true,
+      deleted: true,
+      besideNoField: true,
+      besideBinary: true,
+      besideUnlisted: true,
+      outageBesideNoField: true,
+    },
+  );
 });
 
 test('a pod that restarted twice long ago does not make a rollout stuck when it shuts down', () => {

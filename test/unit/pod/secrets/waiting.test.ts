@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, lstatSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { DeletedVersionError } from '../../../../src/shared/vault/client/vault-error.ts';
 import { parseFailure, parseToken } from '../../../../src/shared/wire/termination.ts';
+import { parseVersions } from '../../../../src/shared/wire/versions.ts';
+import type { ModelVault } from '../../../support/secrets/model-vault.ts';
 import { aPod, CREDS, DATABASE } from '../../../support/secrets/started-pod.ts';
 
 const LATE = 'KEY = secret/late#key';
@@ -108,7 +111,6 @@ test('a template that needs its lease before the missing field makes one user wh
 
 for (const [what, spec] of Object.entries({
   'a container without the setting': { env: LATE, environment: { WAIT_FOR_SECRETS: '' } },
-  'a pod with rollouts': { env: LATE, environment: { REPORT_VERSIONS: 'true' } },
   'a short TIMEOUT': { env: LATE, environment: { TIMEOUT: '5s' } },
   'a denied path beside a missing one': { env: `${LATE}\nB = secret/denied#b` },
   'a field that an engine never returns': { env: `KEY = ${CREDS}#key` },
@@ -203,4 +205,64 @@ test('a field that was added while another secret was missing costs no further w
     [rig.pod.latestVariables()['KEY'], rig.pod.sidecar.saidAt('warn').length],
     ['herehere', 1],
   );
+});
+
+const ROLLOUT = { REPORT_VERSIONS: 'true', KEEP_RENEWING: 'false', STATE_PATH: '' };
+
+test('a pod with rollouts waits for a secret, a role and Vault in one run, and reports its versions', async () => {
+  const spec = { env: `${LATE}\n${DATABASE}`, environment: ROLLOUT };
+  using rig = await aWaitingPod(spec, {}, (vault) => vault.missingRoles.add(CREDS));
+  assert.deepEqual(await rig.lacks(), ['secret/late']);
+  rig.vault.isAway = true;
+  await rig.advanceSeconds(400);
+  assert.equal((await rig.told())?.reason, 'vault-unavailable');
+  rig.vault.isAway = false;
+  rig.write();
+  await rig.advanceSeconds(30);
+  assert.deepEqual(await rig.lacks(), [CREDS]);
+  rig.vault.missingRoles.clear();
+  await rig.advanceSeconds(10);
+  const [run] = rig.pod.runs;
+  assert.deepEqual(
+    { exitCode: run?.end(), leases: parseVersions(run?.termination() ?? '')?.leases?.paths },
+    { exitCode: 0, leases: [CREDS] },
+  );
+});
+
+for (const [what, write] of Object.entries<(vault: ModelVault) => void>({
+  'lacks the field': (vault) => vault.kv.set('late', { other: 'here' }),
+  'is unusable': (vault) => vault.kv.set('late', { key: "it's" }),
+  'is deleted': (vault) => {
+    vault.kv.get = () => {
+      throw new DeletedVersionError('read', 'HTTP 404', 2);
+    };
+  },
+})) {
+  test(`a pod with rollouts exits if the version ${what}, also after a wait or beside a missing secret`, async () => {
+    using atOnce = await aWaitingPod(
+      { env: `B = secret/b#b\n${LATE}`, environment: ROLLOUT },
+      {},
+      write,
+    );
+    assert.equal(atOnce.pod.runs[0]?.end(), 1);
+
+    using later = await aWaitingPod({ env: LATE, environment: ROLLOUT });
+    assert.deepEqual(await later.lacks(), ['secret/late']);
+    write(later.vault);
+    await later.advanceSeconds(10);
+    assert.equal(later.pod.runs[0]?.end(), 1);
+    assert.ok(!later.vault.validTokens().includes('hvs.token-1'));
+  });
+}
+
+test("a pod with rollouts that logs in by itself says why it waits, but takes no port of its node's", async () => {
+  const at = (POD_IP: string) => ({
+    env: LATE,
+    logsIn: true,
+    environment: { ...ROLLOUT, POD_IP, HOST_IP: '192.0.2.1' },
+  });
+  using rig = await aWaitingPod(at('10.0.0.1'));
+  assert.deepEqual(await rig.lacks(), ['secret/late']);
+  using onHostNetwork = await aWaitingPod(at('192.0.2.1'));
+  assert.equal(await onHostNetwork.told(), undefined);
 });
