@@ -214,6 +214,10 @@ export const POD_REPORTS: readonly Section[] = [
           'the certificate of https://vault:8200 leads to a root that is not trusted here',
         ),
       ),
+      ...reported('bad-settings, in a StatefulSet', badLine('KEY'), {
+        ...NAMESPACE_POD,
+        outlastsCorrection: true,
+      }),
       ...reported('no grant can allow it', denied('identity/oidc/token/app')),
       ...reported('login-refused, with vault-role', refusedLogin, OWN_LOGIN_POD),
       ...eventOf('silent, with vault-role', {

@@ -244,7 +244,7 @@ export class Delivery {
 
 export function podRef(facts: PodFacts): PodRef {
   const { uid, namespace, name, serviceAccount, ips } = facts;
-  const { approle, vaultRole, usesNamespaceRole, skipsKeepAlive } = facts;
+  const { approle, vaultRole, usesNamespaceRole, skipsKeepAlive, outlastsCorrection } = facts;
   return {
     uid,
     namespace,
@@ -255,5 +255,6 @@ export function podRef(facts: PodFacts): PodRef {
     ...(vaultRole && { vaultRole }),
     ...(usesNamespaceRole && { usesNamespaceRole }),
     ...(skipsKeepAlive && { skipsKeepAlive }),
+    ...(outlastsCorrection && { outlastsCorrection }),
   };
 }

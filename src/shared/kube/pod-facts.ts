@@ -35,6 +35,8 @@ export interface PodFacts extends InitFacts {
   readonly hasUnreadableVariables?: true;
   /** The pod asks for secrets, and has no container that would fetch them. */
   readonly unserved?: UnservedRequest;
+  /** The pod has an error in its manifest, and a StatefulSet, which keeps such a pod even after the error is corrected. */
+  readonly outlastsCorrection?: true;
   /** The controllers will not keep its token alive, so its secret_id needs no tag. `decodePodWithTokenClaim` sets it. */
   readonly skipsKeepAlive?: true;
   /** What the admission policy has noted, not sanitised, and when the pod was created (since the Unix epoch). */
@@ -93,8 +95,15 @@ export function decodePod(json: Pod): PodFacts | undefined {
     ...(variables && { variables }),
     ...(isUnreadable && { hasUnreadableVariables: true }),
     ...(unserved && { unserved }),
+    ...(outlastsCorrection(init, metadata) && { outlastsCorrection: true }),
     ...warningsOf(metadata, unserved ? unserved.reference?.secret : undefined),
   };
+}
+
+function outlastsCorrection({ failure }: InitFacts, { ownerReferences }: ObjectMeta): boolean {
+  if (failure?.reason !== 'bad-settings' || failure.diagnosis?.cause === 'old-kubelet')
+    return false;
+  return ownerReferences?.find(({ controller }) => controller)?.kind === 'StatefulSet';
 }
 
 /** @param unservedSecret is reported with the missing init container, so the policy's line about it is left out */

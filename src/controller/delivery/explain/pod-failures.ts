@@ -33,6 +33,8 @@ export type PodLogin = Partial<
   Pick<PodRef, 'namespace' | 'approle' | 'usesNamespaceRole' | 'vaultRole'>
 >;
 
+type FailedPod = PodLogin & Partial<Pick<PodRef, 'name' | 'outlastsCorrection'>>;
+
 /** From a termination message, or from an answer to a push. */
 interface ReportedFailure {
   readonly reason: FailureReason | Result;
@@ -105,7 +107,7 @@ const ROLE_FOR_ONE_APP = forVaultAdmin`have a Vault administrator create the app
 
 export function explainInitFailure(
   { reason, message, diagnosis = { text: message } }: ReportedFailure,
-  pod: PodLogin,
+  pod: FailedPod,
   setup?: KnownSetup,
 ): AssignedExplanation {
   const { text, cause, mistakes } = diagnosis;
@@ -115,7 +117,8 @@ export function explainInitFailure(
     hasSharedPolicy &&
     (mistakes?.some(({ kind }) => kind.endsWith('-rule')) ??
       (cause === 'missing-rule' || reason === 'secret-denied'));
-  if (mistakes && !wantsSharedRule) return explainMistakes(diagnosis, grant);
+  const deletion = reason === 'bad-settings' ? deletionRemedy(pod) : undefined;
+  if (mistakes && !wantsSharedRule) return explainMistakes(diagnosis, grant ?? deletion);
   if (saysSealed(text)) return SEALED;
   if (isTimeout(cause)) {
     const remedy = asking('platform', timeoutRemedy(cause, 'the pod', 'Vault'));
@@ -123,7 +126,9 @@ export function explainInitFailure(
   }
 
   const [problem, usualRemedy] = wordingFor(reason, diagnosis);
-  const ownRemedy = reason === 'login-refused' ? loginRemedy(pod) : usualRemedy;
+  const correction =
+    deletion && asking(contactIn(text), forApp`correct that, if you haven't yet; ${deletion}`);
+  const ownRemedy = reason === 'login-refused' ? loginRemedy(pod) : (correction ?? usualRemedy);
   const needsOwnRole = hasSharedPolicy && cause === 'needs-own-role';
   const remedy = needsOwnRole
     ? ROLE_FOR_ONE_APP
@@ -137,6 +142,15 @@ export function explainInitFailure(
   return withText(fitText(text, MAX_MESSAGE_LENGTH - inSentences(withText('')).length));
 }
 
+function deletionRemedy({
+  namespace,
+  name,
+  outlastsCorrection,
+}: FailedPod): AssignedAdvice | undefined {
+  if (!outlastsCorrection) return undefined;
+  return forApp`then delete the pod, because it keeps the error and its StatefulSet may not replace it: ${runnable(`kubectl delete pod ${name} -n ${namespace}`)}`;
+}
+
 function wordingFor(reason: ReportedFailure['reason'], { text, cause }: Diagnosis): Wording {
   if (cause === 'old-kubelet') return ['the pod cannot get its variables on this node'];
   if (saysBadCertificate(text))
@@ -148,15 +162,18 @@ function wordingFor(reason: ReportedFailure['reason'], { text, cause }: Diagnosi
 /** Names as many mistakes as fit into an Event together with their remedies. */
 function explainMistakes(
   diagnosis: Diagnosis,
-  grant: AssignedAdvice | undefined,
+  lastStep: AssignedAdvice | undefined,
 ): AssignedExplanation {
   const { mistakes = [], more = 0 } = diagnosis;
   const { message, remedy } = describeMistakes(mistakes, diagnosis);
-  const both = remedy && grant && forApp`${remedy}; ${grant}`;
-  const explanation = { message, remedy: both || grant || remedy || NO_SHARED_RULE };
+  const both = remedy && lastStep && forApp`${remedy}; ${lastStep}`;
+  const explanation = { message, remedy: both || lastStep || remedy || NO_SHARED_RULE };
   if (mistakes.length === 0 || inSentences(explanation).length <= MAX_MESSAGE_LENGTH)
     return explanation;
-  return explainMistakes({ ...diagnosis, mistakes: mistakes.slice(0, -1), more: more + 1 }, grant);
+  return explainMistakes(
+    { ...diagnosis, mistakes: mistakes.slice(0, -1), more: more + 1 },
+    lastStep,
+  );
 }
 
 export function grantRemedy(

@@ -106,7 +106,12 @@ export type DeliveryReport =
 
 /** The fields of a pod that reports and requests to Vault need. */
 export type PodRef = Pick<PodFacts, 'uid' | 'namespace' | 'name' | 'serviceAccount' | 'ips'> &
-  Partial<Pick<PodFacts, 'approle' | 'vaultRole' | 'usesNamespaceRole' | 'skipsKeepAlive'>>;
+  Partial<
+    Pick<
+      PodFacts,
+      'approle' | 'vaultRole' | 'usesNamespaceRole' | 'skipsKeepAlive' | 'outlastsCorrection'
+    >
+  >;
 
 /** When each step was reached, in milliseconds after the controller saw the init container running. */
 export type StepTimes = Record<'minted' | 'pushed' | 'answered', number | undefined>;
