@@ -69,7 +69,7 @@ export class Installation implements AsyncDisposable {
     await admin.types(guide('start/install', 'New namespaces deny outgoing traffic'));
     await this.#setValues({
       rollouts: { interval: '1h' },
-      injection: { login: { mount: 'kubernetes' } },
+      injection: { login: { mount: 'kubernetes', type: 'kubernetes' } },
     });
 
     // What that release's `make install` and `make push` build comes from the cache.

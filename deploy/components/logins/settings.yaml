@@ -12,6 +12,7 @@ data:
   namespaceRoles: |-
     {'mount': 'pods', 'loginMount': 'accounts', 'audience': 'kubernetes-vault', 'folder': 'secret/apps',
       'controllers': 'kubernetes-vault.kubernetes-vault.svc:28200'}
-  # The Kubernetes or JWT auth method for vault-role. The audience '' is the API server's own.
+  # The Kubernetes or JWT auth method for vault-role. The audience '' is the API server's own. The type is
+  # 'kubernetes' or 'jwt', as `vault auth list` shows it.
   login: |-
-    {'mount': 'kubernetes', 'audience': ''}
+    {'mount': 'kubernetes', 'type': 'kubernetes', 'audience': ''}

@@ -105,7 +105,8 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
       vault write auth/${loginMount}/role/web role_type=jwt user_claim=sub bound_audiences=vault \\
         bound_subject=system:serviceaccount:shop:default token_policies=web
       vault kv put secret/apps/shop/api key=first
-      ${UPGRADE} --set rollouts.interval=5s --set injection.login.mount=${loginMount} --set injection.login.audience=vault`);
+      ${UPGRADE} --set rollouts.interval=5s --set injection.login.mount=${loginMount} \\
+        --set injection.login.type=jwt --set injection.login.audience=vault`);
     const rolled = { env: 'KEY = secret/apps/shop/api#key', 'on-change': 'rollout' };
     const set = (kind: string, annotations: Record<string, string>) => {
       const object = workload(kind, podAskingFor(annotations, { containers: [IDLE_APP] }));

@@ -73,7 +73,7 @@ describe('revisions', { skip: !isOwnCluster() && 'reboots the node' }, () => {
         vault write auth/${loginMount}/role/web role_type=jwt user_claim=sub bound_audiences=vault \\
           bound_subject=system:serviceaccount:agents:default token_policies=web
         ${UPGRADE} --set rollouts.interval=${INTERVAL_SECONDS}s \\
-          --set injection.login.mount=${loginMount} --set injection.login.audience=vault`);
+          --set injection.login.mount=${loginMount} --set injection.login.type=jwt --set injection.login.audience=vault`);
     }),
   );
   after(() => installation[Symbol.asyncDispose]());

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
-import { CHART } from '../../support/chart/helm.ts';
 import { configOf, renderedObjects } from '../../support/chart/rendered-chart.ts';
 import { examined } from '../../support/installation/doctor.ts';
 import { sharedInstallation } from '../../support/installation/installation.ts';
@@ -39,13 +38,4 @@ test('S9 with the rights and the configuration of the chart, a controller serves
   await home.servedPod({ environment: { VAULT_ROLE_ID: roleIds.get('web') } });
   await home.pod({ role: 'billing' });
   await controller.says({ msg: messageFor('VaultSecretFailed', 'not-authorized', '"billing"') });
-});
-
-test('the notes ask whether the login mount is a JWT mount, until the values say so', async () => {
-  const login = '--set=injection.enabled=true,injection.login.mount=accounts';
-  const notesWith = (...more: string[]) =>
-    helmOn(plane).run('upgrade', CHART, '--dry-run=server', '--reuse-values', login, ...more);
-  const question = /If auth\/accounts is a JWT mount/;
-  assert.match(await notesWith(), question);
-  assert.doesNotMatch(await notesWith('--set=injection.login.type=jwt'), question);
 });

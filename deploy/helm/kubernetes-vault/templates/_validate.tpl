@@ -9,6 +9,7 @@
   (include "kubernetes-vault.problems.monitoring" . | fromJsonArray)
   (include "kubernetes-vault.problems.cluster" . | fromJsonArray)
   (include "kubernetes-vault.problems.injection" . | fromJsonArray)
+  (include "kubernetes-vault.problems.loginType" . | fromJsonArray)
   (include "kubernetes-vault.problems.versions" . | fromJsonArray)
   (include "kubernetes-vault.problems.rollouts" . | fromJsonArray)
   (include "kubernetes-vault.problems.patterns" . | fromJsonArray)
@@ -121,6 +122,32 @@ yes
 {{- end -}}
 {{- range $key, $isOn := dict "namespaceRoles.enabled" .Values.namespaceRoles.enabled "rollouts.enabled" .Values.rollouts.enabled "tokens.keepAlive" .Values.tokens.keepAlive -}}
 {{- if $isOn }}{{ $problems = append $problems (printf "%s: needs the controllers; turn it off, or set controllers.enabled" $key) }}{{ end -}}
+{{- end -}}
+{{- toJson $problems -}}
+{{- end -}}
+
+{{- /*
+Without a type, the token lasts up to a year, which is too long for a JWT mount. An existing installation keeps that lifetime,
+because ten minutes would end the renewals on a Kubernetes mount. So the type is required only if the cluster shows that this
+installation is new. .Release.IsInstall doesn't prove that: it is also true under Argo CD and `helm template`, where lookup
+returns no list, and when Helm takes over existing objects.
+*/ -}}
+{{- define "kubernetes-vault.problems.loginType" -}}
+{{- $problems := list -}}
+{{- $login := .Values.injection.login -}}
+{{- $api := "admissionregistration.k8s.io/v1" -}}
+{{- $lacksType := and (include "kubernetes-vault.injection.isUsed" .) $login.mount (not $login.type) -}}
+{{- if and $lacksType .Release.IsInstall (.Capabilities.APIVersions.Has (print $api "/ValidatingAdmissionPolicy")) -}}
+{{- with lookup $api "ValidatingAdmissionPolicy" "" "" -}}
+{{- $name := include "kubernetes-vault.injection.name" $ -}}
+{{- $isNew := true -}}
+{{- range .items -}}
+{{- if has .metadata.name (list $name (print $name "-inject-own-annotations")) }}{{ $isNew = false }}{{ end -}}
+{{- end -}}
+{{- if $isNew -}}
+{{- $problems = append $problems (printf "injection.login.type: is required with mount; run `vault auth list`, and write the Type of %s/: kubernetes, or jwt for jwt and oidc" (trimSuffix "/" (toString $login.mount))) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- toJson $problems -}}
 {{- end -}}

@@ -28,7 +28,10 @@ const NAMESPACES = { shop: { [AGENT_LABEL]: 'enabled' }, unwatched: {}, 'kuberne
 for (const [name, labels] of Object.entries(NAMESPACES)) {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name, labels } });
 }
-await helmOn(plane).install('injection', '--set=injection.login.mount=kubernetes');
+await helmOn(plane).install(
+  'injection',
+  '--set=injection.login.mount=kubernetes,injection.login.type=kubernetes',
+);
 await inEffect('shop');
 await until('apps keep their role', async () => (await admitted(rolePod())).spec.initContainers);
 
