@@ -102,7 +102,11 @@ export function runningPods(names?: readonly string[]): Section[] {
   const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring: names ?? ['tls.crt', 'tls.key'] };
   // `token-not-renewed` and `unconfirmed` get no Event.
   const found: Record<Exclude<LeadersReason, 'token-not-renewed'>, PodProblem[]> = {
-    'secret-expires': withoutSidecar({ token, deliveredAt: NOW }),
+    'secret-expires': [
+      ...withoutSidecar({ token, deliveredAt: NOW }),
+      ...withVariables({ ...token, expiring: names ?? ['DB_USER', 'DB_PASSWORD'] }, 'all'),
+      ...withVariables({ ...token, expiring: names ?? ['tls.key', 'DB_PASSWORD'] }, 'some'),
+    ],
     'secret-not-renewed': [undefined, REPORT].flatMap((report) =>
       withoutSidecar({ token, report }),
     ),
@@ -188,6 +192,19 @@ function withoutSidecar(
     keepAlive,
     NOW,
     replacement,
+  );
+  return problems === 'unknown' ? [] : problems;
+}
+
+function withVariables(
+  token: NonNullable<HeldSecrets['token']>,
+  expiringVariables: 'all' | 'some',
+): PodProblem[] {
+  const held = { token, deliveredAt: NOW };
+  const problems = problemsWithoutSidecar(
+    { ...POD, kind: 'no-sidecar', held, appRenewsToken: false, expiringVariables },
+    undefined,
+    NOW,
   );
   return problems === 'unknown' ? [] : problems;
 }

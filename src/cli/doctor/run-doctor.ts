@@ -203,6 +203,7 @@ async function examineAllPods(
   return [
     ...(await examineInjection(policy, kubernetes.watch, namespaces)),
     ...(await examinePods(pods, policy)),
+    ...(isKubeError(pods) ? [] : await pods.variables.findings(deps)),
     ...(await examineUnwatchedPods(client, kubernetes)),
     ...(await examineRefusedPods(client, kubernetes.watch)),
   ];

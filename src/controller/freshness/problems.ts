@@ -8,6 +8,8 @@ import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { Expiry } from '../../shared/wire/expiry.ts';
 import { expiresSoon } from '../../shared/wire/life.ts';
 import {
+  ADD_ON_CHANGE,
+  CHOOSE_ON_EXPIRY,
   describeProblem,
   fitNames,
   listNames,
@@ -114,8 +116,11 @@ export function problemsWithSidecar(pod: PodWithSidecar, answer: SidecarAnswer):
   // A restart gives the app the new values of its variables. The sidecar cannot see restarts, but the leader can.
   const isFixedByRestart = ({ reason, time }: SecretProblem) =>
     (reason === 'variable-expired' || reason === 'variable-outdated') && pod.appStartedAt >= time;
+  // A sidecar doesn't know of an annotation that was added to its running pod, and that of 1.0.0 doesn't know this one.
+  const isIgnored = ({ reason }: SecretProblem) =>
+    reason === 'variable-expires' && pod.ignoresExpiry;
   const reported = problems
-    .filter((problem) => !isFixedByRestart(problem))
+    .filter((problem) => !isFixedByRestart(problem) && !isIgnored(problem))
     .map((one) => toPodProblem(one, pod));
 
   // The sidecar reports a remaining lifetime only if a renewal is overdue.
@@ -159,7 +164,7 @@ export function problemsWithoutSidecar(
   const ofSecrets =
     replacement && verdict.state === 'revoked'
       ? [revokedLease(replacement, renewal?.risk === 'gone')]
-      : expiringSecret(held, verdict, now, replacement ?? withoutPlan(renewal?.risk));
+      : expiringSecret(pod, verdict, now, replacement ?? withoutPlan(renewal?.risk));
   // The init container reports a CA's expiry however distant that is, because it can't do so later.
   const reported = (held.token?.problems ?? []).filter(
     ({ reason, time }) => reason !== 'ca-expires' || time - now <= CA_NOTICE_MS,
@@ -276,16 +281,19 @@ function withoutPlan(risk: TokenRisk | undefined): Replacement {
 
 /** A secret that nothing renews is only a notice at first, and needs action when it is about to expire. */
 function expiringSecret(
-  { token, report }: HeldSecrets,
+  pod: PodWithoutSidecar,
   { state, life }: Verdict,
   now: number,
   replacement: Replacement,
 ): PodProblem[] {
+  const { token, report } = pod.held;
   // Rollouts replace a pod that has a report, so it needs no notice.
   if (life === undefined || (report && now <= life.warnAt)) return [];
+  const isIgnored = !report && pod.ignoresExpiry && pod.expiringVariables === 'all';
+  if (isIgnored && now < life.endsAt) return [];
   const { why, remedy, obstacle, isPlanned } = report
     ? { why: 'no rollout has replaced the pod yet', ...replacement }
-    : { why: 'the pod has no sidecar to renew it', remedy: ADD_SIDECAR_REMEDY };
+    : { why: 'the pod has no sidecar to renew it', remedy: remedyWithoutSidecar(pod) };
   const names = listNames(fitNames(token?.expiring ?? [], MAX_NAMES_BYTES));
   const verb = state === 'expired' ? 'expired' : 'expires';
   const message = `${names && `${names}: `}a secret ${verb} at ${formatTime(life.endsAt)}, and ${why}`;
@@ -295,6 +303,18 @@ function expiringSecret(
   const overdue = { ...overdueRenewal(life.endsAt, now, cause), names };
   const isForApp = !report || needsAppTeam(replacement);
   return [{ ...overdue, ...(obstacle && { obstacle }), ...(!isForApp && { skipsAppAlert: true }) }];
+}
+
+/** A sidecar keeps a file current, but can't change the environment variable of a running container. */
+function remedyWithoutSidecar({ expiringVariables, ignoresExpiry }: PodWithoutSidecar): string {
+  if (expiringVariables === undefined) return ADD_SIDECAR_REMEDY;
+  const choices = ignoresExpiry ? ADD_ON_CHANGE : CHOOSE_ON_EXPIRY;
+  // With `vault-renew: "false"`, a pod can't have `vault-on-change: restart`.
+  if (expiringVariables === 'all')
+    return `${choices}. For restart, also remove vault-renew: "false"`;
+  return ignoresExpiry
+    ? ADD_SIDECAR_REMEDY
+    : `${ADD_SIDECAR_REMEDY}. For the environment variables, ${choices}`;
 }
 
 /** An outage of Vault or of the API server causes these. */

@@ -7,8 +7,10 @@ import { time } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { allContainers, allStatuses } from '../../shared/kube/containers.ts';
 import { findByName } from '../../shared/kube/init-facts.ts';
+import { ORIGIN_BY_VOLUME } from '../../shared/kube/kubelet-versions.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
 import { refreshRequestOf } from '../../shared/kube/refresh-request.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { Container, EnvVar, Pod } from '../../shared/wire/kubernetes.ts';
 import {
   checkEligibility,
@@ -25,6 +27,8 @@ export interface PodIdentity extends Pick<PodFacts, 'uid' | 'namespace' | 'name'
   readonly role: string;
   /** The pod has the annotation `vault-role`, so it logs in to Vault by itself and needs no controller. */
   readonly logsInByItself?: boolean;
+  /** The pod has `vault-on-expiry: ignore`, so the expiry of an environment variable is reported only when it happens. */
+  readonly ignoresExpiry?: boolean;
 }
 
 /** Only the sidecar knows whether its renewals succeed, so the leader has to poll it. */
@@ -52,6 +56,8 @@ export interface PodWithoutSidecar extends PodIdentity {
   readonly held: HeldSecrets;
   /** The pod has `vault-keep-alive: "false"`, so the controllers leave its token to the app. */
   readonly appRenewsToken: boolean;
+  /** Whether all of the secrets that expire are in environment variables, or only some. Undefined if none is. */
+  readonly expiringVariables?: 'all' | 'some';
 }
 
 export type RunningPod = PodWithSidecar | PodWithoutSidecar;
@@ -70,7 +76,15 @@ export function decodeRunningPod(
   const role = roleOf(facts);
   if (!role || facts.deleting || hasEnded(facts)) return undefined;
   const login = facts.vaultRole !== undefined && { logsInByItself: true };
-  const pod = { uid, namespace, name, role: sanitize(role), ...login };
+  const ignoresExpiry = json.metadata?.annotations?.[ANNOTATION.onExpiry] === 'ignore';
+  const pod = {
+    uid,
+    namespace,
+    name,
+    role: sanitize(role),
+    ...login,
+    ...(ignoresExpiry && { ignoresExpiry }),
+  };
   const spec = findByName(initContainer, json.spec?.initContainers);
   if (spec?.restartPolicy === 'Always') {
     const target = sidecarAddress(facts, options);
@@ -78,7 +92,32 @@ export function decodeRunningPod(
   }
   if (held === undefined || held.isSecretId) return undefined;
   if (held.token === undefined) return 'unknown';
-  return { kind: 'no-sidecar', ...pod, held, appRenewsToken: facts.claim === 'opted-out' };
+  const appRenewsToken = facts.claim === 'opted-out';
+  const variables = expiringVariables(held.token.expiring ?? [], json, ignoresExpiry);
+  return { kind: 'no-sidecar', ...pod, held, appRenewsToken, ...variables };
+}
+
+/**
+ * Only the variables of long-running containers call for an annotation, but `vault-on-expiry` covers those of any container.
+ * @param expiring the files and variables that expire, as the init container names them
+ */
+function expiringVariables(
+  expiring: readonly string[],
+  { spec }: Pod,
+  ignoresExpiry: boolean,
+): Pick<PodWithoutSidecar, 'expiringVariables'> {
+  if (expiring.length === 0) return {};
+  const isJob = ['Never', 'OnFailure'].includes(spec?.restartPolicy ?? '');
+  const isLongRunning = (container: Container) =>
+    !isJob && (container.restartPolicy === 'Always' || spec?.containers?.includes(container));
+  const keys = allContainers(spec)
+    .filter((container) => ignoresExpiry || isLongRunning(container))
+    .flatMap(({ env = [] }) => env.flatMap(({ valueFrom }) => valueFrom?.fileKeyRef ?? []))
+    .filter(({ volumeName }) => ORIGIN_BY_VOLUME.has(volumeName))
+    .map(({ key }) => key);
+  const variables = expiring.filter((name) => keys.includes(name));
+  if (variables.length === 0) return {};
+  return { expiringVariables: variables.length === expiring.length ? 'all' : 'some' };
 }
 
 function sidecarState(

@@ -50,6 +50,9 @@ const FOR_A_JOB = 'in a Job, read the secret from a file instead';
 export const ADD_ON_CHANGE =
   'add the annotation pod.boostport.com/vault-on-change: rollout (use the value restart instead for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
 
+/** The three choices for an environment variable that expires. */
+export const CHOOSE_ON_EXPIRY = `${ADD_ON_CHANGE}, or pod.boostport.com/vault-on-expiry: ignore if the app doesn't need the value for that long`;
+
 /** A version keeps its deletion time when the setting changes, and a secret can't override its mount's setting with 0s. */
 export const AVOID_DELETION =
   'write the secret again, and update any ?version= in its path. To keep new versions indefinitely, first set delete_version_after to 0s on both the secret and its mount';
@@ -71,7 +74,7 @@ const MESSAGES = {
   ],
   'variable-expired': ({ time }) => [
     `containers that started before ${time} hold a value that no longer works`,
-    `replace the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
+    `replace the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}. With vault-on-expiry: ignore, only the advance warning is omitted`,
   ],
   denied: () => [
     'Vault denies access to the secret, so the app keeps the last value',
@@ -172,7 +175,7 @@ const MESSAGES = {
   ],
   'variable-expires': ({ time }) => [
     `the value stops working at ${time} at the latest, and a running container cannot get a new one`,
-    `${ADD_ON_CHANGE}, or let the app read the secret from a file instead`,
+    `${CHOOSE_ON_EXPIRY}. The app can also read the secret from a file instead`,
   ],
   'variable-empty': () => [
     'the value in Vault is empty, so the environment variable is not set',

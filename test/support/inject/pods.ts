@@ -248,6 +248,7 @@ export const IGNORED_ANNOTATIONS: readonly (readonly [KubeObject, string])[] = [
   misspelt('pod.boostport.com/vault-envs', 'env'),
   misspelt('pod.boostport.com/Vault-Env', 'env'),
   misspelt('pod.boostport.com/vault-onchange', 'on-change'),
+  misspelt('pod.boostport.com/vault-on-expire', 'on-expiry'),
   misspelt('pod.boostport.com/vault-app-role', 'approle'),
   misspelt('pod.boostport.com/vault-cpu-limit', 'limits-cpu'),
   misspelt('pod.boostport.com/vault-template', 'templates'),

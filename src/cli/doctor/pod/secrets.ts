@@ -23,7 +23,7 @@ export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 
 
 const CHECK = 'pod.secrets';
 /** The leader's view of the token is not known here. The check `pod.token` asks Vault instead. */
-const KEPT_ALIVE = { outlook: () => undefined };
+export const KEPT_ALIVE = { outlook: () => undefined };
 /** Only the leader knows whether it will replace a pod. */
 const ASK_THE_LEADER: Replacement = {
   revokedPaths: [],

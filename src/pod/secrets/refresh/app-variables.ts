@@ -1,6 +1,6 @@
 import type { Logger } from '../../../shared/base/logger.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { ADD_ON_CHANGE } from '../../../shared/wire/secret-problem.ts';
+import { ADD_ON_CHANGE, CHOOSE_ON_EXPIRY } from '../../../shared/wire/secret-problem.ts';
 import type { LocalProblem } from '../../base/problems.ts';
 import type { PodSecretsDeps, VaultAccess } from '../../context/pod-secrets.ts';
 import type { SecretAnswer } from '../read/answer.ts';
@@ -47,6 +47,8 @@ export class AppVariables {
     const { clock, log, environment } = this.#deps;
     // A Job usually ends long before its values do, and can't have `vault-on-change`.
     if (environment['RUNS_TO_COMPLETION'] === 'true') return;
+    // The pod has `vault-on-expiry: ignore`. An expiry is still reported when it happens.
+    if (environment['ON_EXPIRY'] === 'ignore') return;
     const variables = outputs.filter(
       ({ isVariable, name }) => isVariable && !this.#hasChanged(name),
     );
@@ -77,7 +79,7 @@ export class AppVariables {
             answers,
           };
     });
-    const warning = `these variables will stop working while the app runs: ${ADD_ON_CHANGE}`;
+    const warning = `these variables will stop working while the app runs: ${CHOOSE_ON_EXPIRY}`;
     warnAboutVariables(log, this.#predicted, warning);
   }
 

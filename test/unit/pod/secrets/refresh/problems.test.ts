@@ -176,6 +176,15 @@ for (const [what, lifetimes] of [
   });
 }
 
+test('with vault-on-expiry: ignore, variables are named only when they have expired', async () => {
+  const environment = { ON_EXPIRY: 'ignore' };
+  using rig = await aPod({ env: DATABASE, environment }, { lease: 200, maxLease: 400 });
+  await rig.advanceSeconds(60);
+  assert.deepEqual([await rig.problems(), rig.pod.sidecar.saidAt('warn')], [[], []]);
+  await rig.advanceSeconds(400);
+  assert.deepEqual(await rig.problems(), ['variable-expired DB_USER,DB_PASSWORD']);
+});
+
 test('a variable that has changed is named if nothing restarts the app', async () => {
   using rig = await aPod({ env: 'A = secret/data/app#a\nB = secret/data/app#b' });
   rig.vault.kv.set('app', { a: 'two', b: 'one' });
