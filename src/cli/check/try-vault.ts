@@ -1,6 +1,6 @@
 /** Finds what only Vault can tell about the workloads' files and variables. It reads only KV. */
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
-import type { RequestedSecret } from '../../pod/secrets/read/request.ts';
+import type { RequestedSecret, SecretRequest } from '../../pod/secrets/read/request.ts';
 import { KV_V1_WARNING, MISSING_VARIABLE } from '../../pod/secrets/template/template.ts';
 import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
@@ -13,6 +13,7 @@ import { subPathsWithoutField } from '../common/lint/rules/lines.ts';
 import type { CheckedWorkload } from '../common/lint/workloads.ts';
 import { InputError } from '../common/manifests/input-error.ts';
 import { type PlannedEntry, providing } from '../common/model/writer-entries.ts';
+import { expiringVariables } from './expiring-variables.ts';
 
 export interface Trial {
   readonly workloads: readonly CheckedWorkload[];
@@ -21,10 +22,12 @@ export interface Trial {
 }
 
 class NotTriedError extends InitError {
+  readonly request: SecretRequest;
   readonly toFinding: (message: string) => Finding;
 
-  constructor(reason: string, toFinding = unchecked) {
+  constructor(request: SecretRequest, reason: string, toFinding = unchecked) {
     super('secret-denied', reason);
+    this.request = request;
     this.toFinding = toFinding;
   }
 }
@@ -59,10 +62,11 @@ export async function tryVault(
 }
 
 async function tryWorkload(
-  { workload, files, environment, folder, layout, locate, entries = [] }: CheckedWorkload,
+  checked: CheckedWorkload,
   namesToShow: readonly string[],
   caller: Caller,
 ): Promise<{ findings: Finding[]; outputs: Output[] }> {
+  const { workload, files, environment, folder, layout, locate, entries = [] } = checked;
   const renderer = new CallerRenderer(caller, files, environment);
   const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, { folder, layout });
   const outputs = await renderer.render(guard);
@@ -75,6 +79,7 @@ async function tryWorkload(
       const finding = findingFor(output, renderer);
       return finding ? { ...finding, origin: locate.output(output.name, finding.message) } : [];
     }),
+    ...(await expiringVariables(checked, renderer, outputs, untriedRequest)),
   ];
   if (outputs.every(({ error }) => error === undefined)) {
     const paths = outputs.flatMap((output) => output.files).map(({ path }) => path);
@@ -106,6 +111,10 @@ async function tryWorkload(
     }
   }
   return { findings, outputs };
+}
+
+function untriedRequest({ error }: Output): SecretRequest | undefined {
+  return error instanceof NotTriedError ? error.request : undefined;
 }
 
 /** An entry's key in the values takes precedence over the names of other entries' Secrets. */
@@ -140,13 +149,17 @@ async function readOnlyKv(
 ): Promise<void> {
   const { request } = requested;
   const name = renderer.nameOf(request);
-  const otherEngine = () => new NotTriedError(`${name} is not in a KV engine`);
-  if (request.args !== undefined) throw new NotTriedError(`${name} takes a write`);
+  const otherEngine = () => new NotTriedError(request, `${name} is not in a KV engine`);
+  if (request.args !== undefined) throw new NotTriedError(request, `${name} takes a write`);
   if (request.path.startsWith('auth/')) throw otherEngine();
   const engine = await renderer.engineOf(request);
   const isKv = isKvRead(request, engine);
   if (request.path.includes(UNKNOWN))
-    throw new NotTriedError('its path depends on the running pod', isKv ? notTried : unchecked);
+    throw new NotTriedError(
+      request,
+      'its path depends on the running pod',
+      isKv ? notTried : unchecked,
+    );
   try {
     if (engine === undefined) throw await renderer.explainUnknownEngine(request);
     if (!isKv) throw otherEngine();
@@ -154,7 +167,7 @@ async function readOnlyKv(
   } catch (error) {
     if (!(error instanceof DeniedError)) throw error;
     if (!isInFolder(request.path, own))
-      throw new NotTriedError(error.message, isKv ? notTried : unchecked);
+      throw new NotTriedError(request, error.message, isKv ? notTried : unchecked);
     throw new InputError(
       `${error.message}: ask your platform team for access to ${own.folder}, or name another layout with --folder`,
     );

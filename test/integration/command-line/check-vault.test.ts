@@ -140,7 +140,7 @@ test("--show prints a field of from and a constant, by the entry's key or the Se
   assert.match(await check(writer, '--show=shop.db/next'), /^0 fixed\|/);
 });
 
-const elsewhere = webWith({ env: 'A = database/creds/web#password' });
+const elsewhere = webWith({ secrets: 'a = database/creds/web#password' });
 
 test('a bad login or address does not pass, even if no path is in the own folder', async () => {
   for (const [variables, expected] of [

@@ -2,7 +2,7 @@
 import { secretsRequestedBy } from '../../../pod/secrets/plan/plan.ts';
 import type { PlannedFile } from '../../../pod/secrets/plan/planned-file.ts';
 import type { SecretAnswer } from '../../../pod/secrets/read/answer.ts';
-import type { Engine } from '../../../pod/secrets/read/engine.ts';
+import { type Engine, parseEngine } from '../../../pod/secrets/read/engine.ts';
 import { SecretReader } from '../../../pod/secrets/read/reader.ts';
 import {
   looksLikeAction,
@@ -12,7 +12,7 @@ import {
 } from '../../../pod/secrets/read/request.ts';
 import { type Output, renderOutputs } from '../../../pod/secrets/write/outputs.ts';
 import { systemRandom } from '../../../shared/base/clock.ts';
-import { fields } from '../../../shared/base/json.ts';
+import { type Fields, fields } from '../../../shared/base/json.ts';
 import { nearestName } from '../../../shared/base/nearest-name.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { ask } from '../../../shared/vault/client/vault-client.ts';
@@ -135,6 +135,13 @@ export class CallerRenderer {
     }
   }
 
+  /** A token that may list all engines learns their types without any right in them. */
+  async listedEngineOf({ path }: SecretRequest): Promise<Engine | undefined> {
+    const all = Object.entries((await this.#allMounts()) ?? {});
+    const [mount, description] = all.find(([one]) => `${path}/`.startsWith(one)) ?? [];
+    return parseEngine({ ...fields(description), path: mount }, '', path);
+  }
+
   /** @throws InitError, which can be a DeniedError, or InputError if Vault is unavailable */
   async read(requested: RequestedSecret): Promise<SecretAnswer | undefined> {
     try {
@@ -177,13 +184,18 @@ export class CallerRenderer {
     return this.#literal.has(requestKey(request));
   }
 
-  async #lacksEngine(path: string): Promise<boolean> {
+  /** Undefined if the token may not list them. */
+  async #allMounts(): Promise<Fields | undefined> {
     const { vault, login } = this.#caller.access;
     const list = { name: 'list all engines', method: 'GET', path: 'sys/mounts' } as const;
     const all = await ask(vault, { ...list, token: login.token }).catch(vaultFailure);
-    if (isVaultError(all)) return false;
-    const mounts = Object.keys(fields(all.values['data']));
-    if (mounts.some((mount) => `${path}/`.startsWith(mount))) return false;
+    return isVaultError(all) ? undefined : fields(all.values['data']);
+  }
+
+  async #lacksEngine(path: string): Promise<boolean> {
+    const mounts = await this.#allMounts();
+    if (mounts === undefined) return false;
+    if (Object.keys(mounts).some((mount) => `${path}/`.startsWith(mount))) return false;
     // The list lacks the engines of child namespaces.
     const inChild = await this.#reader.mounts.require(path).catch(vaultFailure);
     return isVaultError(inChild) && inChild.kind === 'denied';

@@ -1,0 +1,172 @@
+/**
+ * Finds the environment variables that expire while an app runs, by the type of their secrets engine. The admission policy
+ * can go only by a path's shape. This looks up engines, and reads no secret.
+ */
+import { KUBELET_ENV_FILE } from '../../pod/secrets/plan/annotations.ts';
+import { secretsRequestedBy } from '../../pod/secrets/plan/plan.ts';
+import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
+import { envFileKey, parseReferences } from '../../pod/secrets/plan/references.ts';
+import { type Engine, endpointOf } from '../../pod/secrets/read/engine.ts';
+import { inFolder, type SecretRequest } from '../../pod/secrets/read/request.ts';
+import { requestsIn, type Template } from '../../pod/secrets/template/template.ts';
+import { findOutput, type Output } from '../../pod/secrets/write/outputs.ts';
+import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { CHOOSE_ON_EXPIRY } from '../../shared/wire/secret-problem.ts';
+import { InitError } from '../../shared/wire/termination.ts';
+import { type CallerRenderer, NoEngineError } from '../common/caller/render.ts';
+import { type Finding, mistake, note, unchecked } from '../common/lint/finding.ts';
+import type { CheckedWorkload } from '../common/lint/workloads.ts';
+import { annotationsOf } from '../common/model/workloads.ts';
+
+const NAME = 'expiring-variable';
+
+/** The shape by which the admission policy recognizes a secret that expires. */
+const DENIED_SHAPE = /^[^/]+\/(?:creds|static-creds|sts|issue)\//;
+
+/** These engines work on the caller's data, and issue nothing. */
+const ISSUE_NOTHING = ['transit', 'transform', 'gcpkms', 'keymgmt'];
+
+/** In these engines, only the matching endpoints return something that expires. */
+const ONLY_EXPIRING = new Map([
+  ['system', /^wrapping\/(?:re)?wrap$/],
+  ['identity', /^oidc\/token\//],
+  // `lookup-self` returns the pod's own token, which is renewed for as long as the pod runs.
+  ['token', /^create(?:-orphan)?(?:\/|$)/],
+]);
+
+/** In any other engine, a request counts as expiring unless it reads a setting, or one of the engine's constants. */
+const SETTINGS = /^(?:config(?:\/[^/]+)?|(?:static-)?roles?\/[^/]+)$/;
+const CONSTANTS = new Map([
+  ['pki', /^(?:ca|ca_chain|cert|crl|issuer|key)(?:\/|$)/],
+  ['ssh', /^(?:public_key$|issuer\/)/],
+  ['approle', /^role\/[^/]+\/role-id$/],
+  ['gcp', /^(?:roleset|static-account|impersonated-account)\/[^/]+$/],
+  ['ldap', /^library\/[^/]+(?:\/status)?$/],
+  ['totp', /^keys\/[^/]+$/],
+]);
+
+export function expires({ path, args }: SecretRequest, engine: Engine): boolean {
+  if (engine.kvVersion !== undefined || ISSUE_NOTHING.includes(engine.type)) return false;
+  const endpoint = endpointOf(path, engine) ?? path.slice(path.indexOf('/') + 1);
+  const only = ONLY_EXPIRING.get(engine.type);
+  if (only !== undefined) return only.test(endpoint);
+  const isConstant = SETTINGS.test(endpoint) || CONSTANTS.get(engine.type)?.test(endpoint);
+  return args !== undefined || !isConstant;
+}
+
+/** A request of a variable. */
+interface Source {
+  readonly name: string;
+  readonly request: SecretRequest;
+  /** Undefined if Vault doesn't tell the caller. */
+  readonly engine: Engine | undefined;
+}
+
+/**
+ * @param stoppedAt the request at which the rendering of an output has stopped, which a template may have computed
+ * @throws InputError if Vault is unavailable
+ */
+export async function expiringVariables(
+  checked: CheckedWorkload,
+  renderer: CallerRenderer,
+  outputs: readonly Output[],
+  stoppedAt: (output: Output) => SecretRequest | undefined,
+): Promise<Finding[]> {
+  const sources: Source[] = [];
+  for (const variable of unprotectedVariables(checked)) {
+    const output = findOutput(outputs, { name: variable.path, isVariable: true });
+    if (output === undefined || output.error instanceof NoEngineError) continue;
+    const read = output.sources.map(({ request }) => request);
+    const unread = output.error ? [stoppedAt(output) ?? [], possibleRequests(variable)].flat() : [];
+    for (const request of [...read, ...unread])
+      sources.push({ name: output.name, request, engine: await engineOf(request, renderer) });
+  }
+  const at = ({ name }: Source) => checked.locate.output(name);
+  const pathOf = ({ request }: Source) => renderer.nameOf(request);
+
+  if (checked.findings.some(({ name }) => name === NAME)) {
+    const inKv = sources.find(
+      ({ request, engine }) => engine?.kvVersion !== undefined && DENIED_SHAPE.test(request.path),
+    );
+    if (inKv === undefined) return [];
+    const message = `${inKv.name} doesn't expire, because ${pathOf(inKv)} is in a KV engine. The API server goes by the path's shape, and denies it all the same: if no other variable expires, add the annotation ${ANNOTATION.onExpiry}: ignore`;
+    return [{ ...note(message), origin: at(inKv) }];
+  }
+
+  const expiring = sources.filter(({ request, engine }) => engine && expires(request, engine));
+  const [first] = expiring;
+  if (first !== undefined) {
+    const message = `${namesOf(expiring)}: the value expires while the app runs, because ${pathOf(first)} is in an engine of the type ${first.engine?.type}: ${CHOOSE_ON_EXPIRY}`;
+    return [mistake(NAME, message, at(first))];
+  }
+
+  const unknown = sources.filter(({ engine }) => engine === undefined);
+  if (unknown[0] === undefined) return [];
+  const message = `${namesOf(unknown)}: whether the value expires was not checked, because Vault doesn't show your token the engine of ${pathOf(unknown[0])}. That requires any permission in the engine, or read access to sys/mounts`;
+  return [{ ...unchecked(message), origin: at(unknown[0]) }];
+}
+
+/** A message is cut at its end, which has the remedy. */
+const MAX_NAMES = 5;
+
+function namesOf(sources: readonly Source[]): string {
+  const names = [...new Set(sources.map(({ name }) => name))];
+  const more = names.length - MAX_NAMES;
+  return names.slice(0, MAX_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+const TOKENS: Engine = { type: 'token', mount: 'auth/token/', namespace: '', kvVersion: undefined };
+
+async function engineOf(
+  request: SecretRequest,
+  renderer: CallerRenderer,
+): Promise<Engine | undefined> {
+  // Every Vault has this mount.
+  if (request.path.startsWith('auth/token/')) return TOKENS;
+  try {
+    return (await renderer.engineOf(request)) ?? (await renderer.listedEngineOf(request));
+  } catch (error) {
+    if (error instanceof InitError) return undefined;
+    throw error;
+  }
+}
+
+/** The variables that a long-running container gets, unless the pod says what happens when they expire. */
+function unprotectedVariables({ workload, files, environment }: CheckedWorkload): PlannedFile[] {
+  const { object, pod } = workload;
+  const annotations = annotationsOf(pod);
+  if (ANNOTATION.onChange in annotations || annotations[ANNOTATION.onExpiry] === 'ignore')
+    return [];
+  const { restartPolicy = '', containers = [], initContainers = [] } = pod.spec ?? {};
+  const isJob = ['Job', 'CronJob'].includes(object.kind ?? '');
+  if (isJob || ['Never', 'OnFailure'].includes(restartPolicy)) return [];
+  const sidecars = initContainers.filter((one) => one.restartPolicy === 'Always');
+  const longRunning = new Set([...containers, ...sidecars].map(({ name }) => name));
+
+  // The policy lists each container's variables as `web=USER,PASSWORD`, unless that list is too long.
+  const listed = environment['APP_VARIABLES']?.split('\n').flatMap((line) => {
+    const [container = '', names = ''] = line.split('=');
+    return longRunning.has(container) ? names.split(',') : [];
+  });
+  const referenced = (parseReferences(environment['SECRET_REFERENCES'] ?? '')?.env ?? [])
+    .filter(({ container }) => longRunning.has(container))
+    .map(envFileKey);
+  return files.flatMap(({ path, source }) => {
+    if (source.kind !== 'variables') return [];
+    const names = path === KUBELET_ENV_FILE ? listed : referenced;
+    return source.variables.filter((variable) => names?.includes(variable.path) ?? true);
+  });
+}
+
+/** A template that has stopped early could have gone on into any of its branches. */
+function possibleRequests(variable: PlannedFile): SecretRequest[] {
+  const { source } = variable;
+  if (source.kind !== 'template') return secretsRequestedBy(variable).map(({ request }) => request);
+  const inNodes = (nodes: Template['nodes']): SecretRequest[] =>
+    nodes.flatMap((node) => [
+      ...('pipe' in node ? requestsIn(node.pipe) : []),
+      ...('body' in node ? [node.body, node.otherwise].flatMap(inNodes) : []),
+    ]);
+  const { nodes, folder } = source.template;
+  return inNodes(nodes).flatMap((request) => inFolder(request, folder) ?? []);
+}
