@@ -3,12 +3,14 @@ import { mkdtempSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Status } from '../../src/controller/status/status.ts';
 import { PROBE_WARNING_STATUS } from '../../src/shared/wire/secret-problem.ts';
+import { encodeToken } from '../../src/shared/wire/termination.ts';
 import { post } from '../support/init/post.ts';
 import { assertFinds, examined } from '../support/installation/doctor.ts';
 import { type Image, initProcess } from '../support/installation/image.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
 import type { Pod } from '../support/installation/pod.ts';
 import { statusCommand } from '../support/installation/status.ts';
+import { aPod } from '../support/kube/pods.ts';
 import { messageFor } from '../support/messages.ts';
 import { Program } from '../support/program.ts';
 import { isRefused } from '../support/real/admin-client.ts';
@@ -32,14 +34,14 @@ await vault.request('POST', 'shop/db', { password: 'correct-horse' });
 await vault.request('POST', 'auth/approle/role/web', { token_policies: 'default,shop' });
 
 /** As `TYPE REASON MESSAGE`. */
-async function eventsOf(pod: Pod): Promise<string[]> {
+async function eventsOf(pod: Pick<Pod, 'uid'>): Promise<string[]> {
   type List = { items: { type: string; reason: string; message: string }[] };
   const path = `${EVENTS}?fieldSelector=involvedObject.uid=${pod.uid}`;
   const { items } = await plane.request<List>('GET', path);
   return items.map(({ type, reason, message }) => `${type} ${reason} ${message}`);
 }
 
-function eventOf(pod: Pod, text: RegExp): Promise<string> {
+function eventOf(pod: Pick<Pod, 'name' | 'uid'>, text: RegExp): Promise<string> {
   const find = async () => (await eventsOf(pod)).find((event) => text.test(event));
   return until(`${pod.name} has an Event ${text}`, find, 20_000);
 }
@@ -107,6 +109,35 @@ test('a secret that Vault begins to deny is named in an Event, the metric, the s
   await until('the sample is gone', async () =>
     readSamples(await scraped()).every(({ name }) => !name.includes('stale')),
   );
+});
+
+test("an app's expired variable gets an Event with the three choices, and a warning from the doctor", async () => {
+  const token = { accessor: 'a', ttlSeconds: 600, secretTtlSeconds: 0, use: 'none' } as const;
+  const message = encodeToken({ ...token, expiring: ['DB_USER'] });
+  const started = aPod({ name: 'with-variable', namespace: 'shop' })
+    .annotated('web')
+    .withInitRunning();
+  const { metadata, spec, status } = started.withInitEnded(0, message).running().build();
+  const fileKeyRef = { volumeName: 'kubernetes-vault', path: '.vault-env', key: 'DB_USER' };
+  const env = [{ name: 'DB_USER', valueFrom: { fileKeyRef } }];
+  const pods = '/api/v1/namespaces/shop/pods';
+  const created = await plane.request<{ metadata: { uid: string } }>('POST', pods, {
+    metadata: { name: 'with-variable', annotations: metadata['annotations'] },
+    spec: {
+      ...spec,
+      containers: [{ name: 'app', image: 'app:test', env }],
+      volumes: [{ name: 'kubernetes-vault', emptyDir: {} }],
+    },
+  });
+  const path = `${pods}/with-variable`;
+  await plane.request('PATCH', `${path}/status`, { status }, 'application/merge-patch+json');
+  await eventOf(
+    { name: 'shop/with-variable', uid: created.metadata.uid },
+    /^Warning VaultSecretStale DB_USER: a secret expired .*rollout .*restart .*vault-on-expiry: ignore/,
+  );
+  const { findings } = await examined(home);
+  assertFinds(findings, /^warning pods\.variables shop\/with-variable: DB_USER: a secret expired/);
+  await plane.request('DELETE', `${path}?gracePeriodSeconds=0`);
 });
 
 test('a pod without a sidecar is told at its start which secret expires, and again when it has', async () => {
