@@ -1,6 +1,7 @@
 import { copyFileSync, realpathSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import type { Output } from '../../support/execute.ts';
 import { ourPod, SERVED } from '../../support/inject/pods.ts';
 import type { Plane } from '../../support/real/plane.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
@@ -22,11 +23,16 @@ export function admissionOn(plane: Plane) {
     return { annotations: answer.metadata.annotations, spec: answer.spec };
   }
 
+  /** @throws Error that is also its `Output`, if one of them is denied */
   async function warningsOf(...items: KubeObject[]): Promise<string> {
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
     const create = ['create', '--dry-run=server', '--validate=false', '--filename=-'];
     return (await kubectl(create, admin, list)).stderr;
   }
+
+  /** The same for workloads, which may be denied as well. */
+  const warningsAndErrorsOf = (...items: KubeObject[]): Promise<string> =>
+    warningsOf(...items).catch(({ stderr }: Output) => stderr);
 
   /** The API server loads new policies within a second or so. */
   async function inEffect(namespace: string): Promise<void> {
@@ -42,7 +48,7 @@ export function admissionOn(plane: Plane) {
     );
   }
 
-  return { admin, admitted, warningsOf, inEffect };
+  return { admin, admitted, warningsOf, warningsAndErrorsOf, inEffect };
 }
 
 /** A webhook that applies a JSON patch to each new pod with these labels. A function gets the pod, and returns the patch. */

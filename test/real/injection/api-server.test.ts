@@ -41,7 +41,7 @@ import { kubectl } from '../manifests/kubectl.ts';
 import { admissionOn, inNamespace, mutatingWebhook, overlay } from './admission.ts';
 
 const plane = await shared(startControlPlane());
-const { admin, admitted, warningsOf, inEffect } = admissionOn(plane);
+const { admin, admitted, warningsOf, warningsAndErrorsOf, inEffect } = admissionOn(plane);
 
 const NAMESPACES = {
   shop: { [AGENT_LABEL]: 'enabled' },
@@ -162,7 +162,7 @@ test('what is added meets the standard `restricted`', async () => {
 test('kubectl warns of each mistake, and the pod is admitted', async () => {
   const all = [...MISTAKES, ...LEFT_TO_THE_INJECTOR];
   const ofPods = await warningsOf(...all.map(([pod]) => pod));
-  const ofWorkloads = await warningsOf(
+  const ofWorkloads = await warningsAndErrorsOf(
     ...all.map(([pod]) => workload(pod.spec.restartPolicy ? 'Job' : 'Deployment', pod)),
   );
   for (const [, warning] of all) {
@@ -170,7 +170,9 @@ test('kubectl warns of each mistake, and the pod is admitted', async () => {
       assert.ok(printed.includes(warning), `${warning}\n${printed}`);
   }
   const kinds = ['StatefulSet', 'DaemonSet', 'Job', 'CronJob'];
-  const printed = await warningsOf(...kinds.map((kind) => workload(kind, ourPod({ env: kind }))));
+  const printed = await warningsAndErrorsOf(
+    ...kinds.map((kind) => workload(kind, ourPod({ env: kind }))),
+  );
   for (const kind of kinds) assert.ok(printed.includes(`the line "${kind}"`), printed);
 });
 
@@ -180,7 +182,10 @@ test('an Argo Rollout gets the warnings too, and none if it has no template', as
     ...workload('Rollout', pod),
     apiVersion: 'argoproj.io/v1alpha1',
   });
-  assert.match(await warningsOf(rollout(ourPod({ env: 'Rollout' }))), /the line "Rollout"/);
+  assert.match(
+    await warningsAndErrorsOf(rollout(ourPod({ env: 'Rollout' }))),
+    /the line "Rollout"/,
+  );
   assert.equal(await warningsOf({ ...rollout(ourPod({})), spec: { workloadRef: {} } }), '');
 });
 
@@ -313,7 +318,7 @@ test('the API server adds no default to a policy or a binding, which Argo CD wou
   const policies = objects
     .flatMap((one) => one.items ?? one)
     .filter(({ kind }) => kind.includes('AdmissionPolicy'));
-  assert.equal(policies.length, 17);
+  assert.equal(policies.length, 21);
   for (const { apiVersion, kind, metadata, spec } of policies) {
     const path = `/apis/${apiVersion}/${kind.toLowerCase().replace(/y$/, 'ie')}s?dryRun=All`;
     const stored: KubeObject = await plane.request('POST', path, {

@@ -5,6 +5,7 @@ import { AGENT_LABEL } from '../../../src/cli/common/admission/policy.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
 import type { KubeObject } from '../../support/chart/rendered-chart.ts';
+import type { Output } from '../../support/execute.ts';
 import { envOf, injected } from '../../support/inject/inject.ts';
 import { APP, ENV, workload } from '../../support/inject/pods.ts';
 import {
@@ -67,9 +68,10 @@ test('a required variable gets an empty default just before it, and an optional 
 
 test('what cannot be served is told by kubectl, and by an init container that waits for no Secret', async () => {
   for (const [pod, text] of UNSERVABLE) {
-    for (const object of [pod, workload('Deployment', pod)]) {
-      assert.ok((await warningsOf(object)).includes(text), text);
-    }
+    assert.ok((await warningsOf(pod)).includes(text), text);
+    await assert.rejects(warningsOf(workload('Deployment', pod)), ({ stderr }: Output) =>
+      stderr.split('denied request')[1]?.includes(text),
+    );
     const { spec } = await admitted(pod);
     assert.ok(envOf(spec.initContainers[0])['INJECTION_PROBLEMS']?.includes(text), text);
     assert.doesNotMatch(JSON.stringify(spec.volumes ?? []), /from-vault/);

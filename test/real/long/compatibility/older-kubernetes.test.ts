@@ -97,12 +97,12 @@ function assertInjected({ spec }: KubeObject): void {
 
 /** Waits for the policies, and has the API server change a pod of each kind. */
 async function assertServed(plane: ControlPlane, ...pods: KubeObject[]): Promise<void> {
-  const { admitted, warningsOf } = admissionOn(plane);
+  const { admitted, warningsAndErrorsOf } = admissionOn(plane);
   await until('the policy answers', async () => (await policyState(plane)) === 'serves');
   for (const pod of pods) assertInjected(await admitted(pod));
   const mistake = workload('Deployment', podAskingFor({ secrets: 'A' }));
   await until('mistakes are reported', async () =>
-    (await warningsOf(mistake)).includes('vault-secrets'),
+    (await warningsAndErrorsOf(mistake)).includes('vault-secrets'),
   );
 }
 

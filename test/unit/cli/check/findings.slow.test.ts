@@ -139,6 +139,7 @@ expectHeading('has errors', [
   ],
   ['a bad line with a name for .NET', webWith({ env: 'A__B__C = ./db' }), /invalid-line/],
   ['a misspelt end', webWith({ env: 'A = {{ with secret "./db" }}{{ ned }}' }), /invalid-template/],
+  ['a pod in kube-system', pod({ annotations, namespace: 'kube-system' }), /unserved-namespace/],
 ]);
 
 expectHeading('has warnings', [
@@ -152,7 +153,6 @@ expectHeading('has warnings', [
     [webWith({ env }), denyAll({})],
     /egress to Vault.*network-policy/,
   ],
-  ['a pod in kube-system', pod({ annotations, namespace: 'kube-system' }), /unserved-namespace/],
   ['a hook before its ConfigMap', [job(hook('pre-install')), configMap('files')], /late-configmap/],
   [
     'a heavier ConfigMap',

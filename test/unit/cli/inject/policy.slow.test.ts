@@ -180,9 +180,7 @@ test('the sidecar learns how long the probes give the slowest app to start', asy
 
 test('the sidecar learns whether its pod runs to completion', async () => {
   for (const restartPolicy of ['Always', 'OnFailure', 'Never']) {
-    const container = await initOf(
-      ourPod({ env: 'A = database/creds/a#username' }, { restartPolicy }),
-    );
+    const container = await initOf(ourPod({ env: 'A = secret/a#b' }, { restartPolicy }));
     assert.equal(
       envOf(container).RUNS_TO_COMPLETION,
       restartPolicy === 'Always' ? undefined : 'true',
@@ -192,9 +190,12 @@ test('the sidecar learns whether its pod runs to completion', async () => {
 
 test('the sidecar learns of vault-on-expiry: ignore, and another value stops no pod', async () => {
   assert.equal(envOf(await initOf(SERVED.acceptsExpiry)).ON_EXPIRY, 'ignore');
-  const container = await initOf(
+  const { stdout, stderr } = await inject(
+    policy,
     ourPod({ env: 'A = database/creds/a#username', 'on-expiry': 'Ignored' }),
   );
+  assert.match(stderr, /vault-on-expiry has no effect unless it is "ignore"/);
+  const [container] = parse(stdout).spec.initContainers;
   assert.equal(envOf(container).ON_EXPIRY, undefined);
   assert.equal(envOf(container).INJECTION_PROBLEMS, undefined);
 });
@@ -328,7 +329,7 @@ test('the init container refuses the folded lines that the policy warns of, and 
     'KEY = pki/issue/web#private_key common_name=web ou="a = b"',
   ]) {
     assert.deepEqual(parseSecrets(env, '{{').problems, []);
-    await injected(policy, ourPod({ env }));
+    await injected(policy, ourPod({ env, 'on-expiry': 'ignore' }));
   }
 });
 
@@ -459,13 +460,12 @@ test('only a pod with a namespace role and an address of its own connects to the
   }
 });
 
-test('our container waits for a missing secret, except in a Job and with rollouts', async () => {
+test('our container waits for a missing secret, except in a Job', async () => {
   const env = 'A = secret/a#b';
   for (const [pod, waits] of [
     [ourPod({ env }), 'true'],
     [ourPod({ env, renew: 'false' }), 'true'],
     [ourPod({ env, 'on-change': 'rollout' }), 'true'],
-    [ourPod({ env, 'on-change': 'rollout' }, { restartPolicy: 'Never' }), undefined],
     [ourPod({ env }, { restartPolicy: 'OnFailure' }), undefined],
     [ourPod({ env }, { restartPolicy: 'Never' }), undefined],
   ] as const) {

@@ -151,18 +151,17 @@ function decoded(
     .withAnnotation(ANNOTATION.onChange, 'rollout')
     .running()
     .build();
+  const name = pod.metadata.annotations?.[ANNOTATION.initContainer];
   const status = {
     ...pod.status,
     conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: ago(500) }],
-    initContainerStatuses: [
-      { name: pod.metadata.annotations?.[ANNOTATION.initContainer], ...init },
-    ],
+    initContainerStatuses: [{ name, ...init }],
     containerStatuses: [app],
   };
   const json = asPod({
     ...pod,
     metadata: { ...pod.metadata, creationTimestamp: ago(500), ...metadata },
-    spec: { ...pod.spec, initContainers: pod.spec.initContainers?.map((one) => ({ ...one, env })) },
+    spec: { ...pod.spec, initContainers: [{ name, env }] },
     status,
   });
   const facts = decodeWatchedPod(json, { authorization: undefined, allowLoopback: false }, true);
