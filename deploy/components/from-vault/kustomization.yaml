@@ -9,3 +9,4 @@ replacements:
         reject: [{ name: kubernetes-vault-agent-annotations }]
         fieldPaths: ['spec.variables.[name=^fromVault$].expression']
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^fromVault$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^fromVault$].expression'] }

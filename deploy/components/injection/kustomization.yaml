@@ -18,23 +18,29 @@ replacements:
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.matchConditions.[name=watched].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.matchConditions.[name=watched].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.matchConditions.[name=watched-workload].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.image }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^image$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.env }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^env$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.roleIds }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^roleIds$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.caConfigMap }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^caConfigMap$].expression'] }
   - source: { name: kubernetes-vault-injection, fieldPath: data.renew }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^renew$].expression'] }

@@ -7,10 +7,12 @@ replacements:
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^namespaceRoles$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^namespaceRoles$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^namespaceRoles$].expression'] }
   - source: { name: kubernetes-vault-logins, fieldPath: data.login }
     targets:
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^login$].expression'] }
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^login$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^login$].expression'] }
 # Pods that admit no connections open one for their push.
 patches:
   - target: { kind: NetworkPolicy, name: kubernetes-vault }

@@ -18,4 +18,5 @@ replacements:
   - source: { kind: ConfigMap, name: kubernetes-vault-agent-annotations, fieldPath: data.agentAnnotations }
     targets:
       - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault }, fieldPaths: ['spec.variables.[name=^agentAnnotations$].expression'] }
+      - { select: { kind: ValidatingAdmissionPolicy, name: kubernetes-vault-errors }, fieldPaths: ['spec.variables.[name=^agentAnnotations$].expression'] }
       - { select: { kind: MutatingAdmissionPolicy, name: kubernetes-vault-event-warnings }, fieldPaths: ['spec.variables.[name=^agentAnnotations$].expression'] }

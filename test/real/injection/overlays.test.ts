@@ -135,3 +135,27 @@ test("the component without-agent-annotations leaves out the injector's policy, 
   const ours = await inject({ kind: 'List', items }, inNamespace('default', SERVED.token));
   assert.match(ours.stdout, /313b0821/);
 });
+
+test('each binding keeps its own policy', async () => {
+  const bindings = (await rendered(overlay())).filter(({ kind }) =>
+    kind.endsWith('AdmissionPolicyBinding'),
+  );
+  assert.equal(bindings.length, 6);
+  for (const { metadata, spec } of bindings) assert.equal(spec.policyName, metadata.name);
+});
+
+test('the components give the policy that denies the same settings as the one that warns', async () => {
+  const components = ['logins', 'from-vault'];
+  const resources = ['settings.yaml', 'controller.yaml', ...components.map((one) => `${one}.yaml`)];
+  const folder = overlay({ resources }, [...components, 'without-agent-annotations']);
+  copyFileSync(join(DEPLOY, 'base/controller.yaml'), join(folder, 'controller.yaml'));
+  for (const one of components)
+    copyFileSync(join(DEPLOY, 'components', one, 'settings.yaml'), join(folder, `${one}.yaml`));
+  const items = await rendered(folder);
+  const warns = named(items, 'ValidatingAdmissionPolicy', TARGET.name).spec;
+  const denies = named(items, 'ValidatingAdmissionPolicy', `${TARGET.name}-errors`).spec;
+  assert.equal(denies.matchConditions[0].expression, warns.matchConditions[0].expression);
+  const expressions = new Map(warns.variables.map((one: KubeObject) => [one.name, one.expression]));
+  for (const { name, expression } of denies.variables)
+    assert.equal(expression, expressions.get(name) ?? expression, name);
+});

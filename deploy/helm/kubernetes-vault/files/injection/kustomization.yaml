@@ -4,7 +4,8 @@ kind: Kustomization
 resources:
   - policy.yaml
   - agent-annotations
-  - errors
+  - errors/policy.yaml
+  - errors/binding.yaml
   - event-warnings
   - repair
   - warnings.yaml

@@ -6,9 +6,9 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  # The chart, and errors/kustomization.yaml, replace the name and remove the namespace.
-  name: kubernetes-vault
-  namespace: errors
+  # Unlike the mutating policies, it can't begin with the name kubernetes-vault. kustomize would take the renaming for that
+  # of the policy that warns, and point that policy's binding here.
+  name: kubernetes-vault-errors
   labels:
     app: kubernetes-vault
 spec:
