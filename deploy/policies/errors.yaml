@@ -32,6 +32,8 @@ spec:
           ? variables.expiringVariables : [])
   validations:
     - expression: size(variables.newErrors) == 0
+      # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.
+      reason: Forbidden
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
         variables.newErrors.slice(0, [8, size(variables.newErrors)].min()).join('; ')

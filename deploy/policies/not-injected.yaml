@@ -34,6 +34,8 @@ spec:
                 v.?projected.?sources.orValue([]).exists(s, s.?secret.?name.orValue('').startsWith('from-vault.'))))))
   validations:
     - expression: "!variables.lacksContainer[0] || (request.operation == 'UPDATE' && variables.lacksContainer[1])"
+      # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.
+      reason: Forbidden
       message: >-
         the workload requests secrets from Vault, but has no init container to fetch them: pass its manifest through
         `kubernetes-vault inject` (docs/how-to/older-clusters.md)

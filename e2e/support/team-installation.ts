@@ -28,8 +28,8 @@ export class TeamInstallation implements AsyncDisposable {
   }
 
   /** Upgrades the chart, so that the leader looks for changed secrets every 5 seconds. */
-  async hurryRollouts(): Promise<void> {
-    await this.#reader.typed(`${UPGRADE} --set rollouts.interval=5s`);
+  async hurryRollouts(moreFlags = ''): Promise<void> {
+    await this.#reader.typed(`${UPGRADE} --set rollouts.interval=5s ${moreFlags}`);
   }
 
   /** Describes an app, whose namespace is deleted with the installation. It creates nothing yet. */

@@ -81,11 +81,11 @@
       ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
       : []
 
-# Node.js can't start with this much. A limit of 0 means none.
+# The init container requires about 16Mi for one small secret, and Node.js alone more than this. A limit of 0 means none.
 - name: tooLittleMemory
   expression: |-
     [variables.ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.formatProblems) == 0 &&
-      quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('8Mi')))
+      quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
       .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
 
 # VARIABLES THAT EXPIRE. A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.

@@ -9,6 +9,7 @@ import { version } from '../../../src/shared/base/version.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { WRITER_CHART } from '../../../test/support/chart/writer-chart.ts';
 import { blocksIn } from '../../../test/support/docs/markdown.ts';
+import { SHOWN_SETTINGS, shownWorkloads } from '../../../test/support/docs/shown-workloads.ts';
 import { workload } from '../../../test/support/inject/pods.ts';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import { replaceFile } from '../../../test/support/real/scratch-folder.ts';
@@ -201,11 +202,21 @@ describe('Argo CD', {
       running.use(installation);
       for (const name of ['pre-install', 'pre-upgrade']) installation.namespaces.add(name);
       await installation.install();
-      await installation.hurryRollouts();
+      await installation.hurryRollouts(SHOWN_SETTINGS);
       running.use(await startArgoCd());
     }),
   );
   after(() => running.disposeAsync());
+
+  test('every workload of the manual and the examples is admitted', async () => {
+    const items = shownWorkloads('shown');
+    const files = { 'all.yaml': items.map((one) => stringify(one)).join('---\n') };
+    await kubectl('create', 'namespace', 'shown');
+    await createApplication('shown', files, {});
+    await syncs('shown');
+    const names = await kubectl('get', 'all', '--namespace=shown', '--output=name');
+    assert.equal(names.match(/\/shown-\d+$/gm)?.length, items.length);
+  });
 
   test('after a Rollback during a wrong value, a sync and the undo lead back', async () => {
     const app = await start('undone');

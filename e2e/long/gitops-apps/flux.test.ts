@@ -3,11 +3,14 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { stringify } from 'yaml';
+import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
+import { SHOWN_SETTINGS, shownWorkloads } from '../../../test/support/docs/shown-workloads.ts';
 import { adviceFor, messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { followRepository, reconcile, startFlux } from '../../support/flux-controllers.ts';
 import { type GitServer, startGitServer } from '../../support/git-server.ts';
+import { kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
@@ -96,7 +99,7 @@ describe('Flux', {
     diagnosed(async () => {
       running.use(installation);
       await installation.install();
-      await installation.hurryRollouts();
+      await installation.hurryRollouts(SHOWN_SETTINGS);
       running.use(await startFlux());
     }),
   );
@@ -109,6 +112,33 @@ describe('Flux', {
     assert.match(await app.template(), /DRIFT/);
     await sync(app);
     assert.doesNotMatch(await app.template(), /DRIFT/);
+  });
+
+  test('every workload of the manual and the examples is admitted', async () => {
+    installation.namespaces.add('shown');
+    await kubectl('create', 'namespace', 'shown');
+    const git = running.use(await startGitServer());
+    const items = shownWorkloads('shown');
+    const hash = await git.commit({ 'all.yaml': items.map((one) => stringify(one)).join('---\n') });
+    await followRepository('shown', git.url, '24h', { interval: '24h', prune: true });
+    await reconcile('shown', hash);
+    const names = await kubectl('get', 'all', '--namespace=shown', '--output=name');
+    assert.equal(names.match(/\/shown-\d+$/gm)?.length, items.length);
+  });
+
+  test('a commit with an error is denied, and even force leaves the app running', async () => {
+    const app = await start('denied');
+    const force = ['--type=merge', '--patch={"spec":{"force":true}}'];
+    await kubectl('patch', '--namespace=flux-system', 'kustomization/denied', ...force);
+    const uids = async () => (await app.pods()).map(({ metadata }) => metadata.uid);
+    const before = await uids();
+    app.manifest.spec.template.metadata.annotations[ANNOTATION.onChange] = 'Rollout';
+    await commit(app);
+    await assert.rejects(sync(app), /vault-on-change must be/);
+    app.manifest.spec.template.metadata.annotations[ANNOTATION.onChange] = 'rollout';
+    await commit(app);
+    await sync(app);
+    assert.deepEqual(await uids(), before);
   });
 
   for (const kind of ['Deployment', 'StatefulSet']) {

@@ -1,13 +1,11 @@
 /** The policy that denies a workload with an error, and the small one for clusters that use `inject`. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parseAllDocuments } from 'yaml';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import { helmOn } from '../../support/chart/chart-cluster.ts';
 import { CHART } from '../../support/chart/helm.ts';
 import { type KubeObject, renderedObjects } from '../../support/chart/rendered-chart.ts';
-import { blocksIn } from '../../support/docs/markdown.ts';
+import { shownWorkloads } from '../../support/docs/shown-workloads.ts';
 import { injected } from '../../support/inject/inject.ts';
 import { podAskingFor, withApp } from '../../support/inject/pods.ts';
 import { keyRef } from '../../support/inject/references.ts';
@@ -131,20 +129,20 @@ test('an Argo Rollout is denied too, but not if it has no template', async () =>
 });
 
 test('every workload in the manual and the examples is admitted', async () => {
-  const read = (file: string) => readFileSync(file, 'utf8');
-  const texts = [
-    ...globSync(['README.md', 'docs/**/*.md']).flatMap((page) => blocksIn(read(page), 'yaml')),
-    ...globSync(['deploy/examples/*.yaml', 'deploy/examples/generated-configmap/*.yaml']).map(read),
-  ];
-  const workloads = texts
-    .flatMap((text) => [...parseAllDocuments(text, { logLevel: 'error' })])
-    .flatMap((document) => (document.errors.length === 0 && document.toJS()) || [])
-    .filter((one) => /^(apps|batch)\//.test(one.apiVersion) && one.spec);
-  assert.ok(workloads.length > 15, `${workloads.length} workloads`);
-  for (const object of workloads) {
-    const denial = await denialOf(withMetadata(object, { namespace: 'shop', name: 'shown' }));
-    assert.doesNotMatch(denial ?? '', /ValidatingAdmissionPolicy/, JSON.stringify(object));
-  }
+  for (const object of shownWorkloads('shop'))
+    assert.equal(await denialOf(object), undefined, JSON.stringify(object));
+});
+
+// Flux's `force` and Argo CD's `Force=true` also delete an object whose update is invalid, and then create it again.
+test('a denial is no reason for apply --force to delete the workload', async () => {
+  const named = (object: KubeObject) => JSON.stringify(withMetadata(object, { name: 'forced' }));
+  const apply = (object: KubeObject) =>
+    kubectl(['apply', '--force', '--filename=-'], plane.laptop(), named(object));
+  const uid = async () => (await inShop('get', 'deployment/forced', '-o=jsonpath={..uid}')).stdout;
+  await apply(web({ env: KV }));
+  const before = await uid();
+  await assert.rejects(apply(FAULTY), /vault-on-change must be/);
+  assert.equal(await uid(), before);
 });
 
 test('with injection.manual, only a workload that was not injected is denied', async () => {
@@ -153,6 +151,7 @@ test('with injection.manual, only a workload that was not injected is denied', a
   await helm.run('upgrade', CHART, '--reuse-values', ...manual);
   const denial = await until('the small policy is in effect', () => denialOf(request));
   assert.match(denial, /pass its manifest through `kubernetes-vault inject`/);
+  await assert.rejects(plane.request('POST', pathOf(request), request), /answered 403/);
   const reference = web({}, withApp({ env: [keyRef('A', 'a')] }), 'CronJob');
   assert.equal((await denialOf(reference))?.includes('kubernetes-vault inject'), true);
 

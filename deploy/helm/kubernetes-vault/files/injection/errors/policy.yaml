@@ -572,11 +572,11 @@ spec:
           ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
           : []
 
-    # Node.js can't start with this much. A limit of 0 means none.
+    # The init container requires about 16Mi for one small secret, and Node.js alone more than this. A limit of 0 means none.
     - name: tooLittleMemory
       expression: |-
         [variables.ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.formatProblems) == 0 &&
-          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('8Mi')))
+          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
 
     # VARIABLES THAT EXPIRE. A setting: the mounts of KV engines, in addition to the one that has the namespaces' folders.
@@ -993,7 +993,7 @@ spec:
     - name: old_tooLittleMemory
       expression: |-
         [variables.old_ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.old_formatProblems) == 0 &&
-          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('8Mi')))
+          quantity(limit).isGreaterThan(quantity('0')) && !quantity(limit).isGreaterThan(quantity('10Mi')))
           .map(limit, "the init container can't start with vault-limits-memory: " + limit + '; set at least 64Mi, or remove the annotation')
     - name: old_longRunningContainers
       expression: |-
@@ -1025,6 +1025,8 @@ spec:
           ? variables.expiringVariables : [])
   validations:
     - expression: size(variables.newErrors) == 0
+      # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.
+      reason: Forbidden
       # The API server drops a message of more than 5 KiB.
       messageExpression: |-
         variables.newErrors.slice(0, [8, size(variables.newErrors)].min()).join('; ')
