@@ -24,12 +24,16 @@ spec:
     # THE SAME FOR THE WORKLOAD BEFORE AN UPDATE. These are evaluated only if it has an error after the update.
     # include pieces/workload-errors.yaml for oldObject
 
-    # A workload may lose vault-on-change again, as it does in a rollback, as long as it gets no new path.
+    # A rollback replaces the whole template. So a workload may lose vault-on-change again as long as it gets no new path,
+    # and one with vault-on-expiry: ignore may return to any revision.
+    - name: newPaths
+      expression: |-
+        !variables.asksUs ? [] : variables.undecidedPaths.filter(path,
+          request.operation == 'CREATE' || !(variables.old_ignoresExpiry || path in variables.old_expiringPaths))
     - name: newErrors
       expression: |-
         variables.errors.filter(error, request.operation == 'CREATE' || !(error in variables.old_errors)) +
-        (variables.asksUs && variables.undecidedPaths.exists(path, request.operation == 'CREATE' || !(path in variables.old_expiringPaths))
-          ? variables.expiringVariables : [])
+        (size(variables.newPaths) == 0 ? [] : ['the environment variable from ' + variables.newPaths[0] + variables.willExpire])
   validations:
     - expression: size(variables.newErrors) == 0
       # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.

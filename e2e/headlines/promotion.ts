@@ -75,7 +75,7 @@ export function promotion(staging: Team): void {
     staging.developer.writes('web.yaml', MANIFEST.replace('./db', './absent'));
     await staging.developer.typed('kubectl apply -f web.yaml');
     const stuck =
-      /^kubernetesvault_pods_stuck\{(?=.*"secret-missing")(?=.*fixed_by="app")(?=.*"staging").* 1$/m;
+      /^kubernetesvault_pods_stuck\{(?=.*"write-failed")(?=.*fixed_by="app")(?=.*"staging").* 1$/m;
     await eventually('the metric has the namespace', async () =>
       stuck.test((await scrapeControllers()).join('')),
     );

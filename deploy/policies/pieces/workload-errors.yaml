@@ -61,8 +61,9 @@
   expression: variables.canInject && !variables.asksUs && !('vault.hashicorp.com/agent-inject' in variables.annotations)
 - name: misplacedRequests
   expression: |-
-    variables.getsNoSecrets && request.kind.kind != 'Pod' && [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].exists(outer,
-      ${askForAnything}.exists(key, 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
+    variables.canInject && request.kind.kind != 'Pod' && [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].exists(outer,
+      (variables.getsNoSecrets ? ${askForAnything} : variables.asksUs ? ${askForSecrets} : []).exists(key,
+        !(key in variables.ourAnnotations) && 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
       ? variables.misplacedAnnotations : []
 # A key without our prefix may be another tool's.
 - name: misspeltRequests
@@ -81,7 +82,7 @@
       ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
       : []
 
-# The init container requires about 16Mi for one small secret, and Node.js alone more than this. A limit of 0 means none.
+# The init container requires about 16Mi, even for a token alone. A limit of 0 means none.
 - name: tooLittleMemory
   expression: |-
     [variables.ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.formatProblems) == 0 &&
@@ -114,23 +115,28 @@
       .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
       .map(found, found.findAll(r'[\w.$].*', 1)[0])
       .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+- name: ignoresExpiry
+  expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
 - name: undecidedPaths
   expression: |-
-    'on-change' in variables.ourAnnotations || variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore' ? [] : variables.expiringPaths
+    'on-change' in variables.ourAnnotations || variables.ignoresExpiry ? [] : variables.expiringPaths
 # A rollout needs the controllers to keep the lease alive, and can't get ahead of a static role's rotation.
 - name: expiryAdvice
   expression: |-
     variables.rollouts && variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' &&
     request.kind.kind != 'Pod' && !variables.expiringPaths.exists(path, path.contains('/static-cred')) &&
     !['strategy', 'updateStrategy'].exists(key, dyn(object).spec[?key].?type.orValue('') in ['Recreate', 'OnDelete'])
-      ? 'add pod.boostport.com/vault-on-change: rollout to the pod template (or restart, if the secret lasts less than an hour)'
+      ? 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
+        ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')
     : (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
       'add pod.boostport.com/vault-on-change: restart to the pod template'
+- name: willExpire
+  expression: |-
+    ' will stop working while the app is running: ' + variables.expiryAdvice +
+    ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"
 - name: expiringVariables
   expression: |-
-    size(variables.undecidedPaths) == 0 ? [] : ['the environment variable from ' + variables.undecidedPaths[0] +
-      ' will stop working while the app is running: ' + variables.expiryAdvice +
-      ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"]
+    size(variables.undecidedPaths) == 0 ? [] : ['the environment variable from ' + variables.undecidedPaths[0] + variables.willExpire]
 
 # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
 - name: errors

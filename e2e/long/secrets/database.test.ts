@@ -128,7 +128,10 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     await vault.request('POST', ROLE, { creation_statements: slowly });
     await kubectl('delete', SHOP, 'deployment/web', '--cascade=foreground');
     await applyObjects(
-      workload('Deployment', podAskingFor({ env: USER }, { containers: [IDLE_APP] })),
+      workload(
+        'Deployment',
+        podAskingFor({ env: USER, 'on-expiry': 'ignore' }, { containers: [IDLE_APP] }),
+      ),
     );
     const { metadata } = await readyPod();
     for (const restarts of ['1 1', '2 2']) {

@@ -3,6 +3,7 @@ import { elements, fields, text } from '../../shared/base/json.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
+  NoRouteError,
   RetryableVaultError,
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
@@ -25,8 +26,7 @@ export async function listLeases(
   const request = { name: `list ${path}`, method: 'GET', path, query: 'list=true' } as const;
   const answer = await ask(vault, request, signal && { signal }).catch(vaultFailure);
   if (isVaultError(answer)) {
-    // An empty list is a 404 without a text. One with a text is about something else, such as an unknown namespace.
-    if (answer.kind === 'missing' && !answer.detail.includes(': ')) return new Set();
+    if (answer.kind === 'missing' && !(answer instanceof NoRouteError)) return new Set();
     throw answer;
   }
   const { keys } = fields(answer.values['data']);

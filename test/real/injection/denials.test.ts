@@ -84,12 +84,38 @@ test('a request in kube-system is denied, but none in a namespace that another i
 });
 
 const OWNER = { apiVersion: 'example.com/v1', kind: 'Database', name: 'db', uid: 'a' };
-const NOT_BY_A_USER = [{ ownerReferences: [OWNER] }, { labels: { 'velero.io/restore-name': 'a' } }];
+const restoredBy = (name: string) => ({ labels: { 'velero.io/restore-name': name } });
+const NOT_BY_A_USER = [
+  { ownerReferences: [OWNER] },
+  restoredBy('a'),
+  { annotations: { 'helm.sh/hook': 'pre-delete' } },
+];
 
-test('a pod, an owned workload and a restored one are never denied', async () => {
+test('a pod, an owned workload, a restored one and the hook of a deletion are never denied', async () => {
   assert.equal(await denialOf(podAskingFor({ env: LEASE, 'on-change': 'Rollout' })), undefined);
   for (const metadata of NOT_BY_A_USER)
     assert.equal(await denialOf(withMetadata(FAULTY, metadata)), undefined);
+});
+
+test("a restore may overwrite a workload, but its label doesn't excuse later updates", async () => {
+  const restored = (object: KubeObject, by: string) =>
+    withMetadata(object, { name: 'restored', ...restoredBy(by) });
+  await plane.request('POST', pathOf(FAULTY), restored(web({ env: KV }), 'first'));
+  assert.equal(await denialOf(restored(FAULTY, 'second'), 'PUT'), undefined);
+  assert.match((await denialOf(restored(FAULTY, 'first'), 'PUT')) ?? '', /vault-on-change must be/);
+});
+
+test('vault-on-expiry: ignore lets a workload return to a revision with an expiring variable', async () => {
+  const undone = (annotations: Record<string, string>) =>
+    withMetadata(web(annotations), { name: 'undone' });
+  await plane.request('POST', pathOf(FAULTY), undone({ env: KV }));
+  assert.match((await denialOf(undone({ env: LEASE }), 'PUT')) ?? '', /vault-on-expiry: ignore/);
+  await plane.request(
+    'PUT',
+    `${pathOf(FAULTY)}/undone`,
+    undone({ env: KV, 'on-expiry': 'ignore' }),
+  );
+  assert.equal(await denialOf(undone({ env: LEASE }), 'PUT'), undefined);
 });
 
 test('a workload that already has an error can be changed, scaled, restarted, corrected and deleted', async () => {
@@ -118,7 +144,7 @@ test('an update is denied for the error that it introduces, even outside the ann
   // An undo returns to the revision without vault-on-change, but a new path requires a decision.
   assert.equal(await denialOf(web({ env: LEASE }), 'PUT'), undefined);
   const more = web({ env: `${LEASE}\nKEY = aws/sts/web#secret_key` });
-  assert.match((await denialOf(more, 'PUT')) ?? '', /will stop working/);
+  assert.match((await denialOf(more, 'PUT')) ?? '', /aws\/sts\/web will stop working/);
 });
 
 test('an Argo Rollout is denied too, but not if it has no template', async () => {

@@ -88,6 +88,11 @@ export const DENIED: Readonly<Record<string, Denial>> = {
     message: 'move them to its pod template',
     corrected: web({ env: KV }),
   },
+  'a request on the Deployment itself, beside another in its template': {
+    object: annotated(web({ secrets: 'db = ./db' }), { [ANNOTATION.env]: KV }),
+    message: 'move them to its pod template',
+    corrected: web({ secrets: 'db = ./db', env: KV }),
+  },
   'a misspelt request': {
     object: web({ evn: KV }),
     message: 'the nearest name is pod.boostport.com/vault-env',

@@ -158,7 +158,7 @@
       DB_PASSWORD = secret/apps/shop/db#password
     pod.boostport.com/vault-approle: web
   check: warns
-  node: VaultSecretFailed .*web
+  node: 'refused: .*"web" has no role_id'
 
 - name: the Injector's annotations, with nothing that serves them
   annotations: |

@@ -5,6 +5,8 @@ import {
   isEngineError,
   isVaultError,
   MAX_ENGINE_ERROR_LENGTH,
+  NoRouteError,
+  RetryableVaultError,
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
@@ -177,6 +179,9 @@ export class SecretReader {
       throw new EngineChangedError(request.path, mismatch.change);
     }
     if (!optional || result.kind !== 'missing') throw result;
+    // A gateway can answer in Vault's format, and must not make the pod delete a file.
+    if (previous !== undefined && result instanceof NoRouteError)
+      throw new RetryableVaultError('malformed', result.request, result.detail);
     const hint =
       mismatch || hasWildcard(request.path)
         ? this.explain(result, request).message

@@ -59,6 +59,13 @@ export class DeletedVersionError extends FinalVaultError {
   }
 }
 
+/** A 404 with a message. Vault gives none for a secret or list that doesn't exist, so this one has another cause. */
+export class NoRouteError extends FinalVaultError {
+  constructor(request: string, detail: string) {
+    super('missing', request, detail);
+  }
+}
+
 export type VaultError = RetryableVaultError | FinalVaultError;
 
 export function isVaultError(error: unknown): error is VaultError {
@@ -157,17 +164,19 @@ export function errorOfAnswer(
     return new RetryableVaultError('malformed', name, problem);
   }
   if (status === 403) return new FinalVaultError('denied', name, detail);
-  if (status === 404) return missingError(name, detail, body);
+  if (status === 404) return missingError(name, detail, body, errors);
   return new FinalVaultError('rejected', name, detail);
 }
 
 /** The 404 for a deleted or destroyed version includes that version's metadata. */
-function missingError(name: string, detail: string, body: string): FinalVaultError {
+function missingError(name: string, detail: string, body: string, errors: string): FinalVaultError {
   const metadata = fields(fields(fieldsIn(body)['data'])['metadata']);
   const version = count(metadata['version']);
-  return version && metadata['destroyed'] === false
-    ? new DeletedVersionError(name, detail, version)
-    : new FinalVaultError('missing', name, detail);
+  if (version && metadata['destroyed'] === false)
+    return new DeletedVersionError(name, detail, version);
+  return errors === '' || version
+    ? new FinalVaultError('missing', name, detail)
+    : new NoRouteError(name, detail);
 }
 
 /** A database's driver names the cause last, after the user, the host and its addresses. */

@@ -11,6 +11,5 @@ injection:
   enabled: true
   ca: { configMap: ca-of-apps }
   clientCertificateSecret: vault-client
-  kvEngines: [team-a]
   env: { SECRETS_REFRESH: 1m }
   resources: { limits: { cpu: 0.5 } }

@@ -22,6 +22,7 @@ rollouts: { enabled: true, interval: 30s, maxChecksPerSecond: 200, maxConcurrent
 injection:
   enabled: true
   fromVault: true
+  kvEngines: [team-a]
   login: { mount: kubernetes, type: kubernetes }
   minRefresh: 10s
   matchingLimits: { cpu: 0.2 }

@@ -72,7 +72,7 @@ export function misplacedAnnotations(planned: PlannedPod): Finding[] {
     return warnings.misplacedAnnotations.map((one) => warning('misplaced-annotation', one));
   return misplaced.map(({ key, path, steps }) => {
     const mayBeMeant =
-      isServed(planned) ||
+      (isServed(planned) && warnings.misplacedRequests.length === 0) ||
       key in annotationsOf(pod) ||
       (LOGINS.includes(key) && path.endsWith('labels'));
     return (mayBeMeant ? warning : mistake)(

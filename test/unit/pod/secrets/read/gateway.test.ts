@@ -5,8 +5,9 @@ import type { VaultClient } from '../../../../../src/shared/vault/client/vault-c
 import { checkAnswer } from '../../../../../src/shared/vault/client/vault-error.ts';
 import { aPod, USER_FILE } from '../../../../support/secrets/started-pod.ts';
 
-function likeKong(status: number): VaultClient['send'] {
-  const body = '{"message":"no Route matched with those values","request_id":"6d1f0c2e"}';
+const OF_KONG = '{"message":"no Route matched with those values","request_id":"6d1f0c2e"}';
+
+function answering(status: number, body: string): VaultClient['send'] {
   return async ({ name, path }) =>
     checkAnswer(name, { status, origin: 'kong', location: undefined, body }, [], path);
 }
@@ -16,7 +17,7 @@ for (const status of [403, 404]) {
     using rig = await aPod({ secrets: `a [optional] = secret/app#a\n${USER_FILE}` });
     const { pod, vault } = rig;
     const { send } = vault.client;
-    vault.client.send = likeKong(status);
+    vault.client.send = answering(status, OF_KONG);
     await rig.advanceSeconds(600);
     assert.deepEqual([pod.file('a'), pod.isReady], ['one', true]);
     assert.deepEqual(await rig.problems(), ['vault-unavailable a']);
@@ -27,3 +28,11 @@ for (const status of [403, 404]) {
     assert.deepEqual([pod.runs.length, vault.tokens.size, vault.users()], [1, 1, ['user-1']]);
   });
 }
+
+test("a gateway's 404 in Vault's format deletes no optional file", async () => {
+  using rig = await aPod({ secrets: 'a [optional] = secret/app#a' });
+  rig.vault.client.send = answering(404, '{"errors":["Not Found"]}');
+  await rig.advanceSeconds(600);
+  assert.deepEqual([rig.pod.file('a'), rig.pod.isReady], ['one', true]);
+  assert.deepEqual(await rig.problems(), ['vault-unavailable a']);
+});

@@ -28,11 +28,14 @@ spec:
     # `kubernetes-vault inject` takes a policy with a condition named `watched` for the one that warns.
     - name: watched-workload
       expression: 'true'
-    # The denial of an owned object would only reach its controller. A restore brings back what has run before.
+    # The denial of an owned object would only reach its controller. A restore brings back what has run before, and its label
+    # stays on the object. Helm takes the hooks of a deletion or rollback from the stored release, which nobody can correct.
     - name: applied-by-a-user
       expression: |-
         !has(object.metadata.ownerReferences) &&
-        !(request.operation == 'CREATE' && 'velero.io/restore-name' in object.metadata.?labels.orValue({}))
+        object.metadata.?labels[?'velero.io/restore-name'].orValue('') in
+          ['', request.operation == 'CREATE' ? '' : oldObject.metadata.?labels[?'velero.io/restore-name'].orValue('')] &&
+        !object.metadata.?annotations[?'helm.sh/hook'].orValue('').matches('delete|rollback')
   # The components of kustomize set these in every validating policy.
   # keep agentAnnotations fromVault
   variables:
@@ -552,8 +555,9 @@ spec:
       expression: variables.canInject && !variables.asksUs && !('vault.hashicorp.com/agent-inject' in variables.annotations)
     - name: misplacedRequests
       expression: |-
-        variables.getsNoSecrets && request.kind.kind != 'Pod' && [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].exists(outer,
-          ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(key, 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
+        variables.canInject && request.kind.kind != 'Pod' && [dyn(object), dyn(object).spec.?jobTemplate.orValue({})].exists(outer,
+          (variables.getsNoSecrets ? ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'] : variables.asksUs ? ['env', 'secrets', 'templates'] : []).exists(key,
+            !(key in variables.ourAnnotations) && 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
           ? variables.misplacedAnnotations : []
     # A key without our prefix may be another tool's.
     - name: misspeltRequests
@@ -572,7 +576,7 @@ spec:
           ? ['pods in kube-system get no secrets from Vault: move the workload to another namespace, or use a real Secret (docs/how-to/real-secrets.md)']
           : []
 
-    # The init container requires about 16Mi for one small secret, and Node.js alone more than this. A limit of 0 means none.
+    # The init container requires about 16Mi, even for a token alone. A limit of 0 means none.
     - name: tooLittleMemory
       expression: |-
         [variables.ourAnnotations[?'limits-memory'].orValue('0')].filter(limit, size(variables.formatProblems) == 0 &&
@@ -605,23 +609,25 @@ spec:
           .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
           .map(found, found.findAll(r'[\w.$].*', 1)[0])
           .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+    - name: ignoresExpiry
+      expression: variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
     - name: undecidedPaths
       expression: |-
-        'on-change' in variables.ourAnnotations || variables.ourAnnotations[?'on-expiry'].orValue('') == 'ignore' ? [] : variables.expiringPaths
+        'on-change' in variables.ourAnnotations || variables.ignoresExpiry ? [] : variables.expiringPaths
     # A rollout needs the controllers to keep the lease alive, and can't get ahead of a static role's rotation.
     - name: expiryAdvice
       expression: |-
         variables.rollouts && variables.loginMethod == 'namespace' && variables.ourAnnotations[?'renew'].orValue('') != 'true' &&
         request.kind.kind != 'Pod' && !variables.expiringPaths.exists(path, path.contains('/static-cred')) &&
         !['strategy', 'updateStrategy'].exists(key, dyn(object).spec[?key].?type.orValue('') in ['Recreate', 'OnDelete'])
-          ? 'add pod.boostport.com/vault-on-change: rollout to the pod template (or restart, if the secret lasts less than an hour)'
+          ? 'add pod.boostport.com/vault-on-change: rollout to the pod template' +
+            ('renew' in variables.ourAnnotations ? '' : ' (or restart, if the secret lasts less than an hour)')
         : (variables.isSidecar || !('renew' in variables.ourAnnotations) ? '' : 'remove vault-renew, and ') +
           'add pod.boostport.com/vault-on-change: restart to the pod template'
-    - name: expiringVariables
+    - name: willExpire
       expression: |-
-        size(variables.undecidedPaths) == 0 ? [] : ['the environment variable from ' + variables.undecidedPaths[0] +
-          ' will stop working while the app is running: ' + variables.expiryAdvice +
-          ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"]
+        ' will stop working while the app is running: ' + variables.expiryAdvice +
+        ". If the app handles that, or the secret doesn't expire, add pod.boostport.com/vault-on-expiry: ignore"
 
     # THE ERRORS: the pods can't start, or would start without their secrets. Unlike `problems`, this list stops no pod.
     - name: errors
@@ -973,8 +979,9 @@ spec:
       expression: variables.old_canInject && !variables.old_asksUs && !('vault.hashicorp.com/agent-inject' in variables.old_annotations)
     - name: old_misplacedRequests
       expression: |-
-        variables.old_getsNoSecrets && request.kind.kind != 'Pod' && [dyn(oldObject), dyn(oldObject).spec.?jobTemplate.orValue({})].exists(outer,
-          ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'].exists(key, 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
+        variables.old_canInject && request.kind.kind != 'Pod' && [dyn(oldObject), dyn(oldObject).spec.?jobTemplate.orValue({})].exists(outer,
+          (variables.old_getsNoSecrets ? ['approle', 'role', 'env', 'secrets', 'templates', 'as-secret'] : variables.old_asksUs ? ['env', 'secrets', 'templates'] : []).exists(key,
+            !(key in variables.old_ourAnnotations) && 'pod.boostport.com/vault-' + key in outer.?metadata.?annotations.orValue({})))
           ? variables.old_misplacedAnnotations : []
     - name: old_misspeltRequests
       expression: |-
@@ -1011,18 +1018,24 @@ spec:
           .map(line, line.findAll(r'[=\s"`][\w./$()-]{1,200}/(creds|static-creds?|sts|issue)/[\w.@$()-]{1,200}/?', 3)).flatten()
           .map(found, found.findAll(r'[\w.$].*', 1)[0])
           .filter(path, !path.matches(r'^\.|^kv[\w-]*/|/data/|/$') && !variables.kvPrefixes.exists(prefix, path.startsWith(prefix)))
+    - name: old_ignoresExpiry
+      expression: variables.old_ourAnnotations[?'on-expiry'].orValue('') == 'ignore'
     - name: old_errors
       expression: |-
         variables.old_misplacedRequests + variables.old_misspeltRequests + variables.old_requestWithoutLogin + variables.old_requestInKubeSystem +
         (!variables.old_asksUs ? [] : variables.old_problems + variables.old_malformedVariables + variables.old_malformedFiles +
           variables.old_malformedDefinitions + variables.old_tooLittleMemory)
 
-    # A workload may lose vault-on-change again, as it does in a rollback, as long as it gets no new path.
+    # A rollback replaces the whole template. So a workload may lose vault-on-change again as long as it gets no new path,
+    # and one with vault-on-expiry: ignore may return to any revision.
+    - name: newPaths
+      expression: |-
+        !variables.asksUs ? [] : variables.undecidedPaths.filter(path,
+          request.operation == 'CREATE' || !(variables.old_ignoresExpiry || path in variables.old_expiringPaths))
     - name: newErrors
       expression: |-
         variables.errors.filter(error, request.operation == 'CREATE' || !(error in variables.old_errors)) +
-        (variables.asksUs && variables.undecidedPaths.exists(path, request.operation == 'CREATE' || !(path in variables.old_expiringPaths))
-          ? variables.expiringVariables : [])
+        (size(variables.newPaths) == 0 ? [] : ['the environment variable from ' + variables.newPaths[0] + variables.willExpire])
   validations:
     - expression: size(variables.newErrors) == 0
       # The default is Invalid, on which `kubectl apply --force`, Flux and Argo CD may delete the running workload.

@@ -26,11 +26,14 @@ spec:
     # `kubernetes-vault inject` takes a policy with a condition named `watched` for the one that warns.
     - name: watched-workload
       expression: 'true'
-    # The denial of an owned object would only reach its controller. A restore brings back what has run before.
+    # The denial of an owned object would only reach its controller. A restore brings back what has run before, and its label
+    # stays on the object. Helm takes the hooks of a deletion or rollback from the stored release, which nobody can correct.
     - name: applied-by-a-user
       expression: |-
         !has(object.metadata.ownerReferences) &&
-        !(request.operation == 'CREATE' && 'velero.io/restore-name' in object.metadata.?labels.orValue({}))
+        object.metadata.?labels[?'velero.io/restore-name'].orValue('') in
+          ['', request.operation == 'CREATE' ? '' : oldObject.metadata.?labels[?'velero.io/restore-name'].orValue('')] &&
+        !object.metadata.?annotations[?'helm.sh/hook'].orValue('').matches('delete|rollback')
     # Helm doesn't always pass its hooks to a post-renderer.
     - name: no-hook
       expression: "!('helm.sh/hook' in object.metadata.?annotations.orValue({}))"
