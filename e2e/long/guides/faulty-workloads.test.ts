@@ -163,7 +163,6 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
       team.kubectl('get', 'deployments', '-l=app!=rolling', '-o=jsonpath={..generation}');
     const before = await generations();
     await team.put('api', { key: 'second' });
-    await team.kubectl('annotate', 'pods', '--all', `${ANNOTATION.refreshAt}=now`);
     const follows = async () => (await keyOf(app('rolling', {})).catch(String)) === 'second';
     await eventually('the app has the new value', follows, 180_000);
     assert.equal(await generations(), before);
