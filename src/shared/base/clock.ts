@@ -68,8 +68,9 @@ export function every(clock: Clock, ms: number, run: () => void): Disposable {
   let cancel: Cancel = () => {};
   const wait = () => {
     cancel = clock.callAt(clock.now() + ms, () => {
-      run();
+      // The next timer is set first, so that `run` can dispose of it.
       wait();
+      run();
     });
   };
   wait();

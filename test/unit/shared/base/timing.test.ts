@@ -17,6 +17,17 @@ test('S42 a repeated call runs at its interval, until it is disposed of', () => 
   assert.equal(calls.length, 2);
 });
 
+test('a repeated call can dispose of its own timer', () => {
+  const clock = virtualClock();
+  let calls = 0;
+  const repeated = every(clock, 1_000, () => {
+    calls += 1;
+    repeated[Symbol.dispose]();
+  });
+  clock.advance(5_000);
+  assert.equal(calls, 1);
+});
+
 test("S33 a call that is due in a year does not come when Node's longest timer fires", (t) => {
   const yearMs = 365 * 24 * 3_600_000;
   let now = 0;
