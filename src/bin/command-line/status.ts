@@ -10,6 +10,7 @@ import { isOfLeader, type Status } from '../../controller/status/status.ts';
 import { systemClock as clock, pause } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { withChoiceInRemedies } from '../../shared/kube/api/kubeconfig-choice.ts';
+import { serve } from '../../shared/telemetry/http-server.ts';
 import { complain, print } from './output.ts';
 
 export interface StatusCommand extends PodChoice {
@@ -42,7 +43,7 @@ export async function runStatus(command: StatusCommand): Promise<never> {
   try {
     if (stderr.isTTY) complain('Asking the controllers…\n');
     const first = await read(command.filter ?? '');
-    await (command.web ? serve : command.watch ? watch : printOnce)(command, read, first);
+    await (command.web ? showPage : command.watch ? watch : printOnce)(command, read, first);
     return process.exit();
   } catch (error) {
     report(error);
@@ -95,9 +96,9 @@ function render(status: Status, { output, watch, filter }: StatusCommand): strin
   return renderStatus(status, { isFiltered: Boolean(filter), colours });
 }
 
-async function serve({ filter }: StatusCommand, read: ReadStatus): Promise<void> {
-  const server = statusServer(read, report).listen(0, '127.0.0.1');
-  await once(server, 'listening');
+async function showPage({ filter }: StatusCommand, read: ReadStatus): Promise<void> {
+  const server = statusServer(read, report);
+  using _ = await serve(server, { port: 0, address: '127.0.0.1', portKey: '--web' });
   const query = filter ? `?filter=${encodeURIComponent(filter)}` : '';
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/${query}`;
   print(`The status page is at ${url} until you press Ctrl-C.\n`);

@@ -2,19 +2,21 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
+import { byteBudget } from '../../shared/base/byte-budget.ts';
 import { codeOf, messageOf } from '../../shared/base/errors.ts';
+import { limitClients, REQUEST_OPTIONS } from '../../shared/base/http-clients.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import { MAX_PUSH_BYTES } from '../../shared/wire/push.ts';
 import { InitError } from '../../shared/wire/termination.ts';
-import { IdleConnectionLimit } from './idle-connection-limit.ts';
 import type { KeyAndCertificate } from './self-signed-certificate.ts';
 
 /** Slow clients are disconnected after these timeouts for the TLS handshake, the headers and the whole request. */
 const TIMEOUTS = { handshakeTimeout: 5_000, headersTimeout: 5_000, requestTimeout: 10_000 };
 const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
-/** Above this number of connections, each new one makes the server close another, preferably an idle one. */
 const MAX_CONNECTIONS = 100;
+/** For the bodies of all unanswered requests together. A push usually takes a few kilobytes. */
+const MAX_BYTES_WAITING = 2 * MAX_PUSH_BYTES;
 /** An oversized body is still read and discarded up to this size, so that its sender can receive the error reply. */
 const MAX_DISCARDED_BYTES = 8 * MAX_PUSH_BYTES;
 
@@ -71,16 +73,17 @@ export async function startServer({ host, port, identity, log }: ServerOptions):
   const server = createServer({
     key,
     cert,
+    ...REQUEST_OPTIONS,
     ...TIMEOUTS,
     connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
   });
-  const limit = new IdleConnectionLimit(MAX_CONNECTIONS);
+  limitClients(server, MAX_CONNECTIONS);
+  const budget = byteBudget<Socket>(MAX_BYTES_WAITING, () => new Error('too much data is waiting'));
   const endpoints = new Map<string, Endpoint>();
   const inFlight = new Set<{ readonly path: string; readonly sent: Promise<void> }>();
   const handleRequest = async (request: IncomingMessage, response: ServerResponse) => {
     const body = await readBody(request);
     if (body === undefined) return;
-    limit.onRequest(request.socket);
     const path = pathOf(request);
     const endpoint = endpoints.get(path) ?? endpoints.get(path.replace(/^(\/[^/]+\/).*/, '$1*'));
     const reply = endpoint?.(request, body) ?? textReply(404, 'Pushes go to /');
@@ -91,8 +94,11 @@ export async function startServer({ host, port, identity, log }: ServerOptions):
     inFlight.add(entry);
     await entry.sent.finally(() => inFlight.delete(entry));
   };
-  server.on('request', (request, response) => void handleRequest(request, response));
-  server.on('connection', (socket) => limit.onConnection(socket));
+  server.on('request', (request, response) => {
+    const { socket } = request;
+    budget.spend(socket, roomForBody(request));
+    void handleRequest(request, response).finally(() => budget.release(socket));
+  });
   try {
     await once(server.listen({ host, port }), 'listening');
   } catch (cause) {
@@ -148,6 +154,11 @@ function send(response: ServerResponse, { status, type, body, allow }: HttpReply
   });
   response.end(body);
   return promise;
+}
+
+function roomForBody({ headers }: IncomingMessage): number {
+  const length = headers['transfer-encoding'] ? Infinity : Number(headers['content-length'] ?? 0);
+  return Math.min(length, MAX_PUSH_BYTES);
 }
 
 /** Reads the whole body of a request. Resolves with undefined if the connection ended early. */

@@ -6,25 +6,26 @@ import type {
   ServerResponse,
 } from 'node:http';
 import type { Server } from 'node:net';
+import { limitClients, REQUEST_OPTIONS } from '../base/http-clients.ts';
 
 /** Limits for slow clients. A scrape or a probe takes milliseconds. */
 export const SERVER_LIMITS = {
+  ...REQUEST_OPTIONS,
   headersTimeout: 10_000,
   requestTimeout: 10_000,
   /** Longer than the usual scrape interval, so that connections are reused. */
   keepAliveTimeout: 75_000,
-  maxHeaderSize: 8_192,
   /** How often Node checks the timeouts above. */
   connectionsCheckingInterval: 5_000,
 } as const;
 
-/** More connections are refused. */
-const MAX_CONNECTIONS = 128;
+/** Each can hold a response that its client doesn't read, and the metrics of a large cluster take a megabyte. */
+const MAX_CONNECTIONS = 32;
 
 export interface TextAnswer {
   readonly status: number;
   readonly type: string;
-  readonly text: string;
+  readonly text: string | Buffer;
 }
 
 /** Handlers of GET requests, by path. */
@@ -95,7 +96,7 @@ export class ListenError extends Error {
  * @throws ListenError
  */
 export async function serve(server: HttpServer, endpoint: ListenAddress): Promise<Disposable> {
-  server.maxConnections = MAX_CONNECTIONS;
+  limitClients(server, MAX_CONNECTIONS);
   await listenOn(server, endpoint);
   return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }

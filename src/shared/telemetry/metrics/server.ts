@@ -6,7 +6,7 @@ import { prometheusContentType } from 'prom-client';
 import type { Logger } from '../../base/logger.ts';
 import type { KeyPair } from '../../base/pem.ts';
 import { trustIntermediatesOfClients } from '../../base/trust.ts';
-import { SERVER_LIMITS, textHandler } from '../http-server.ts';
+import { SERVER_LIMITS, type TextAnswer, textHandler } from '../http-server.ts';
 import type { Metrics } from './metrics.ts';
 
 type Exposed = Pick<Metrics, 'expose'>;
@@ -14,7 +14,17 @@ type Exposed = Pick<Metrics, 'expose'>;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 function scrapeHandler({ expose }: Exposed, logger: Logger): RequestListener {
-  const scrape = async () => ({ status: 200, type: prometheusContentType, text: await expose() });
+  // Scrapes that arrive together share one response, so that many clients delay other work no more than one does.
+  let next: Promise<TextAnswer> | undefined;
+  const collect = async () => {
+    await new Promise((resolve) => setImmediate(resolve));
+    next = undefined;
+    return { status: 200, type: prometheusContentType, text: Buffer.from(await expose()) };
+  };
+  const scrape = () => {
+    next ??= collect();
+    return next;
+  };
   const onFault = (error: unknown) => logger.error({ error }, 'cannot collect the metrics');
   return textHandler({ '/metrics': scrape }, onFault);
 }

@@ -4,19 +4,16 @@ import { test } from 'node:test';
 import { connect } from 'node:tls';
 import type { LocalProblem } from '../../../../src/pod/base/problems.ts';
 import { PUSH_PATH, pushEndpoint } from '../../../../src/pod/login/push/push-endpoint.ts';
-import {
-  type Connection,
-  IdleConnectionLimit,
-} from '../../../../src/pod/server/idle-connection-limit.ts';
 import { startServer } from '../../../../src/pod/server/server.ts';
 import { serveProbes } from '../../../../src/pod/sidecar/probes.ts';
 import { createLog } from '../../../../src/shared/base/logger.ts';
+import { MAX_PUSH_BYTES } from '../../../../src/shared/wire/push.ts';
 import { type Answer, encodeAnswer } from '../../../../src/shared/wire/push-answer.ts';
 import { initSettings } from '../../../support/init/parts.ts';
 import { post } from '../../../support/init/post.ts';
 import { messageFor } from '../../../support/messages.ts';
 import { IDENTITY } from '../../../support/servers/tls-peer.ts';
-import { within } from '../../../support/until.ts';
+import { until, within } from '../../../support/until.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
 
 const HOST = '127.0.0.1';
@@ -123,83 +120,18 @@ test('only a sidecar that gets no probe warns that it needs restartPolicy: Alway
   assert.match(unprobed.lines.join(), /needs restartPolicy: Always/);
 });
 
-/**
- * Tracks at most `max` connections, each identified by its client's port. Ports from 100 on belong to a second client.
- */
-function connections(max: number, closesAtOnce = true) {
-  const closed: number[] = [];
-  const limit = new IdleConnectionLimit(max);
-  const closers = new Map<number, () => void>();
-  const connection = (port: number): Connection => ({
-    localAddress: '10.0.0.1',
-    remoteAddress: port < 100 ? '10.0.0.2' : '10.0.0.3',
-    remotePort: port,
-    once: (_event, listener) => closers.set(port, listener),
-    destroy() {
-      closed.push(port);
-      if (closesAtOnce) closers.get(port)?.();
-    },
+test('S20 large unfinished requests lose their connections, and a push still gets through', async () => {
+  using rig = await aPort(async () => REFUSED);
+  const head = `POST / HTTP/1.1\r\nhost: x\r\ncontent-length: ${MAX_PUSH_BYTES}\r\n\r\n`;
+  const greedy = Array.from({ length: 10 }, () => {
+    const socket = connect({ host: HOST, port: rig.port, rejectUnauthorized: false });
+    socket.on('error', () => {}).resume();
+    socket.write(`${head}{`);
+    return socket;
   });
-  return {
-    closed,
-    open: (...ports: number[]) => {
-      for (const port of ports) limit.onConnection(connection(port));
-    },
-    request: (port: number) => limit.onRequest(connection(port)),
-    close: (port: number) => closers.get(port)?.(),
-  };
-}
-
-test('S20 above the limit, the connection that has waited longest for a complete request is closed', () => {
-  const server = connections(3);
-  server.open(1, 2, 3);
-  assert.deepEqual(server.closed, []);
-  server.open(4);
-  server.open(5);
-  assert.deepEqual(server.closed, [1, 2]);
-});
-
-test('S20 a connection with a complete request is not closed for others', () => {
-  const server = connections(3);
-  server.open(1, 2, 3);
-  server.request(1);
-  server.open(4);
-  assert.deepEqual(server.closed, [2]);
-});
-
-test('S20 if every connection has a complete request, the new one is closed', () => {
-  const server = connections(2);
-  server.open(1, 2);
-  server.request(1);
-  server.request(2);
-  server.open(3);
-  assert.deepEqual(server.closed, [3]);
-});
-
-test('S20 when several connections arrive at once, each closes another one', () => {
-  const server = connections(2, false);
-  server.open(1, 2, 3, 4, 5);
-  assert.deepEqual(server.closed, [1, 2, 3]);
-});
-
-test('S20 a client with many connections loses its own, whether they are idle or not', () => {
-  const server = connections(3);
-  server.open(100, 1, 2, 3);
-  server.request(2);
-  server.request(3);
-  server.close(100);
-  server.open(4);
-  server.request(4);
-  server.open(101);
-  assert.deepEqual(server.closed, [1, 4]);
-});
-
-test('S20 closed connections make room', () => {
-  const server = connections(2);
-  server.open(1, 2);
-  server.close(1);
-  server.open(3);
-  assert.deepEqual(server.closed, []);
-  server.open(4);
-  assert.deepEqual(server.closed, [2]);
+  const closed = () => greedy.filter((socket) => socket.closed);
+  await until('at most two are left', () => closed().length >= 8);
+  // A timeout would have been answered with 408.
+  assert.ok(closed().filter(({ bytesRead }) => bytesRead === 0).length >= 8);
+  assert.equal((await post({ host: HOST, port: rig.port, body: PUSH })).status, 502);
 });

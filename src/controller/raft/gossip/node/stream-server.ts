@@ -1,4 +1,5 @@
 import type { Server, Socket } from 'node:net';
+import type { ByteBudget } from '../../../../shared/base/byte-budget.ts';
 import type { Clock } from '../../../../shared/base/clock.ts';
 import { connectionLimit } from '../../../../shared/base/connection-limit.ts';
 import type { ConnectionId } from '../core/gossip-io.ts';
@@ -8,7 +9,7 @@ import { encodeStream, type StreamMessage } from '../wire/stream-messages.ts';
 import { GossipWireError } from '../wire/wire-error.ts';
 import type { Sealing } from './local-member.ts';
 import { type DropReason, type NodeReport, StreamError } from './node-deps.ts';
-import { type ByteBudget, closeAfter, readMessage, streamBudget } from './read-message.ts';
+import { closeAfter, readMessage, streamBudget } from './read-message.ts';
 
 export interface StreamServerDeps {
   readonly sealing: Sealing;

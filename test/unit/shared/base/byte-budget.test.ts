@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { byteBudget } from '../../../../../../src/controller/raft/gossip/node/read-message.ts';
+import { byteBudget } from '../../../../src/shared/base/byte-budget.ts';
 
 function aSpender() {
   return {
