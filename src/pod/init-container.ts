@@ -17,6 +17,7 @@ import { writeCredential } from './credential/credential-files.ts';
 import { type LogIn, type Login, tokenOf } from './login/login.ts';
 import { logInByPush } from './login/push/log-in-by-push.ts';
 import { logInByServiceAccount } from './login/service-account.ts';
+import { logInUntilStopped } from './login/until-stopped.ts';
 import { ReverseConnector } from './server/reverse-connector.ts';
 import type { Server } from './server/server.ts';
 import { appHasToken } from './settings/settings.ts';
@@ -53,15 +54,19 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   connector.stayConnectedFor('push');
   const probes = serveProbes(pod, server, connector);
 
-  // Get a token, or reuse the one that an earlier run saved. From then on, SIGTERM is caught instead of ending the
-  // process, because the token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
+  // Get a token, or reuse the one that an earlier run saved. From here on, SIGTERM is caught instead of ending the
+  // process, because a token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
   const tokens = new Tokens(pod);
-  using firstLogin = await resumeOrLogIn(pod, server, logIn, tokens, probes);
+  const stopSignal = pod.catchStopSignal();
+  const loggedIn = await logInUntilStopped(pod, stopSignal, (loggingIn) =>
+    resumeOrLogIn(loggingIn, server, logIn, tokens, probes),
+  );
+  if ('exitCode' in loggedIn) return loggedIn.exitCode;
+  using firstLogin = loggedIn.result;
   if (firstLogin === undefined) {
     pod.log.warn({}, 'there is still no token: exiting to get one on restart');
     return EXIT.spent;
   }
-  const stopSignal = pod.catchStopSignal();
 
   // Write the secrets, after waiting for any that are missing, and then the token.
   const written = await writeFiles({ pod, server, connector, tokens }, firstLogin, stopSignal);
@@ -69,6 +74,12 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const { login, secrets } = written;
   const token = tokenOf(login);
   if (token === undefined || !pod.settings.keepRenewing) {
+    // After a stop signal, the app won't start, and the pod may be gone before the controllers learn of its token.
+    const exitCode = await Promise.race([stopSignal, Promise.resolve(undefined)]);
+    if (token !== undefined && exitCode !== undefined) {
+      await tokens.revokeAll(login.vault, token);
+      return exitCode;
+    }
     pod.writeTermination(successMessage(pod, token, secrets?.summary));
     await revokeIfUnused(pod, login, secrets?.summary);
     return EXIT.written;

@@ -1,4 +1,4 @@
-import type { Cancel, Clock, Random } from '../../src/shared/base/clock.ts';
+import { type Cancel, type Clock, pause, type Random } from '../../src/shared/base/clock.ts';
 import { type Handler, type Responder, type SimRequest, send } from './exchange.ts';
 
 /** What can happen to a request instead of, or on top of, being served. */
@@ -11,6 +11,8 @@ export type Fault =
   | { readonly kind: 'hang' }
   /** Served, `ms` milliseconds late. */
   | { readonly kind: 'delay'; readonly ms: number }
+  /** Served at once, but the answer takes `ms` milliseconds. */
+  | { readonly kind: 'slow-answer'; readonly ms: number }
   /** Answered with this in place of being served. */
   | {
       readonly kind: 'answer';
@@ -94,6 +96,8 @@ export function withFaults(
         return undefined;
       case 'lose':
         return handler(request, losing(responder));
+      case 'slow-answer':
+        return handler(request, slowing(responder, pause(clock, fault.ms)));
       case 'cut':
         return handler(request, cutting(responder, fault.atByte));
       case 'answer':
@@ -109,6 +113,15 @@ export function withFaults(
 /** Swallows the answer, and breaks the connection as soon as there is one. */
 function losing(responder: Responder): Responder {
   return { ...responder, start: () => responder.reset(), write: () => {}, end: () => {} };
+}
+
+function slowing(responder: Responder, due: Promise<void>): Responder {
+  return {
+    ...responder,
+    start: (status, headers) => void due.then(() => responder.start(status, headers)),
+    write: (bytes) => void due.then(() => responder.write(bytes)),
+    end: () => void due.then(() => responder.end()),
+  };
 }
 
 function cutting(responder: Responder, atByte: number): Responder {

@@ -4,10 +4,8 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, type TestContext, test } from 'node:test';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
-import { createTestCa } from '../../../test/support/real/test-ca.ts';
-import { type FaultyProxy, faultyProxy } from '../../../test/support/servers/faulty-proxy.ts';
+import type { FaultyProxy } from '../../../test/support/servers/faulty-proxy.ts';
 import { holdProgram, releaseProgram } from '../../cluster/control.ts';
-import { ADDRESSES } from '../../cluster/layout.ts';
 import { MISSING_IMAGE, ThreeApps, WITHOUT_CHECK } from '../../support/broken-upgrade.ts';
 import { leaderLease, readyControllers } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -18,6 +16,7 @@ import { passage, Reader } from '../../support/reader.ts';
 import { existingVault, guide, installBySetup, UPGRADE, uninstall } from '../../support/shop.ts';
 import { TeamApp } from '../../support/team-app.ts';
 import { deleteNamespaces } from '../../support/users.ts';
+import { proxyVault } from '../../support/vault-proxy.ts';
 import { type Firing, INTERVAL_SECONDS, OnCall } from './on-call.ts';
 
 const MINUTE_MS = 60_000;
@@ -41,16 +40,7 @@ afterEach(reportIfFailed);
 /** The installation reaches Vault through a proxy, which can slow it down. */
 async function startVault(): Promise<void> {
   vault = servers.use(await existingVault(reader));
-  const ca = await createTestCa('proxy');
-  const { certPem: cert, keyPem: key } = await ca.issue('vault', [ADDRESSES.node]);
-  const options = { host: ADDRESSES.node, tls: { cert, key } };
-  proxy = servers.use(await faultyProxy(vault.addr, vault.caPem, options));
-  reader.writes('proxy.crt', ca.caPem);
-  for (const prefix of ['VAULT', 'BAO'])
-    reader.exports({
-      [`${prefix}_ADDR`]: proxy.url,
-      [`${prefix}_CACERT`]: reader.path('proxy.crt'),
-    });
+  proxy = servers.use(await proxyVault(reader, vault));
 }
 
 async function deploy(app: TeamApp): Promise<void> {

@@ -2,6 +2,7 @@ import type { Clock, Timing } from '../../shared/base/clock.ts';
 import { createLog, type Logger } from '../../shared/base/logger.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import type { VaultClient, VaultClientOptions } from '../../shared/vault/client/vault-client.ts';
+import type { ClientToken } from '../../shared/vault/token.ts';
 import { EXAMPLE_FOLDER } from '../../shared/wire/namespace-folder.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import type { Files } from '../base/files.ts';
@@ -43,6 +44,13 @@ export interface OwnPod extends Machine {
   readonly log: Logger;
   /** The time on the monotonic clock at which TIMEOUT expires. */
   readonly timeoutAt: number;
+  /** Called whenever Vault is asked for the pod's token. */
+  readonly onLoginRequest?: (request: LoginRequest) => void;
+}
+
+export interface LoginRequest {
+  readonly vault: VaultClient;
+  readonly response: Promise<ClientToken>;
 }
 
 /** Thrown if the environment variables or the pod's annotations are invalid. */

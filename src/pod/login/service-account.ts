@@ -119,7 +119,9 @@ export async function requestTokenWithRetries(
     const leftMs = Math.max(MIN_ATTEMPT_TIMEOUT_MS, timeoutAt - clock.now());
     const deadlineMs = Math.min(attempt * ATTEMPT_TIMEOUT_STEP_MS, MAX_ATTEMPT_TIMEOUT_MS, leftMs);
     try {
-      return await requestToken(pod, vault, serviceAccountLogin, { ...options, deadlineMs });
+      const response = requestToken(pod, vault, serviceAccountLogin, { ...options, deadlineMs });
+      pod.onLoginRequest?.({ vault, response });
+      return await response;
     } catch (error) {
       if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
       const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;

@@ -192,7 +192,7 @@ test('S21 a client that does not read the answer does not delay the pod', async 
   peer.destroy();
 });
 
-test('S29 SIGTERM ends it at once while it waits and during an exchange, and it writes nothing', async () => {
+test('S29 SIGTERM ends it while it waits, or if Vault never answers its login, and it writes nothing', async () => {
   await using waiting = await InitContainer.listening();
   waiting.signal('SIGTERM');
   assert.equal(await waiting.ended(), 143);
@@ -201,6 +201,19 @@ test('S29 SIGTERM ends it at once while it waits and during an exchange, and it 
   assert.equal(await rig.container.ended(), 143);
   assert.equal(await rig.answer, 'no answer');
   assert.deepEqual(rig.container.files(), []);
+});
+
+test('S29 after SIGTERM during a login, it revokes the token that Vault creates', async () => {
+  await using rig = await exchanging();
+  rig.container.signal('SIGTERM');
+  await until('it has got the signal', () => rig.container.printed.includes('stopping during'));
+  rig.vault.release();
+  assert.equal(await rig.container.ended(), 143);
+  const last = rig.vault.requests.at(-1);
+  assert.deepEqual(
+    [last?.path, last?.headers['x-vault-token'], rig.container.files()],
+    ['/v1/auth/token/revoke-self', 'hvs.client', []],
+  );
 });
 
 for (const [what, address, reached, missed] of [

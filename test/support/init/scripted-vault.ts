@@ -32,6 +32,7 @@ export async function scriptedVault(): Promise<ScriptedVault> {
   const server = await answeringServer(({ path, body }): Reaction => {
     if (path.endsWith('/sys/wrapping/lookup')) return lookedUp(body);
     if (path.endsWith('/sys/wrapping/unwrap')) return json(UNWRAPPED);
+    if (path.endsWith('/revoke-self')) return { status: 204 };
     return holding ? (socket) => void held.push(socket) : json(LOGGED_IN);
   });
   return {

@@ -16,10 +16,13 @@ import { loginAppRole } from '../../../shared/vault/token.ts';
 import type { Answer } from '../../../shared/wire/push-answer.ts';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { type RetryDeps, retryUntilDeadline } from '../../base/retry.ts';
+import type { OwnPod } from '../../context/pod.ts';
 import type { Credential } from '../../credential/credential-files.ts';
 import type { Settings } from '../../settings/settings.ts';
 import { failedRequest, type PendingPush, refusal, TOKEN_GONE } from './push-selector.ts';
 import type { Target } from './target.ts';
+
+type ExchangeDeps = RetryDeps & Pick<OwnPod, 'onLoginRequest'>;
 
 interface ExchangeSettings extends Pick<Settings, 'mode'> {
   /**
@@ -48,7 +51,7 @@ const STANDBY_LAG_MS = 500;
  * @returns the credential, or the answer to the push if the exchange failed
  */
 export async function exchange(
-  deps: RetryDeps,
+  deps: ExchangeDeps,
   settings: ExchangeSettings,
   pending: PendingPush,
 ): Promise<Credential | Answer> {
@@ -65,7 +68,7 @@ export async function exchange(
 }
 
 async function unwrapAndLogIn(
-  deps: RetryDeps,
+  deps: ExchangeDeps,
   { mode, roleId: source }: ExchangeSettings,
   pending: PendingPush,
   progress: Progress,
@@ -100,9 +103,11 @@ async function unwrapAndLogIn(
   };
   const { vault, mount } = pending.target;
   const retry = { deadlineAt: stepDeadline(deps, pending), secrets, onResponseLost };
-  const login = await retryUntilDeadline(deps, retry, (options) =>
-    loginAppRole(vault, { mount, roleId, secretId }, options),
-  );
+  const login = await retryUntilDeadline(deps, retry, (options) => {
+    const response = loginAppRole(vault, { mount, roleId, secretId }, options);
+    deps.onLoginRequest?.({ vault, response });
+    return response;
+  });
   return { kind: mode, token: login };
 }
 
