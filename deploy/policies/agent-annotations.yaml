@@ -50,6 +50,8 @@ spec:
       expression: variables.pod.spec.?restartPolicy.orValue('') in ['', 'Always']
     - name: timeoutSeconds
       expression: 5 * 60
+    - name: liveness
+      expression: "{'period': 60, 'threshold': 3}"
     - name: authMount
       expression: |-
         variables.options[?'auth-path'].orValue('auth/' + variables.login[?'mount'].orValue('')).findAll('[^/]+', 100)

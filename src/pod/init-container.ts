@@ -55,9 +55,11 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const probes = serveProbes(pod, server, connector);
 
   // Get a token, or reuse the one that an earlier run saved. From here on, SIGTERM is caught instead of ending the
-  // process, because a token has to be revoked first. `stopSignal` resolves with the exit code for the signal.
+  // process, because a token has to be revoked first. `stopSignal` resolves with the exit code for the signal,
+  // unless the kubelet only restarts a sidecar that has failed its liveness probe.
   const tokens = new Tokens(pod);
-  const stopSignal = pod.catchStopSignal();
+  const signal = pod.catchStopSignal();
+  const stopSignal = signal.finally(probes.untilPodEnds);
   const loggedIn = await logInUntilStopped(pod, stopSignal, (loggingIn) =>
     resumeOrLogIn(loggingIn, server, logIn, tokens, probes),
   );
@@ -75,7 +77,7 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const token = tokenOf(login);
   if (token === undefined || !pod.settings.keepRenewing) {
     // After a stop signal, the app won't start, and the pod may be gone before the controllers learn of its token.
-    const exitCode = await Promise.race([stopSignal, Promise.resolve(undefined)]);
+    const exitCode = await Promise.race([signal, Promise.resolve(undefined)]);
     if (token !== undefined && exitCode !== undefined) {
       await tokens.revokeAll(login.vault, token);
       return exitCode;

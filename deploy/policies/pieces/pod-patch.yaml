@@ -21,6 +21,11 @@
         path + '/restartPolicy': dyn('Always'),
         path + '/readinessProbe': dyn({
           'httpGet': dyn({'path': dyn('/readyz'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}), 'timeoutSeconds': dyn(5)}),
+        // The short grace period is how the sidecar tells this restart from the end of the pod, when it revokes its token.
+        path + '/livenessProbe': dyn({
+          'httpGet': dyn({'path': dyn('/expiry?liveness'), 'port': dyn(variables.port), 'scheme': dyn('HTTPS')}),
+          'timeoutSeconds': dyn(20), 'periodSeconds': dyn(variables.liveness.period),
+          'failureThreshold': dyn(variables.liveness.threshold), 'terminationGracePeriodSeconds': dyn(1)}),
         // The sidecar holds this probe until it has its secrets. Until it listens, the probe fails once a second. The
         // threshold outlasts the sidecar's timeout, so that the sidecar can say why it gives up before it is killed.
         path + '/startupProbe': dyn({

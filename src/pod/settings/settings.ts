@@ -36,6 +36,8 @@ export interface Settings extends LoginSettings {
   readonly keepRenewing: boolean;
   /** Whether a sidecar that is stopped revokes its token and leases, and an init container a token that nothing uses. */
   readonly revokeOnExit: boolean;
+  /** The period of the sidecar's own liveness probe, if it has one. */
+  readonly livenessPeriodMs: number | undefined;
   /** Whether to name the versions of the secrets in the termination message, for rollouts. */
   readonly reportVersions: boolean;
   /** Where to look up the versions of secrets that the pod's revision keeps. If undefined, the latest are read. */
@@ -118,6 +120,7 @@ export function readSettings(
     writeCa: reader.text('ANNOTATIONS_PATH') === undefined,
     keepRenewing: readKeepRenewing(reader, mode),
     revokeOnExit: reader.parsed('REVOKE_ON_EXIT', strictBoolean) ?? true,
+    livenessPeriodMs: reader.parsed('LIVENESS_PERIOD', parseTimeout),
     reportVersions,
     waitForSecrets,
     refreshMs: readRefreshMs(environment),

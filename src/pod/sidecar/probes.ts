@@ -31,8 +31,11 @@ import {
   textReply,
 } from '../server/server.ts';
 import { logsInItself } from '../settings/login-settings.ts';
+import { followLiveness, type Liveness } from './liveness.ts';
 import { followPolls } from './polls.ts';
 
+/** The sidecar's own liveness probe uses the path that every release answers with 200, whatever its secrets' state. */
+const OWN_LIVENESS_URL = `${EXPIRY_PATH}?liveness`;
 /** How long an ordinary probe is held while the sidecar starts. It is less than the default probe timeout of 1 s. */
 const PROBE_WAIT_MS = 800;
 /** If no probe arrives within this time, which is twice the default probe period, a warning is logged. */
@@ -57,7 +60,7 @@ export interface SidecarHealth {
   expiry(): Expiry;
 }
 
-export interface Probes {
+export interface Probes extends Pick<Liveness, 'untilPodEnds'> {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
   /** Resolves at the next poll by a leader that can use Vault. Anyone can forge such a poll. */
@@ -67,8 +70,8 @@ export interface Probes {
 }
 
 /**
- * Serves `/readyz` and `/livez/CONTAINER` for the kubelet, and `/expiry` for the controller. The pod is unready until
- * `setSidecar` is called.
+ * Serves `/readyz`, `/livez/CONTAINER` and `/expiry?liveness` for the kubelet, and `/expiry` for the controller. The pod
+ * is unready until `setSidecar` is called.
  */
 export function serveProbes(
   pod: ProbedPod,
@@ -77,6 +80,7 @@ export function serveProbes(
 ): Probes {
   const { clock, secrets, settings } = pod;
   const kubelet = watchKubelet(pod);
+  const liveness = followLiveness(pod);
   let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
   const heldProbes = new Set<() => void>();
 
@@ -110,7 +114,11 @@ export function serveProbes(
     const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
     return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
   };
-  const answerExpiry = ({ socket, headers }: IncomingMessage): HttpReply => {
+  const answerExpiry = ({ url, socket, headers }: IncomingMessage): HttpReply => {
+    if (url === OWN_LIVENESS_URL) {
+      liveness.recordProbe();
+      return textReply(200, 'ok');
+    }
     const leader = headers[FROM_LEADER_HEADER];
     if (sidecar && leader !== undefined) {
       const wasReverse = socket.localPort !== server.address.port;
@@ -134,9 +142,11 @@ export function serveProbes(
   return {
     setSidecar(health) {
       sidecar = { health, since: clock.now() };
+      liveness.recordProbe();
       for (const release of heldProbes) release();
       polls.updateConnector();
     },
+    untilPodEnds: liveness.untilPodEnds,
     nextPollByFitLeader: polls.nextByFitLeader,
     waitForOldKubelet: kubelet.waitForUnsupportedVersion,
   };

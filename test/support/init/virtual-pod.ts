@@ -5,7 +5,7 @@ import type { Machine } from '../../../src/pod/context/pod.ts';
 import { run } from '../../../src/pod/init-container.ts';
 import type { LogIn } from '../../../src/pod/login/login.ts';
 import { planPodSecrets } from '../../../src/pod/secrets/secret-files.ts';
-import type { Endpoint, HttpReply } from '../../../src/pod/server/server.ts';
+import { type Endpoint, type HttpReply, pathOf } from '../../../src/pod/server/server.ts';
 import { asksForSecrets } from '../../../src/pod/settings/settings.ts';
 import type { Clock } from '../../../src/shared/base/clock.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
@@ -92,7 +92,7 @@ export function virtualPod(options: VirtualPodOptions) {
       url,
       headers,
     });
-    const endpoint = endpoints.get(url.replace(/^\/livez\/.*/, '/livez/*'));
+    const endpoint = endpoints.get(pathOf(request).replace(/^\/livez\/.*/, '/livez/*'));
     if (endpoint === undefined) return { status: 502, type: '', body: 'connection refused' };
     return await endpoint(request, Buffer.alloc(0));
   };

@@ -136,6 +136,27 @@ test('a pod can name its role_id and port, and can run as root', async () => {
   assert.equal((await initOf(SERVED.root)).securityContext.runAsUser, 65_532);
 });
 
+test('a sidecar has a liveness probe and knows its period, and an ordinary init container has neither', async () => {
+  const env = 'A = secret/a#b';
+  for (const [pod, periodSeconds, failureThreshold] of [
+    [ourPod({ env }), 60, 3],
+    [agentPod(), 60, 3],
+    [ourPod(RESTART), 10, 5],
+  ] as const) {
+    const sidecar = await initOf(pod);
+    assert.deepEqual(sidecar.livenessProbe, {
+      httpGet: { path: '/expiry?liveness', port: 50_000, scheme: 'HTTPS' },
+      timeoutSeconds: 20,
+      periodSeconds,
+      failureThreshold,
+      terminationGracePeriodSeconds: 1,
+    });
+    assert.equal(envOf(sidecar).LIVENESS_PERIOD, `${periodSeconds}s`);
+  }
+  const init = await initOf(ourPod({ env, renew: 'false' }));
+  assert.deepEqual([init.livenessProbe, envOf(init).LIVENESS_PERIOD], [undefined, undefined]);
+});
+
 test('vault-on-change sends liveness probes through the sidecar, with failures that span 15 s', async () => {
   const { initContainers, containers } = (await injected(policy, SERVED.restart)).spec;
   assert.equal(
@@ -270,10 +291,12 @@ test('a second run follows a folder that has changed', async () => {
 
 test('with restartPolicy Never, an ordinary init container comes before the sidecar, and shares its state', async () => {
   const { metadata, spec } = await injected(policy, SERVED.job);
-  const [first, { name, env, restartPolicy, startupProbe, readinessProbe, ...same }] =
-    spec.initContainers;
+  const [
+    first,
+    { name, env, restartPolicy, startupProbe, readinessProbe, livenessProbe, ...same },
+  ] = spec.initContainers;
   assert.deepEqual([name, restartPolicy], ['kubernetes-vault-sidecar', 'Always']);
-  assert.ok(startupProbe && readinessProbe && envOf(first).STATE_PATH);
+  assert.ok(startupProbe && readinessProbe && livenessProbe && envOf(first).STATE_PATH);
   assert.deepEqual(first, {
     ...same,
     name: metadata.annotations['pod.boostport.com/vault-init-container'],

@@ -46,6 +46,7 @@ test('with only a role_id, everything else is as in the original', () => {
     roleId: 'role-id',
     serviceAccountLogin: undefined,
     revokeOnExit: true,
+    livenessPeriodMs: undefined,
     mode: 'token',
     credentialsPath: '/var/run/secrets/boostport.com',
     credentialsMode: 0o444,
