@@ -71,7 +71,7 @@
     !variables.hasReferences || variables.hasAnnotatedSecrets || 'approle' in variables.ourAnnotations || 'role' in variables.ourAnnotations
       ? variables.chosenContainers : []
 # The apps that restart after a change, each with its own liveness probe, or with times for the one that it will get:
-# every 5 seconds, so that a restart begins soon, with 3 seconds for a busy sidecar to answer.
+# every 5 seconds, so that a restart begins soon.
 # The probe must fail for 15 seconds before the app restarts, so that a restart of the sidecar doesn't restart the app.
 # n failures span n - 1 periods, so n is 15 / period, rounded up, plus 1. Kubernetes' defaults are a timeout of 1 second,
 # a period of 10 seconds and a threshold of 3.

@@ -231,6 +231,7 @@ function removeVariablesAndMount(
 }
 
 const PROBE_ACTIONS = ['httpGet', 'tcpSocket', 'exec', 'grpc'] as const;
+const MIN_TIMEOUT_SECONDS = 10;
 
 /**
  * Restores the app's own liveness probe. With vault-on-change, the policy points that probe at the sidecar, and saves
@@ -261,6 +262,7 @@ function restoreProbe(
     );
     return;
   }
+  restoreTimeout(probe, variableLines(ourContainers, 'RESTART_PROBES'), line.split(' ')[0]);
   const [, scheme, digits, appPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/.exec(line) ?? [];
   if (scheme === undefined) return;
   const appPort = Number(digits);
@@ -271,7 +273,6 @@ function restoreProbe(
     ...(httpHeaders?.length && { httpHeaders }),
   };
   Object.assign(probe, scheme === 'TCP' ? { tcpSocket: { port: appPort } } : { httpGet });
-  restoreTimeout(probe, variableLines(ourContainers, 'RESTART_PROBES'), line.split(' ')[0]);
   // The policy replaced a named port with its number, so the probe does not follow if the app's port changes.
   if (app.ports?.some(nameOf) && !listsPort(app, appPort)) {
     const advice = "if the app's port has changed, write its own probe again";
@@ -282,9 +283,8 @@ function restoreProbe(
 }
 
 /**
- * The policy adds one second to the timeout, for the detour through the sidecar, and saves the original in
- * RESTART_PROBES, whose lines read `CONTAINER PERIOD TIMEOUT GRACE`. Any other timeout stays: the author has changed
- * it, or the app had no probe of its own.
+ * The policy adds one second to the timeout, for the detour through the sidecar, or raises it to ten seconds. It saves the
+ * original in RESTART_PROBES, whose lines read `CONTAINER PERIOD TIMEOUT GRACE`. Any other timeout is the author's, and stays.
  */
 function restoreTimeout(
   probe: Probe,
@@ -294,7 +294,10 @@ function restoreTimeout(
   const originalTimeout = Number(
     lines.map((line) => line.split(' ')).find(([name]) => name === container)?.[2],
   );
-  if (probe.timeoutSeconds !== originalTimeout + 1) return;
+  const isFromPolicy =
+    probe.timeoutSeconds === originalTimeout + 1 ||
+    (probe.timeoutSeconds === MIN_TIMEOUT_SECONDS && originalTimeout < MIN_TIMEOUT_SECONDS);
+  if (!isFromPolicy) return;
   // One second is the default in Kubernetes, so the field can be left out.
   if (originalTimeout === 1) delete probe.timeoutSeconds;
   else probe.timeoutSeconds = originalTimeout;

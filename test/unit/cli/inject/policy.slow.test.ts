@@ -168,19 +168,22 @@ test('vault-on-change sends liveness probes through the sidecar, with failures t
   assert.deepEqual(containers[1].livenessProbe, {
     httpGet: { path: '/livez/cache', port: 50_000, scheme: 'HTTPS', httpHeaders: [] },
     periodSeconds: 2,
-    timeoutSeconds: 2,
+    timeoutSeconds: 10,
     failureThreshold: 9,
   });
 });
 
-test("the sidecar learns each probe's times and headers, and has a second more than the app", async () => {
+test("the sidecar learns each probe's times and headers, and has ten seconds, or one more than the app", async () => {
   const { initContainers, containers } = (await injected(policy, SERVED.restart)).spec;
   assert.equal(
     envOf(initContainers[0]).RESTART_PROBES,
     'proxy 5 3 60\napp 10 4 7\napp Host: shop.test\ncache 2 1 60',
   );
   assert.ok(names(initContainers[0].env).includes('POD_IP'));
-  assert.equal(containers[0].livenessProbe.timeoutSeconds, 5);
+  assert.equal(containers[0].livenessProbe.timeoutSeconds, 10);
+  const slowApp = { ...APP, livenessProbe: { tcpSocket: { port: 80 }, timeoutSeconds: 30 } };
+  const { spec } = await injected(policy, ourPod(RESTART, { containers: [slowApp] }));
+  assert.equal(spec.containers[0].livenessProbe.timeoutSeconds, 31);
 });
 
 test('the sidecar learns how long the probes give the slowest app to start', async () => {

@@ -137,8 +137,10 @@ test('with vault-on-change, the probe follows the annotations and its author', a
     PROBED,
     probe({ httpGet: undefined, tcpSocket: { port: 8080 }, timeoutSeconds: 2 }),
   );
-  const slowed = await injectedAndChanged(ourPod(RESTART), probe({ timeoutSeconds: 9 }));
-  assert.equal(app(await injected(policy, slowed)).livenessProbe.timeoutSeconds, 9);
+  const slowed = await injectedAndChanged(ourPod(RESTART), probe({ timeoutSeconds: 19 }));
+  assert.equal(app(await injected(policy, slowed)).livenessProbe.timeoutSeconds, 19);
+  const fromLastRelease = await injectedAndChanged(tcp, probe({ timeoutSeconds: 2 }));
+  assert.deepEqual(await injected(policy, fromLastRelease), await injected(policy, tcp));
 });
 
 test('a probe that cannot be followed is named', async () => {
