@@ -103,11 +103,13 @@ function secretOf({ name }: LocalProblem): string | undefined {
  * Decides how to answer a readiness probe. The answer depends on the time and not on earlier probes, since anyone can
  * send a probe. The kubelet does not show why a probe failed, so a fatal problem is first reported as a warning.
  * @param startedAt the time at which this run of the sidecar began to answer probes
+ * @param mutedUntil the last time at which a probe could carry no warning
  */
 export function readinessOf(
   localProblems: readonly LocalProblem[],
   startedAt: number,
   now: number,
+  mutedUntil = -Infinity,
 ): 'ready' | 'warn' | 'unready' {
   // A secret can have expired when it arrives. Its warning must not be over before the first probe.
   const ageOf = ({ reportFrom }: LocalProblem) => now - Math.max(reportFrom, startedAt);
@@ -115,7 +117,7 @@ export function readinessOf(
     return 'unready';
   }
   const isWarningDue = (problem: LocalProblem) => {
-    const ageMs = ageOf(problem);
+    const ageMs = Math.min(ageOf(problem), now - mutedUntil);
     const sinceWarningMs =
       ageMs < REPEAT_MS && ageMs >= FIRST_REPEAT_MS ? ageMs - FIRST_REPEAT_MS : ageMs % REPEAT_MS;
     return ageMs >= 0 && sinceWarningMs < WARNING_DURATION_MS;

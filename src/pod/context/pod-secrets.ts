@@ -64,6 +64,8 @@ export interface PodSecrets {
     container: string,
     request: IncomingMessage,
   ) => Promise<string | undefined>;
+  /** Whether an app has yet to be restarted with the replacement of an expired or revoked secret. */
+  appHasDeadSecret?(): boolean;
   /** Records that the kubelet is probing the sidecar now. */
   recordKubelet?(): void;
   /**

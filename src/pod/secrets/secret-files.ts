@@ -19,7 +19,7 @@ import type { SecretAnswer } from './read/answer.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
-import { expiresAt } from './refresh/due-time.ts';
+import { expiresAt, replacedExpireAt } from './refresh/due-time.ts';
 import { extendLeases, isRevocable } from './refresh/leases.ts';
 import { RefreshRequests } from './refresh/refresh-requests.ts';
 import { reportVersions } from './refresh/report-versions.ts';
@@ -67,6 +67,7 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
     keepSaved: () => keepSaved(writeDeps),
     discard: () => discardFiles(writeDeps),
     answerProbe: (container, request) => restarts.answerProbe(container, request),
+    appHasDeadSecret: () => restarts.hasDeadSecret(),
     recordKubelet: () => restarts.recordKubelet(),
     kubeletProblem: (version) => {
       const text = envFile && oldKubeletProblem(version, origin);
@@ -144,6 +145,7 @@ async function writeSecrets(
     changed,
     outputs.map(({ name }) => name),
   );
+  restarts.recordDeadAt(replacedExpireAt(restored.outputs, outputs));
   if (!hasSidecar(settings)) warnAboutExpiry(deps, outputs);
   // This is an ordinary init container that a sidecar follows, as in a Job. The sidecar continues from this state.
   else if (!settings.keepRenewing) save(outputs);

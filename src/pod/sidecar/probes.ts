@@ -60,6 +60,11 @@ export interface SidecarHealth {
   expiry(): Expiry;
 }
 
+interface StartedSidecar {
+  readonly health: SidecarHealth;
+  readonly since: number;
+}
+
 export interface Probes extends Pick<Liveness, 'untilPodEnds'> {
   /** After this call, the sidecar's health decides whether the pod is ready. */
   setSidecar(health: SidecarHealth): void;
@@ -81,7 +86,8 @@ export function serveProbes(
   const { clock, secrets, settings } = pod;
   const kubelet = watchKubelet(pod);
   const liveness = followLiveness(pod);
-  let sidecar: { readonly health: SidecarHealth; readonly since: number } | undefined;
+  let sidecar: StartedSidecar | undefined;
+  const readinessReply = readinessReplies(pod);
   const heldProbes = new Set<() => void>();
 
   const holdUntilStarted = async ({ headers, socket }: IncomingMessage) => {
@@ -108,11 +114,7 @@ export function serveProbes(
       return textReply(503, logsInItself(settings) ? 'logging in' : 'waiting for a push');
     }
     polls.updateConnector();
-    const localProblems = sidecar.health.problems();
-    const readiness = readinessOf(localProblems, sidecar.since, clock.now());
-    if (readiness === 'ready') return textReply(200, 'ok');
-    const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
-    return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
+    return readinessReply(request, sidecar);
   };
   const answerExpiry = ({ url, socket, headers }: IncomingMessage): HttpReply => {
     if (url === OWN_LIVENESS_URL) {
@@ -152,6 +154,24 @@ export function serveProbes(
   };
 }
 
+/** Returns the function that answers `/readyz` once the sidecar has started. */
+function readinessReplies({ clock, secrets }: ProbedPod) {
+  /** When a readiness probe last failed for an app's restart. A failed probe shows no warning, so those begin again. */
+  let awaitedRestartAt = -Infinity;
+  return (request: IncomingMessage, sidecar: StartedSidecar): HttpReply => {
+    // The startup probe and the controller only ask whether the sidecar has its secrets.
+    if (isKubeletsReadinessProbe(request) && secrets?.appHasDeadSecret?.()) {
+      awaitedRestartAt = clock.now();
+      return textReply(503, 'waiting for the app to restart with its new secrets');
+    }
+    const localProblems = sidecar.health.problems();
+    const readiness = readinessOf(localProblems, sidecar.since, clock.now(), awaitedRestartAt);
+    if (readiness === 'ready') return textReply(200, 'ok');
+    const status = readiness === 'warn' ? PROBE_WARNING_STATUS : 503;
+    return textReply(status, encodeProbeWarning(currentProblems(localProblems, clock)));
+  };
+}
+
 /** A writer adds each of its two lists only for a caller that asks for it. */
 function encodeExpiry(
   { secrets, ...expiry }: Expiry,
@@ -163,6 +183,11 @@ function encodeExpiry(
     ...(secrets && LIST_SECRETS_HEADER in headers && { secrets: encodeChanges(secrets) }),
     ...(secrets && LIST_FAILING_HEADER in headers && { failing: encodeFailing(failing()) }),
   });
+}
+
+/** The controller sends no User-Agent, and the startup probe has the header `Prefer`. */
+function isKubeletsReadinessProbe({ headers }: IncomingMessage): boolean {
+  return headers['user-agent'] !== undefined && headers['prefer'] === undefined;
 }
 
 function onlyGet(endpoint: (request: IncomingMessage) => Promise<HttpReply>): Endpoint {

@@ -302,3 +302,43 @@ test("if the database can't renew a user, the log says why the user is replaced"
   assert.equal(rig.pod.file('user'), 'user-2');
   assert.match(rig.log(), /syntax error/);
 });
+
+test('with restart, a pod whose lease was revoked stays unready until its app has the new user', async () => {
+  using rig = await aPod({ env: DATABASE, restarts: true });
+  const { pod, vault } = rig;
+  vault.missingRoles.add(CREDS);
+  vault.revokeAll('leases');
+  await rig.advanceSeconds(100);
+  assert.equal(pod.isReady, false);
+  vault.missingRoles.clear();
+  for (let seconds = 0; !pod.isReady && seconds < 300; seconds += 1) await rig.advanceSeconds(1);
+  assert.deepEqual([pod.isReady, pod.variables?.['DB_USER']], [true, 'user-2']);
+});
+
+test('with restart, the startup probe passes while the app waits for its restart with a new user', async () => {
+  using rig = await aPod({ env: DATABASE, restarts: true });
+  rig.vault.revokeAll('tokens');
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(11);
+  const probe = async (headers: object) =>
+    (await rig.pod.sidecar.get('/readyz', { 'user-agent': 'kube-probe/1.37', ...headers })).status;
+  assert.deepEqual([await probe({ prefer: 'wait' }), await probe({})], [200, 503]);
+});
+
+test('with restart, a pod stays ready while it waits to replace a lease that still works', async () => {
+  using rig = await aPod({ env: DATABASE, restarts: true }, { lease: 600, maxLease: 600 });
+  for (let seconds = 0; seconds < 590; seconds += 5) {
+    await rig.advanceSeconds(5);
+    assert.ok(rig.pod.isReady);
+  }
+  assert.equal(rig.pod.appStarts, 2);
+});
+
+test('with restart, a problem that begins while the pod waits for its restart still gets its Warning', async () => {
+  using rig = await aPod({ env: DATABASE, secrets: 'a = secret/app#a', restarts: true });
+  rig.vault.revokeAll('tokens');
+  rig.vault.kv.set('app', {});
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(90);
+  assert.deepEqual([rig.pod.isReady, rig.warned(/\ba: /)], [true, true]);
+});

@@ -6,6 +6,7 @@ import { hasRotationSchedule, type SecretAnswer } from '../read/answer.ts';
 import { caExpiryOf } from '../read/ca-expiry.ts';
 import { isGenerated } from '../read/lifetime.ts';
 import type { SecretRequest } from '../read/request.ts';
+import { answersIn, type Output } from '../write/outputs.ts';
 
 /** How long to wait before requesting a secret again if it had already expired when it arrived. */
 const EXPIRED_RETRY_MS = 30_000;
@@ -25,6 +26,13 @@ export function expiresAt(
   if (isRotationSuspended) return Infinity;
   if (kind === 'leased') return Math.min(endsAt, tokenEndsAt);
   return endsAt + (kind === 'rotated' ? ROTATION_GRACE_MS : 0);
+}
+
+/** Returns when the first of the secrets that the new outputs no longer have stops working. */
+export function replacedExpireAt(old: readonly Output[], outputs: readonly Output[]): number {
+  const kept = new Set(answersIn(outputs));
+  const replaced = answersIn(old).filter((answer) => !kept.has(answer));
+  return Math.min(...replaced.map((answer) => expiresAt(answer)));
 }
 
 /** Records that a secret has stopped working, even if it wasn't due to. */

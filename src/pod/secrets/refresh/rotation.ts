@@ -27,7 +27,7 @@ import {
 } from '../write/outputs.ts';
 import { writeFiles } from '../write/write-files.ts';
 import { AppVariables, emptyVariables, type ReplacedValue } from './app-variables.ts';
-import { expiresAt } from './due-time.ts';
+import { expiresAt, replacedExpireAt } from './due-time.ts';
 import { isRevocable } from './leases.ts';
 import { Notifier } from './notifier.ts';
 import type { RefreshRequests } from './refresh-requests.ts';
@@ -227,6 +227,7 @@ export class Rotation implements SecretRotation {
       const names = replaced.map(({ name }) => name);
       log.info({ names }, 'replaced the files: a secret has changed');
       restarts.schedule(Math.min(...replaced.map(({ endsAt }) => endsAt)), names);
+      restarts.recordDeadAt(replacedExpireAt(this.#outputs, outputs));
       this.#notify(names);
     }
     // This saves the change as done. A sidecar that is killed before this point tells the app in its next run.
