@@ -54,6 +54,8 @@ export interface PodSecrets {
    * @throws InitError
    */
   keepSaved?(): void;
+  /** Waits for `ms`, or until `vault-refresh-at` changes. It throws the signal's reason as soon as that aborts. */
+  pauseUntilRequest?(ms: number, signal: AbortSignal): Promise<void>;
   /** Removes the secrets that another pod has left in the volumes. It throws if that fails. */
   discard?(): void;
   /**
@@ -64,6 +66,8 @@ export interface PodSecrets {
     container: string,
     request: IncomingMessage,
   ) => Promise<string | undefined>;
+  /** Whether an app's liveness probe goes through the sidecar, for `vault-on-change: restart`. */
+  readonly restartsApp?: boolean;
   /** Whether an app has yet to be restarted with the replacement of an expired or revoked secret. */
   appHasDeadSecret?(): boolean;
   /** Records that the kubelet is probing the sidecar now. */

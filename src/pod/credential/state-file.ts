@@ -15,6 +15,7 @@ export const STATE_FILES = [
   'token.json',
   'former-tokens.json',
   'trial.json',
+  'expected-push.json',
   'secrets.json',
   'owner.json',
 ] as const;

@@ -65,8 +65,13 @@ export function planPodSecrets(deps: PodSecretsDeps): PodSecrets | readonly Prob
     endLeasesOf: store.endLeasesOf,
     lastingOutputs: () => lastingOutputs(writeDeps),
     keepSaved: () => keepSaved(writeDeps),
+    pauseUntilRequest: (ms, signal) => {
+      requests.follow(signal);
+      return requests.pauseFor(signal)(ms);
+    },
     discard: () => discardFiles(writeDeps),
     answerProbe: (container, request) => restarts.answerProbe(container, request),
+    restartsApp: plan.restartableContainers.length > 0,
     appHasDeadSecret: () => restarts.hasDeadSecret(),
     recordKubelet: () => restarts.recordKubelet(),
     kubeletProblem: (version) => {

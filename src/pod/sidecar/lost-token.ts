@@ -12,6 +12,7 @@ import { InitError } from '../../shared/wire/termination.ts';
 import type { LocalProblem } from '../base/problems.ts';
 import type { OwnPod } from '../context/pod.ts';
 import type { LastingOutput } from '../context/pod-secrets.ts';
+import { stateFile } from '../credential/state-file.ts';
 import type { Login } from '../login/login.ts';
 import { requestToken } from '../login/service-account.ts';
 import { connectToFixedVault } from '../login/vault-connection.ts';
@@ -27,11 +28,10 @@ const OWN_LOGIN_TIMEOUT_MS = 2_000;
 const GRACE_MS = 5_000;
 /** Replicas that have waited together exit at different times within this span, so that some of them stay ready. */
 const MAX_SPREAD_MS = 30_000;
-/**
- * After a restart that has brought no push, the next one follows after one to two times this delay. The kubelet backs
- * off if a container exits more often, and `vault-on-change: restart` would then restart the app too.
- */
-const RETRY_AFTER_MS = 10 * 60_000;
+/** The kubelet restarts a container at once only if it has run for this long. Otherwise it waits 10 seconds or more. */
+const BACKOFF_RESET_MS = 10 * 60_000;
+/** This file exists from an exit for which a push was expected until the start of the next run. */
+const EXPECTED_PUSH_FILE = 'expected-push.json';
 
 /** Returns the app's files and variables if the app can work without a valid token, and otherwise undefined. */
 export function outputsWithoutToken({ settings, secrets }: OwnPod): LastingOutput[] | undefined {
@@ -67,7 +67,7 @@ export async function untilPushIsExpected(
     await probes.nextPollByFitLeader();
     await pause(clock, random() * Math.min(MAX_SPREAD_MS, clock.now() - since), signal);
     const reason = await refusalOfServiceAccount(pod, signal);
-    if (reason === undefined) return;
+    if (reason === undefined) return stateFile(pod, EXPECTED_PUSH_FILE).write(() => ({}));
     if (reason !== lastRefusal)
       log.warn({ reason }, "cannot get a new token until the pod's service account can log in");
     lastRefusal = reason;
@@ -102,11 +102,15 @@ export async function logInOrKeepSecrets(
   probes: Probes,
   logIn: (pod: OwnPod) => Promise<Login>,
 ): Promise<Login | undefined> {
+  const expectedPush = stateFile(pod, EXPECTED_PUSH_FILE);
+  const expectsPush = expectedPush.read() !== undefined;
+  expectedPush.remove();
   if (outputsWithoutToken(pod) === undefined) return await logIn(pod);
   const stop = new AbortController();
   try {
     const login = logIn({ ...pod, timeoutAt: Infinity });
-    return await Promise.race([login, keepSecretsUntilRestart(pod, probes, stop.signal)]);
+    const restart = keepSecretsUntilRestart(pod, probes, expectsPush, stop.signal);
+    return await Promise.race([login, restart]);
   } finally {
     stop.abort();
   }
@@ -115,9 +119,10 @@ export async function logInOrKeepSecrets(
 async function keepSecretsUntilRestart(
   pod: OwnPod,
   probes: Probes,
+  expectsPush: boolean,
   signal: AbortSignal,
 ): Promise<undefined> {
-  const { clock, random, log, settings, secrets } = pod;
+  const { clock, log, settings, secrets } = pod;
   const lostAt = clock.now();
   const waitMs = logsInItself(settings) ? OWN_LOGIN_TIMEOUT_MS : NEW_TOKEN_TIMEOUT_MS;
   await pause(clock, Math.min(waitMs, settings.timeoutMs), signal);
@@ -134,12 +139,20 @@ async function keepSecretsUntilRestart(
   if (logsInItself(settings)) await pause(clock, Infinity, signal);
 
   const leftMs = Math.min(...outputs.map(({ endsAt }) => endsAt)) - clock.now();
-  const delayMs = Math.min((1 + random()) * RETRY_AFTER_MS, leftMs / 2);
+  const delayMs = Math.min(retryDelayMs(pod, expectsPush), leftMs / 2);
   log.warn(
     { nextAttemptIn: formatDuration(Math.ceil(delayMs / 1_000) * 1_000) },
     "no controller has delivered a credential: look for the cause in the pod's VaultSecretFailed Events, and if there are none, check that the controllers are running and ready",
   );
-  await pause(clock, delayMs, signal);
+  await (secrets?.pauseUntilRequest?.(delayMs, signal) ?? pause(clock, delayMs, signal));
   await untilPushIsExpected(pod, probes, signal);
   return undefined;
+}
+
+/** How long a run that got no push waits before it restarts for one, unless `vault-refresh-at` changes. */
+function retryDelayMs({ random, secrets }: OwnPod, expectedPush: boolean): number {
+  // The next restart may be in vain too. Each makes the pod unready, so the replicas take theirs at different times.
+  if (expectedPush) return (1 + random()) * BACKOFF_RESET_MS;
+  // During the kubelet's backoff, the app's liveness probe would fail for long enough to restart the app.
+  return secrets?.restartsApp ? BACKOFF_RESET_MS : 0;
 }

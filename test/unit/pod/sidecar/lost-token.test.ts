@@ -145,3 +145,46 @@ for (const isRestarted of [false, true]) {
     assert.deepEqual([rig.pod.isReady, rig.pod.file('crt')], [true, '2']);
   });
 }
+
+/** A pod whose sidecar has crashed while it had no token and no controller ran, and that serves with its saved secrets. */
+async function crashedWithoutToken(spec: ModelPodSpec): Promise<Rig> {
+  const rig = await aPod(spec);
+  rig.pod.hasController = false;
+  rig.vault.revokeAll('tokens');
+  rig.pod.killSidecar();
+  await rig.advanceSeconds(60);
+  assert.deepEqual([rig.pod.isReady, await rig.problems()], [true, ['token-lost A']]);
+  return rig;
+}
+
+test('a sidecar that has crashed without a token gets one as soon as the controllers return', async () => {
+  using rig = await crashedWithoutToken({ ...KV, restarts: false });
+  rig.pod.hasController = true;
+  await rig.advanceSeconds(50);
+  assert.deepEqual([rig.pod.runs.length, rig.pod.isReady, await rig.problems()], [3, true, []]);
+});
+
+test("with restart, such a sidecar waits until the kubelet's backoff has ended", async () => {
+  using rig = await crashedWithoutToken(KV);
+  rig.pod.hasController = true;
+  await rig.advanceSeconds(540);
+  assert.equal(rig.pod.runs.length, 2);
+  await assertRecovers(rig, 90);
+});
+
+test('if that restart brings no push, the next ones are rare', async () => {
+  using rig = await crashedWithoutToken({ ...KV, restarts: false });
+  rig.pod.hasController = true;
+  rig.pod.controllerFault = 'no-push';
+  await rig.advanceSeconds(600);
+  assert.equal(rig.pod.runs.length, 3);
+});
+
+test('vault-refresh-at makes a sidecar without a token try again, once a controller is there', async () => {
+  using rig = await crashedWithoutToken({ ...KV, refreshAt: '' });
+  rig.pod.setRefreshAt('now');
+  await rig.advanceSeconds(60);
+  assert.equal(rig.pod.runs.length, 2);
+  rig.pod.hasController = true;
+  await assertRecovers(rig, 50);
+});
