@@ -59,8 +59,8 @@ export function timeoutRemedy(
     case 'tcp-timeout':
       return `check firewalls and network policies between ${client} and ${server}`;
     case 'tls-timeout':
-      // A handshake has the first large packets. The kernel also accepts connections for a process that hangs.
-      return `check the MTU and any proxy between ${client} and ${server}, and whether ${server} hangs`;
+      // The kernel accepts connections for a process that hangs. A handshake also has the first large packets.
+      return `check whether ${server} hangs, and then the MTU and any proxy between ${client} and ${server}`;
     case 'response-timeout':
       // A connection from the pool may have been cut since its last use.
       return `check whether ${server} is overloaded or hangs, or the network to it has just failed`;

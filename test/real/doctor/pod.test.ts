@@ -55,7 +55,7 @@ const PORTS: readonly [what: string, Image, finding: RegExp][] = [
   [
     'nothing is said',
     elsewise(createTcpServer()),
-    /^failed pod\.port: .* TCP connected, but the TLS handshake timed out after 3 s → check the MTU/,
+    /^failed pod\.port: .* TCP connected, but the TLS handshake timed out after 3 s → check whether the pod hangs/,
   ],
 ];
 

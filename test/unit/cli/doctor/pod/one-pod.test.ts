@@ -100,7 +100,10 @@ const PORTS: readonly [TlsProbe, says: RegExp][] = [
     failing('no-tls', 'not-tls'),
     /^failed .* the TLS handshake fails .* → point the annotations at/,
   ],
-  [failing('no-tls', 'tls-timeout'), /^failed .* at 10\.0\.0\.1:50000, w → check the MTU/],
+  [
+    failing('no-tls', 'tls-timeout'),
+    /^failed .* at 10\.0\.0\.1:50000, w → check whether the pod hangs/,
+  ],
 ];
 
 for (const [probe, says] of PORTS) {
