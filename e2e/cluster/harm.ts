@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { constants } from 'node:os';
 import { codeOf } from '../../src/shared/base/errors.ts';
 import { command } from '../../test/support/network/own-network.ts';
 import { until } from '../../test/support/until.ts';
@@ -68,6 +69,27 @@ export async function kill(
   await ctr('tasks', 'kill', `--signal=${signal}`, id);
 }
 
+/** Stops a container's first process, and lets it continue as soon as it has been sent SIGTERM. */
+export async function stallUntilSigterm(
+  namespace: string,
+  pod: string,
+  container: string,
+  withinMs: number,
+): Promise<void> {
+  const id = await taskOf(namespace, pod, { kind: 'container', name: container });
+  const pid = Number(new RegExp(`^${id} +(\\d+)`, 'm').exec(await ctr('tasks', 'list'))?.[1]);
+  process.kill(pid, 'SIGSTOP');
+  const hasSigterm = () => {
+    const pending = /^ShdPnd:\s*(\w+)/m.exec(contentOf(`/proc/${pid}/status`))?.[1];
+    // The process is gone if this machine was too busy to notice the signal in time.
+    return (
+      !pending || (BigInt(`0x${pending}`) >> BigInt(constants.signals.SIGTERM - 1)) % 2n === 1n
+    );
+  };
+  await until(`${pod} is sent SIGTERM`, hasSigterm, withinMs);
+  killIfThere(pid, 'SIGCONT');
+}
+
 async function taskOf(
   namespace: string,
   pod: string,
@@ -116,9 +138,9 @@ function contentOf(path: string): string {
   }
 }
 
-function killIfThere(pid: number): void {
+function killIfThere(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   try {
-    process.kill(pid, 'SIGKILL');
+    process.kill(pid, signal);
   } catch (error) {
     if (codeOf(error) !== 'ESRCH') throw error;
   }

@@ -96,6 +96,14 @@ export async function heal(worker: Node): Promise<void> {
   await nft(`add ${tableOf(worker)}\ndelete ${tableOf(worker)}`);
 }
 
+/** Keeps the first node's kubelet from reaching a port of a pod, until the result is disposed of. */
+export async function dropProbes(podIp: string, port: number): Promise<AsyncDisposable> {
+  const table = `table inet probes-of-${podIp.replace(/\W/g, '-')}`;
+  const rule = `${podIp.includes(':') ? 'ip6' : 'ip'} daddr ${podIp} tcp dport ${port} drop`;
+  await nft(`${table} {\nchain on_output { type filter hook output priority -10; ${rule}; }\n}`);
+  return { [Symbol.asyncDispose]: () => nft(`delete ${table}`) };
+}
+
 function tableOf({ name }: Node): string {
   return `table inet cuts-of-${name}`;
 }
