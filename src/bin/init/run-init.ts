@@ -8,7 +8,7 @@ import { systemClock, systemRandom } from '../../shared/base/clock.ts';
 import { ownAddresses } from '../../shared/base/ip.ts';
 import { readTextSync } from '../../shared/base/user-text.ts';
 import { createVaultClient } from '../../shared/vault/client/vault-client.ts';
-import { keepMemorySmall } from './keep-memory-small.ts';
+import { keepMemorySmall, limitGarbage } from './keep-memory-small.ts';
 
 /** The exit codes that shells report for these signals. */
 const ENDED_BY = { SIGTERM: 143, SIGINT: 130 } as const;
@@ -37,6 +37,7 @@ export async function runInit(planPodSecrets: PlanPodSecrets | undefined): Promi
         return stopped;
       },
       keepMemorySmall,
+      limitGarbage,
       planPodSecrets,
       // The kubelet copies this file into the pod's status. Outside of a container there is none.
       writeTermination: (message) => writeIfThere('/dev/termination-log', message),

@@ -22,11 +22,17 @@ const CREATE_ONLY =
 
 /**
  * Creates a new file and syncs it to disk. It fails if the path exists. Only the owner can read the incomplete file.
+ * @param content all of it, or its pieces
  */
-export function createFile(path: string, content: string | Buffer, mode: number): void {
+export function createFile(
+  path: string,
+  content: string | Buffer | Generator<string>,
+  mode: number,
+): void {
   const file = openSync(path, CREATE_ONLY, 0o600);
   try {
-    writeFileSync(file, content);
+    const isWhole = typeof content === 'string' || Buffer.isBuffer(content);
+    for (const piece of isWhole ? [content] : content) writeFileSync(file, piece);
     // The mode is set here because the umask would alter a mode passed to `openSync`.
     fchmodSync(file, mode);
     fsyncSync(file);

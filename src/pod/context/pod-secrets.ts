@@ -30,6 +30,7 @@ export interface PodSecretsDeps extends RetryDeps, StateFileDeps {
   readonly environment: Environment;
   readonly settings: Settings;
   readonly ownAddresses?: () => readonly string[];
+  readonly limitGarbage: () => void;
 }
 
 /** The secrets that the pod asks for. */

@@ -31,6 +31,8 @@ export interface Machine extends Timing {
   readonly catchStopSignal: () => Promise<number>;
   /** After this call, the process trades a little CPU time for less memory, which suits a long-running sidecar. */
   readonly keepMemorySmall: () => void;
+  /** Call this between steps that each copy a secret, so that the unused copies don't pile up. */
+  readonly limitGarbage: () => void;
   /** This is undefined if the pod asks for no secrets, because the code for secrets is then not loaded. */
   readonly planPodSecrets: PlanPodSecrets | undefined;
   /** Writes the container's termination message, which the kubelet copies into the pod's status. */

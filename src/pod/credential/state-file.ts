@@ -5,10 +5,8 @@ import { type Fields, fields } from '../../shared/base/json.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import type { ReadFile } from '../../shared/base/user-text.ts';
 import type { Files } from '../base/files.ts';
+import { jsonPieces } from '../base/json-pieces.ts';
 import type { Settings } from '../settings/settings.ts';
-
-/** The version of the file format. A file with another version is ignored, so the pod then needs a new token. */
-const VERSION = 1;
 
 /** Every file in STATE_PATH, in the order in which another pod's are removed. */
 export const STATE_FILES = [
@@ -21,6 +19,7 @@ export const STATE_FILES = [
 ] as const;
 
 export interface StateFileDeps {
+  readonly limitGarbage: () => void;
   readonly settings: Pick<Settings, 'statePath'>;
   readonly files: Files;
   readonly readFile: ReadFile;
@@ -29,16 +28,23 @@ export interface StateFileDeps {
 
 /** A JSON file in STATE_PATH that lets a restarted sidecar resume. Without STATE_PATH, nothing is read or written. */
 export interface StateFile {
-  /** Returns undefined if the file is missing, damaged, or of another version. */
+  /** Returns undefined if the file is missing, damaged, or of a later version. */
   read(reviver?: (name: string, value: unknown) => unknown): Fields | undefined;
   /** Replaces the file atomically. `content` is only called if STATE_PATH is set. */
   write(content: () => Fields): void;
   remove(): void;
 }
 
-/** Opens the state file `name`. The sidecar can work without its state, so errors are only logged. */
-export function stateFile(deps: StateFileDeps, name: (typeof STATE_FILES)[number]): StateFile {
-  const { settings, files, readFile, log } = deps;
+/**
+ * Opens the state file `name`. The sidecar can work without its state, so errors are only logged.
+ * @param version of the format that is written. The caller must be able to read all earlier ones too.
+ */
+export function stateFile(
+  deps: StateFileDeps,
+  name: (typeof STATE_FILES)[number],
+  version = 1,
+): StateFile {
+  const { settings, files, readFile, log, limitGarbage } = deps;
   const path = settings.statePath && join(settings.statePath, name);
   let lastReason = '';
   const tryOrWarn = <T>(warning: string, action: (path: string) => T): T | undefined => {
@@ -65,8 +71,9 @@ export function stateFile(deps: StateFileDeps, name: (typeof STATE_FILES)[number
       tryOrWarn(
         'could not read the state of the last run (STATE_PATH): starting without it',
         (file) => {
+          limitGarbage();
           const saved = fields(JSON.parse(readOrEmpty(file), reviver));
-          return saved['version'] === VERSION ? saved : undefined;
+          return Number(saved['version']) <= version ? saved : undefined;
         },
       ),
     write: (content) =>
@@ -74,7 +81,7 @@ export function stateFile(deps: StateFileDeps, name: (typeof STATE_FILES)[number
         'could not save the state (STATE_PATH): a restart will need new credentials',
         (file) => {
           files.remove(`${file}.new`);
-          files.create(`${file}.new`, JSON.stringify({ version: VERSION, ...content() }), 0o600);
+          files.create(`${file}.new`, jsonPieces({ version, ...content() }, limitGarbage), 0o600);
           files.rename(`${file}.new`, file);
         },
       ),

@@ -24,7 +24,7 @@ import { extendLeases, isRevocable } from './refresh/leases.ts';
 import { RefreshRequests } from './refresh/refresh-requests.ts';
 import { reportVersions } from './refresh/report-versions.ts';
 import { Restarts } from './refresh/restarts.ts';
-import { Rotation } from './refresh/rotation.ts';
+import { type InitialWrite, Rotation } from './refresh/rotation.ts';
 import { type SecretsStore, secretsStore } from './refresh/saved-secrets.ts';
 import { replaceDeadSecrets } from './restored-outputs.ts';
 import { discardFiles } from './write/discard-files.ts';
@@ -36,6 +36,7 @@ import {
   hasSameContent,
   keepLastValues,
   type Output,
+  type OutputDeps,
   renderOutputs,
 } from './write/outputs.ts';
 import { blockAppStarts, writeFiles } from './write/write-files.ts';
@@ -108,6 +109,7 @@ async function writeSecrets(
   const { token } = access.login;
   const { serviceAccountLogin } = settings;
   const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
+  reader.onAnswer = deps.limitGarbage;
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
 
@@ -116,7 +118,7 @@ async function writeSecrets(
     store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
   };
 
-  const reading = { ...deps, reader };
+  const reading = { ...deps, reader, onRender: deps.limitGarbage };
   const read = (part: SecretPlan) => {
     // A lease is saved as it arrives, so that the next run knows of it even if this one fails.
     reader.onLoad = (answer) => answer && isRevocable(answer) && save(restored.outputs);
@@ -158,11 +160,20 @@ async function writeSecrets(
   if (settings.reportVersions) await extendLeases(deps, reader.access, answersIn(outputs));
   return {
     summary: summarize(deps, reader, outputs),
-    keepFresh: (tokenState, signal) =>
-      new Rotation(
-        { ...deps, reader, tokenState, signal },
-        { restored: known, rendered, outputs, changed },
-      ),
+    keepFresh: handOver(reading, { restored: known, rendered, outputs, changed }),
+  };
+}
+
+/** The caller holds this function for as long as the sidecar runs, so it must let go of the first values. */
+function handOver(
+  deps: WriteDeps & OutputDeps,
+  initial: InitialWrite | undefined,
+): WrittenSecrets['keepFresh'] {
+  return (tokenState, signal) => {
+    if (initial === undefined) throw new Error('the secrets are already being kept fresh');
+    const rotation = new Rotation({ ...deps, tokenState, signal }, initial);
+    initial = undefined;
+    return rotation;
   };
 }
 

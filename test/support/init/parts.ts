@@ -76,7 +76,7 @@ export function filesInMemory() {
     isSameDirectory: () => false,
     create(path, content) {
       if (isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' });
-      texts.set(path, String(content));
+      texts.set(path, Array.from<unknown>(Buffer.isBuffer(content) ? [content] : content).join(''));
     },
     rename(from, to) {
       texts.set(to, texts.get(from) ?? '');

@@ -63,6 +63,7 @@ export function virtualPod(options: VirtualPodOptions) {
     writeLine: (line) => void lines.push(JSON.parse(line)),
     catchStopSignal: () => sigterm.promise,
     keepMemorySmall() {},
+    limitGarbage() {},
     connect: () => vault,
     planPodSecrets:
       options.planPodSecrets ?? (asksForSecrets(environment) ? planPodSecrets : undefined),

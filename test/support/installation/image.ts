@@ -63,6 +63,7 @@ export function initWithinOn(clock: Clock): Image {
       connect: createVaultClient,
       catchStopSignal: () => new Promise(() => {}),
       keepMemorySmall() {},
+      limitGarbage() {},
       planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
       writeTermination(message) {
         termination = message;

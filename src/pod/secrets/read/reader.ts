@@ -55,6 +55,8 @@ export class SecretReader {
   readonly mounts: Mounts;
   /** Called when `load` has stored an answer. */
   onLoad: ((answer: SecretAnswer | undefined) => void) | undefined;
+  /** Called with each answer before it is used. If it throws an InitError, the read fails. */
+  onAnswer: ((answer: SecretAnswer, previous: SecretAnswer | undefined) => void) | undefined;
   /** Called when a read has shown that the token is valid. */
   onAccepted: (() => void) | undefined;
   readonly #deps: RetryDeps;
@@ -170,6 +172,7 @@ export class SecretReader {
     const result = await attempt.catch(vaultFailure);
     if (!isVaultError(result)) {
       if (requiresToken(result)) this.onAccepted?.();
+      this.onAnswer?.(result, previous);
       return this.#markIfRotationPending(result, previous);
     }
     const engine = this.mounts.cached(request.path);

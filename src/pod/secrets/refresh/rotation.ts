@@ -47,7 +47,7 @@ interface RotationDeps extends PodSecretsDeps, OutputDeps {
 }
 
 /** The result of writing the files and variables (the outputs) for the first time with the current Vault token. */
-interface InitialWrite {
+export interface InitialWrite {
   /** The state that was saved by the previous run of the sidecar, or under the previous token. */
   readonly restored: SecretsState;
   /** The outputs as they were rendered from the latest answers, including those that failed. */
@@ -329,7 +329,9 @@ export class Rotation implements SecretRotation {
     const stop = new AbortController();
     const signal = AbortSignal.any([stop.signal, this.#deps.signal]);
     const onAnswer = (hasChanged: boolean) => {
-      this.save();
+      // Each save writes all secrets, so a refresh that has moved neither a value nor an expiry skips it.
+      const answer = this.#deps.reader.answers.get(key);
+      if (hasChanged || (answer && answer.lifetime.kind !== 'lasting')) this.save();
       // Vault Agent restores a deleted file at each refresh, even if no secret has changed.
       if (hasChanged || this.#deps.plan.agentRoot !== undefined)
         this.#runInBackground(this.#writeUntilDone());

@@ -4,9 +4,11 @@ import type { Secret } from '../../../shared/base/secret.ts';
 import type { PodSecretsDeps } from '../../context/pod-secrets.ts';
 import { AppGate } from '../../credential/app-gate.ts';
 import { fromUnixTime, stateFile, toUnixTime } from '../../credential/state-file.ts';
-import { keepDigits, type SecretAnswer } from '../read/answer.ts';
+import { fieldsOf, keepDigits, type SecretAnswer } from '../read/answer.ts';
 import type { RequestedSecret } from '../read/request.ts';
-import { answersIn, type Output } from '../write/outputs.ts';
+import { type FieldReference, fieldsByContent } from '../write/field-references.ts';
+import { answersIn, type Output, type OutputSource } from '../write/outputs.ts';
+import type { RenderedFile } from '../write/render.ts';
 import type { ReplacedValue } from './app-variables.ts';
 import { expiresAt } from './due-time.ts';
 
@@ -36,7 +38,7 @@ interface SavedState {
   readonly answers: readonly (SecretAnswer & { readonly isInherited: boolean })[];
   readonly latest: readonly { readonly key: string; readonly answer: number | undefined }[];
   readonly outputs: readonly (Pick<Output, 'name' | 'isVariable'> & {
-    readonly files: readonly { path: string; mode: number | undefined; base64: string }[];
+    readonly files: readonly SavedFile[];
     readonly sources: readonly (RequestedSecret & { readonly answer: number | undefined })[];
   })[];
   /** This key stores `replacedValues`. */
@@ -44,6 +46,10 @@ interface SavedState {
   /** This key stores `pendingNotifications`. */
   readonly untold: readonly string[];
 }
+
+/** Version 1 of the format has only `base64`. */
+type SavedFile = Omit<RenderedFile, 'content'> & (FieldReference | { readonly base64: string });
+const FORMAT_VERSION = 2;
 
 /** Carries the secrets over from one run of the sidecar to the next, and within a run from one token to the next. */
 export interface SecretsStore {
@@ -67,7 +73,7 @@ export interface SecretsStore {
 export function secretsStore(deps: PodSecretsDeps): SecretsStore {
   const { clock, settings } = deps;
   const gate = new AppGate(deps, 'secrets');
-  const file = stateFile(deps, 'secrets.json');
+  const file = stateFile(deps, 'secrets.json', FORMAT_VERSION);
   const addresses = (settings.statePath && deps.ownAddresses?.()) || [];
   const hashOf = (token: Secret) => hash('sha256', token.reveal());
   // `keepDigits` is a reviver for JSON.parse, which keeps the numbers in a secret exactly as Vault sent them.
@@ -139,15 +145,11 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
       key,
       answer: answer && answers.indexOf(answer),
     })),
-    outputs: outputs.map(({ name, isVariable, files, sources }) => ({
-      name,
-      isVariable,
-      files: files.map(({ path, mode, content }) => ({
-        path,
-        mode,
-        base64: Buffer.from(content).toString('base64'),
-      })),
-      sources: sources.map((source) => ({
+    outputs: outputs.map((output) => ({
+      name: output.name,
+      isVariable: output.isVariable,
+      files: encodeFiles(output),
+      sources: output.sources.map((source) => ({
         ...source,
         answer: source.answer && answers.indexOf(source.answer),
       })),
@@ -159,6 +161,29 @@ function encode(clock: Clock, state: SecretsState): Omit<SavedState, 'tokenHash'
       endsAt: toUnixTime(clock, value.endsAt),
     })),
   };
+}
+
+function encodeFiles(output: Output): SavedFile[] {
+  const references = fieldsByContent(output);
+  return output.files.map(({ path, mode, content }) => {
+    const reference = references.get(content);
+    if (reference !== undefined) return { path, mode, ...reference };
+    return {
+      path,
+      mode,
+      // As a getter, this keeps only one file's text in memory at a time.
+      get base64() {
+        return Buffer.from(content).toString('base64');
+      },
+    };
+  });
+}
+
+function decodeFile(file: SavedFile, sources: readonly OutputSource[]): RenderedFile {
+  const { path, mode } = file;
+  if ('base64' in file) return { path, mode, content: Buffer.from(file.base64, 'base64') };
+  const answer = sources[file.source]?.answer;
+  return { path, mode, content: String(answer && fieldsOf(answer)[file.field]) };
 }
 
 function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsState {
@@ -176,16 +201,10 @@ function decode(clock: Clock, saved: SavedState, isSameToken: boolean): SecretsS
   });
   return {
     latest: new Map(saved.latest.map(({ key, answer }) => [key, answers[answer ?? -1]])),
-    outputs: saved.outputs.map(({ name, isVariable, files, sources }) => ({
-      name,
-      isVariable,
-      files: files.map(({ path, mode, base64 }) => ({
-        path,
-        mode,
-        content: Buffer.from(base64, 'base64'),
-      })),
-      sources: sources.map((source) => ({ ...source, answer: answers[source.answer ?? -1] })),
-    })),
+    outputs: saved.outputs.map((output) => {
+      const sources = output.sources.map((one) => ({ ...one, answer: answers[one.answer ?? -1] }));
+      return { ...output, files: output.files.map((file) => decodeFile(file, sources)), sources };
+    }),
     pendingNotifications: saved.untold,
     replacedValues: saved.formerValues.map((value) => ({
       ...value,

@@ -1,5 +1,6 @@
 /** The operations on files that all layouts of a volume share. */
-import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { createHash, hash } from 'node:crypto';
+import { closeSync, lstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { InitError } from '../../../shared/wire/termination.ts';
 import { randomName, tryOr } from '../../base/files.ts';
@@ -32,6 +33,21 @@ export function filesIn(folder: string): string[] {
   return names.filter((name) => lstatSync(join(folder, name)).isFile());
 }
 
+/** Compares digests, because copies of all the files would stay in memory until the next garbage collection. */
 export function hasContent(path: string, content: string | Buffer): boolean {
-  return tryOr(false, () => readFileSync(path).equals(Buffer.from(content)));
+  return tryOr(false, () => digestOfFile(path) === hash('sha256', content));
+}
+
+const chunk = Buffer.alloc(16 * 1024);
+
+function digestOfFile(path: string): string {
+  const digest = createHash('sha256');
+  const file = openSync(path, 'r');
+  try {
+    for (let size = readSync(file, chunk); size > 0; size = readSync(file, chunk))
+      digest.update(chunk.subarray(0, size));
+  } finally {
+    closeSync(file);
+  }
+  return digest.digest('hex');
 }

@@ -54,6 +54,8 @@ export interface OutputDeps {
   readonly plan: Pick<SecretPlan, 'files'>;
   readonly reader: SecretReader;
   readonly environment: Environment;
+  /** Called for each output that has been rendered. If it throws an InitError, the output fails. */
+  readonly onRender?: (output: Output) => void;
 }
 
 type PlannedOutput = PlannedFile & Pick<Output, 'name' | 'isVariable'>;
@@ -128,7 +130,9 @@ export async function renderOutputs(
       // The result is discarded. `kubeletLine` is called only because it throws if the kubelet could not read the
       // value.
       if (isVariable) for (const file of files) kubeletLine(file);
-      outputs.push({ name, isVariable, files, sources: [...sources.values()] });
+      const output = { name, isVariable, files, sources: [...sources.values()] };
+      deps.onRender?.(output);
+      outputs.push(output);
     } catch (error) {
       if (!(error instanceof InitError)) throw error;
       outputs.push({ name, isVariable, files: [], sources: [...sources.values()], error });
@@ -297,9 +301,15 @@ export function filesOf(plan: SecretPlan, outputs: readonly Output[]): RenderedF
 
 export function hasSameContent(first: Output, second: Output): boolean {
   const isSame = ({ path, content }: RenderedFile, index: number) =>
-    second.files[index]?.path === path &&
-    Buffer.from(content).equals(Buffer.from(second.files[index].content));
+    second.files[index]?.path === path && areSameBytes(content, second.files[index].content);
   return first.files.length === second.files.length && first.files.every(isSame);
+}
+
+/** Makes a copy only if the types differ, as they can for a file that was restored from the saved state. */
+function areSameBytes(first: string | Buffer, second: string | Buffer): boolean {
+  if (typeof first !== 'string')
+    return first.equals(typeof second === 'string' ? Buffer.from(second) : second);
+  return typeof second === 'string' ? first === second : areSameBytes(second, first);
 }
 
 /** An app that calls Vault needs these two, also if they have come from a push or from a file. */

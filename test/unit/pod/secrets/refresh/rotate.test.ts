@@ -67,6 +67,7 @@ async function aRig(
     random: () => 1,
     files: nodeFiles,
     readFile: readTextSync,
+    limitGarbage() {},
     log: createLog('info', clock, (line) => void lines.push(line)),
   });
   assert.ok('write' in files, JSON.stringify(files));
