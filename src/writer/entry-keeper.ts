@@ -1,3 +1,4 @@
+import { concurrencyLimit } from '../pod/base/concurrency-limit.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import { ownFolderOf } from '../pod/secrets/plan/own-folder.ts';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
@@ -7,7 +8,6 @@ import { deletionCheckAt } from '../pod/secrets/refresh/scheduled-deletion.ts';
 import { NO_CHANGE, type SecretChange } from '../shared/wire/secret-changes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { type Api, UnavailableError } from './api.ts';
-import { concurrencyLimit } from './concurrency-limit.ts';
 import { EntryProblems } from './entry-problems.ts';
 import { type Content, KeptSecret } from './kept-secret.ts';
 import type { Entry } from './list.ts';

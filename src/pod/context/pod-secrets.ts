@@ -12,6 +12,7 @@ import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import type { VersionReport } from '../../shared/wire/versions.ts';
+import type { InTurn } from '../base/concurrency-limit.ts';
 import type { LocalProblem } from '../base/problems.ts';
 import type { RetryDeps } from '../base/retry.ts';
 import type { IssuingVault } from '../credential/credential-files.ts';
@@ -100,6 +101,8 @@ export interface VaultAccess {
   readonly serviceAccountLogin?: ServiceAccountLogin | undefined;
   /** The address and the CA of the Vault that has issued the token. */
   readonly issuer?: IssuingVault;
+  /** Limits how many KV secrets are read at once. */
+  readonly inKvTurn?: InTurn;
   /** Tells the controller that has pushed the credential why the pod doesn't have its secrets yet. */
   readonly reportWait?: ((diagnosis: Diagnosis) => void) | undefined;
 }

@@ -17,6 +17,7 @@ import { KUBELET_ENV_FILE } from './plan/annotations.ts';
 import { planSecrets, type SecretPlan } from './plan/plan.ts';
 import type { SecretAnswer } from './read/answer.ts';
 import { type KeptVersions, loadKeptVersions } from './read/kept-versions.ts';
+import { kvTurns } from './read/kv-turns.ts';
 import { SecretReader } from './read/reader.ts';
 import { emptyVariables } from './refresh/app-variables.ts';
 import { expiresAt, replacedExpireAt } from './refresh/due-time.ts';
@@ -108,7 +109,8 @@ async function writeSecrets(
   const { clock, log, plan, restarts, store, run, settings } = deps;
   const { token } = access.login;
   const { serviceAccountLogin } = settings;
-  const reader = new SecretReader(deps, { ...access, serviceAccountLogin }, deps.kept);
+  const inKvTurn = kvTurns(clock);
+  const reader = new SecretReader(deps, { ...access, serviceAccountLogin, inKvTurn }, deps.kept);
   reader.onAnswer = deps.limitGarbage;
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);

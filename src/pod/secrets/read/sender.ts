@@ -52,7 +52,7 @@ export class SecretSender {
     engine: Engine | undefined,
     timeoutMs: number = MAX_TIMEOUT_MS,
   ): Promise<SecretAnswer> {
-    const { vault, login } = this.#access;
+    const { vault, login, inKvTurn } = this.#access;
     const { path, query, args } = request;
     const name = `${args === undefined ? 'read' : 'write'} ${sanitize(path)}`;
     const unusable = (reason: string) =>
@@ -61,14 +61,14 @@ export class SecretSender {
     const isKv = engine?.mount === undefined ? looksLikeKv(path) : engine.kvVersion !== undefined;
     let date = Number.NaN;
     this.requestCount += 1;
-    const text = await vault
-      .send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
+    const ask = () =>
+      vault.send(args ? { ...read, method: 'POST', body: bodyOf(args) } : read, {
         deadlineMs: isKv ? MIN_TIMEOUT_MS : boundedTimeout(timeoutMs),
         onDate(header) {
           date = Date.parse(header);
         },
-      })
-      .catch(vaultFailure);
+      });
+    const text = await (isKv && inKvTurn ? inKvTurn(ask) : ask()).catch(vaultFailure);
     if (isVaultError(text))
       throw text.cause instanceof OversizeError ? unusable(UNUSABLE_REASONS.tooLarge) : text;
     if (PLAIN_TEXT.test(text)) throw unusable(UNUSABLE_REASONS.plainText);
