@@ -77,6 +77,7 @@ const MISTAKES: Readonly<
   'value-binary': [{ name }],
   'value-with-quote': [{ name }],
   'value-with-crlf': [{ name }],
+  'secrets-too-large': [{}],
   'line-without-field': [{ name, path }],
   'line-without-path': [{ name, folder }],
   'no-controller': [{}],

@@ -38,6 +38,7 @@ const NAMES: Readonly<Record<ProblemReason, readonly string[]>> = {
   unusable: ['API_KEY'],
   'vault-unavailable': ['db.json'],
   'token-lost': ['API_KEY'],
+  'too-large': ['keystore.p12'],
   'write-failed': ['db.json'],
   'engine-changed': ['api-key'],
   'renewal-denied': ['db.json'],

@@ -38,6 +38,8 @@ export async function runInit(planPodSecrets: PlanPodSecrets | undefined): Promi
       },
       keepMemorySmall,
       limitGarbage,
+      // Without a limit, Node returns 0 or a number near 2^64.
+      memoryLimit: () => process.constrainedMemory() || Infinity,
       planPodSecrets,
       // The kubelet copies this file into the pod's status. Outside of a container there is none.
       writeTermination: (message) => writeIfThere('/dev/termination-log', message),

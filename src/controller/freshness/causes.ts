@@ -47,6 +47,7 @@ export const CAUSES: Readonly<Record<Reason, Cause>> = {
   missing: { impact: 'at-risk', team: 'app', ask: 'nobody' },
   rejected: { impact: 'at-risk', team: 'app', ask: 'platform' },
   unusable: { impact: 'at-risk', team: 'app', ask: 'nobody' },
+  'too-large': { impact: 'at-risk', team: 'app', ask: 'nobody' },
   'vault-unavailable': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'token-lost': { impact: 'at-risk', team: 'platform', ask: 'platform' },
   'write-failed': { impact: 'at-risk', team: 'app', ask: 'nobody' },

@@ -31,7 +31,7 @@ export interface PodSecretsDeps extends RetryDeps, StateFileDeps {
   readonly environment: Environment;
   readonly settings: Settings;
   readonly ownAddresses?: () => readonly string[];
-  readonly limitGarbage: () => void;
+  readonly memoryLimit: () => number;
 }
 
 /** The secrets that the pod asks for. */

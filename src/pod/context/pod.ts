@@ -33,6 +33,8 @@ export interface Machine extends Timing {
   readonly keepMemorySmall: () => void;
   /** Call this between steps that each copy a secret, so that the unused copies don't pile up. */
   readonly limitGarbage: () => void;
+  /** Returns the container's memory limit in bytes, or Infinity. */
+  readonly memoryLimit: () => number;
   /** This is undefined if the pod asks for no secrets, because the code for secrets is then not loaded. */
   readonly planPodSecrets: PlanPodSecrets | undefined;
   /** Writes the container's termination message, which the kubelet copies into the pod's status. */

@@ -40,6 +40,7 @@ import {
   type OutputDeps,
   renderOutputs,
 } from './write/outputs.ts';
+import { SizeLimit } from './write/size-limit.ts';
 import { blockAppStarts, writeFiles } from './write/write-files.ts';
 
 /**
@@ -111,16 +112,17 @@ async function writeSecrets(
   const { serviceAccountLogin } = settings;
   const inKvTurn = kvTurns(clock);
   const reader = new SecretReader(deps, { ...access, serviceAccountLogin, inKvTurn }, deps.kept);
-  reader.onAnswer = deps.limitGarbage;
   const restored = store.restore(token);
   for (const [key, answer] of restored.latest) reader.answers.set(key, answer);
+  const sizeLimit = new SizeLimit(deps, reader.answers, restored.outputs);
+  reader.onAnswer = sizeLimit.admitAnswer.bind(sizeLimit);
 
   const save = (outputs: readonly Output[]) => {
     const tokenEndsAt = clock.now() + access.login.leaseDurationSeconds * 1_000;
     store.save({ ...restored, latest: reader.answers, outputs }, token, tokenEndsAt);
   };
 
-  const reading = { ...deps, reader, onRender: deps.limitGarbage };
+  const reading = { ...deps, reader, onRender: sizeLimit.admitOutput.bind(sizeLimit) };
   const read = (part: SecretPlan) => {
     // A lease is saved as it arrives, so that the next run knows of it even if this one fails.
     reader.onLoad = (answer) => answer && isRevocable(answer) && save(restored.outputs);

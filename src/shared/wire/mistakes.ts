@@ -9,6 +9,7 @@ import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
 import { A_REAL_SECRET } from './from-vault.ts';
 import { isGrantable } from './grant.ts';
+import { RAISE_MEMORY_LIMIT } from './raise-memory.ts';
 
 const NO_DETAILS = {
   /** The variable, file or Secret that is affected. */
@@ -218,6 +219,11 @@ const WORDINGS = {
   'value-binary': unfitValue('binary data'),
   'value-with-quote': unfitValue('a single quote'),
   'value-with-crlf': unfitValue('Windows line endings'),
+  'secrets-too-large': () => ({
+    subject: "the pod's secrets are too large in total for the init container's memory limit",
+    predicate: '',
+    remedy: forApp`${RAISE_MEMORY_LIMIT}`,
+  }),
   'line-without-field': ({ name, path }) => ({
     subject: `the line for ${name}`,
     predicate: ' in vault-env does not specify a field',

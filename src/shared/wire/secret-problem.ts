@@ -15,6 +15,7 @@ import {
   parseEntryDetails,
 } from './entry-problem.ts';
 import { A_REAL_SECRET } from './from-vault.ts';
+import { RAISE_MEMORY_LIMIT } from './raise-memory.ts';
 
 /** Why a secret is not up to date. These are also values of the metric label `reason`. */
 export type ProblemReason = keyof typeof MESSAGES;
@@ -92,6 +93,10 @@ const MESSAGES = {
   unusable: () => [
     'the new value cannot be used (usually a field was removed or is null, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
     `${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
+  ],
+  'too-large': () => [
+    "with the new value, the pod's secrets are too large in total for the sidecar's memory limit, so the app keeps the last value and new pods will not start",
+    `make the secret smaller, or ${RAISE_MEMORY_LIMIT}`,
   ],
   'vault-unavailable': ({ time }) => [
     `Vault has been unavailable since ${time}, so the secret may be out of date`,

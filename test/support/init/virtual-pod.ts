@@ -23,6 +23,7 @@ interface VirtualPodOptions {
   readonly address?: string;
   /** The CA that comes with the push. */
   readonly ca?: string;
+  readonly memoryLimit?: Machine['memoryLimit'] | undefined;
   readonly onExit?: () => void;
   /** Replaces the code for files and variables. */
   readonly planPodSecrets?: Machine['planPodSecrets'];
@@ -64,6 +65,7 @@ export function virtualPod(options: VirtualPodOptions) {
     catchStopSignal: () => sigterm.promise,
     keepMemorySmall() {},
     limitGarbage() {},
+    memoryLimit: options.memoryLimit ?? (() => Infinity),
     connect: () => vault,
     planPodSecrets:
       options.planPodSecrets ?? (asksForSecrets(environment) ? planPodSecrets : undefined),

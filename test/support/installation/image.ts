@@ -64,6 +64,7 @@ export function initWithinOn(clock: Clock): Image {
       catchStopSignal: () => new Promise(() => {}),
       keepMemorySmall() {},
       limitGarbage() {},
+      memoryLimit: () => Infinity,
       planPodSecrets: asksForSecrets(environment) ? planPodSecrets : undefined,
       writeTermination(message) {
         termination = message;

@@ -31,6 +31,8 @@ export interface ModelPodSpec {
   readonly usesNamespaceRole?: boolean;
   /** Whether an ordinary init container runs before the sidecar. */
   readonly isJob?: boolean;
+  /** Returns our container's memory limit in bytes. By default it has none. */
+  readonly memoryLimit?: () => number;
   /** Runs when the volumes exist, before our container's first run. */
   readonly beforeStart?: (pod: ModelPod) => void;
   readonly environment?: Readonly<Record<string, string>>;
@@ -220,6 +222,7 @@ export class ModelPod implements Disposable {
         environment,
         newToken,
         address: this.address,
+        memoryLimit: this.#spec.memoryLimit,
         onExit: () => this.killSidecar(),
       }),
     );

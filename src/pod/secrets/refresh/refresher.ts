@@ -19,6 +19,7 @@ import { comparableValues, type SecretAnswer, wasRotated } from '../read/answer.
 import { EngineChangedError } from '../read/read-errors.ts';
 import type { SecretReader } from '../read/reader.ts';
 import { type RequestedSecret, requestKey } from '../read/request.ts';
+import { OverSizeLimitError } from '../write/size-limit.ts';
 import { createsSecret, dueInMs, endNow, recordFailedRead } from './due-time.ts';
 import { endLease, isLeaseRevoked, isRevocable, renewLease } from './leases.ts';
 import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
@@ -308,6 +309,7 @@ const PROBLEM_BY_FAILURE_REASON: Readonly<Partial<Record<FailureReason, ProblemR
 /** Maps an error that would make an init container exit to the problem that a sidecar reports instead. */
 export function problemReasonOf(error: unknown): ProblemReason {
   if (error instanceof EngineChangedError) return 'engine-changed';
+  if (error instanceof OverSizeLimitError) return 'too-large';
   return (
     (error instanceof InitError ? PROBLEM_BY_FAILURE_REASON[error.reason] : undefined) ?? 'unusable'
   );

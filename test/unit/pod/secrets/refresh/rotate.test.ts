@@ -68,6 +68,7 @@ async function aRig(
     files: nodeFiles,
     readFile: readTextSync,
     limitGarbage() {},
+    memoryLimit: () => Infinity,
     log: createLog('info', clock, (line) => void lines.push(line)),
   });
   assert.ok('write' in files, JSON.stringify(files));
