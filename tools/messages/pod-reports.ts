@@ -151,6 +151,7 @@ const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
   'no-credential': [
     new InitError('no-credential', 'cannot listen on 10.9.9.9:50000: address not available'),
   ],
+  'out-of-memory': [new InitError('out-of-memory', '')],
   'secret-denied': ['secret/apps/bank/db', 'secret/shop/db', 'team/mail', 'pki/issue/shop'].map(
     denied,
   ),

@@ -66,6 +66,7 @@ const TEAM_BY_REASON: Readonly<Record<Reason, 'app' | 'platform'>> = {
   'no-approle-annotation': 'app',
   'no-init-container-annotation': 'app',
   'not-authorized': 'app',
+  'out-of-memory': 'app',
   'own-login': 'app',
   'pin-mismatch': 'app',
   'role-of-another-namespace': 'app',

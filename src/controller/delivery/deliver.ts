@@ -1,4 +1,6 @@
 import { type Backoff, backoffDelay } from '../../shared/base/backoff.ts';
+import { pause } from '../../shared/base/clock.ts';
+import { ranOutOfMemory } from '../../shared/kube/init-facts.ts';
 import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
 import { type Reply, type Result, saysSecretIdRejected } from '../../shared/wire/push-answer.ts';
 import { isSafelyWithinTtl, toVaultFailure, type WrappingToken } from './credential-source.ts';
@@ -361,6 +363,9 @@ function discardUnsent(delivery: Delivery, { secretIds }: SharedDeliveryDeps): u
   delivery.unsentToken = undefined;
 }
 
+/** A container that is killed drops its connection at once, but the kubelet takes a few seconds to say why. */
+const KILL_SHOWS_WITHIN_MS = 10_000;
+
 /**
  * Reports a possible interception if a token was used although the init container did not say that it used it. The
  * answer alone proves nothing, because any process in the pod can send one, so this asks Vault. If the token is gone
@@ -369,7 +374,7 @@ function discardUnsent(delivery: Delivery, { secretIds }: SharedDeliveryDeps): u
  *   `possible` means that no answer came, so the init container itself may have used the token.
  */
 async function checkForInterception(
-  { podAndRole }: Delivery,
+  { podAndRole, pod, target }: Delivery,
   token: WrappingToken,
   certainty: 'suspected' | 'possible',
   { vault, clock, report }: SharedDeliveryDeps,
@@ -377,6 +382,10 @@ async function checkForInterception(
   if (!isSafelyWithinTtl(token, clock.now())) return;
   const isGone = await vault.isGone(token);
   if (!isGone || !isSafelyWithinTtl(token, clock.now())) return;
+  if (certainty === 'possible') {
+    await pause(clock, KILL_SHOWS_WITHIN_MS);
+    if (ranOutOfMemory(target.start, pod.facts)) return;
+  }
   report({ kind: 'interception', certainty, ...podAndRole, accessor: token.accessor });
 }
 

@@ -13,7 +13,7 @@ export interface InitFacts {
    */
   readonly initContainer: string | undefined;
   readonly initState: InitContainerState;
-  /** The last failure of the init container, if it says why. */
+  /** The last failure of the init container, if its status says why. */
   readonly failure?: InitFailure;
   /** The init container sets KEEP_RENEWING without `restartPolicy: Always`, so the app would never start. */
   readonly sidecarNotNative?: boolean;
@@ -25,7 +25,7 @@ export interface InitFacts {
   readonly waitsForSecrets?: boolean;
 }
 
-/** Why a start of the init container has failed, in its own words, sanitised. */
+/** Why a start of the init container has failed, usually in its own words, sanitised. */
 export interface InitFailure extends Failure {
   readonly containerId: string | undefined;
 }
@@ -107,6 +107,10 @@ export function exitCodeOf(start: ContainerStart, { initState }: InitFacts): num
   return previous?.containerId === start.containerId ? previous?.exitCode : undefined;
 }
 
+export function ranOutOfMemory({ containerId }: ContainerStart, { failure }: InitFacts): boolean {
+  return failure?.reason === 'out-of-memory' && failure.containerId === containerId;
+}
+
 /** The latest start of the init container that is known to have succeeded. */
 export function successfulStart({ initState }: InitFacts): ContainerStart | undefined {
   if (hasSucceeded(initState)) return initState.start;
@@ -180,10 +184,16 @@ export function settingIn(value: string | undefined): string | undefined {
   return value && cleanText(shortened(value, MAX_SETTING_LENGTH));
 }
 
-/** The kubelet copies the container's termination message into its status. */
+const OUT_OF_MEMORY: Failure = {
+  reason: 'out-of-memory',
+  message: 'the container was killed because it ran out of memory (OOMKilled)',
+};
+
+/** The kubelet copies the container's termination message into its status. A container that was killed has left none. */
 function failureOf({ state, lastState }: Status): Pick<InitFacts, 'failure'> {
   for (const terminated of [state?.terminated, lastState?.terminated]) {
-    const end = parseFailure(terminated?.message ?? '');
+    const end =
+      terminated?.reason === 'OOMKilled' ? OUT_OF_MEMORY : parseFailure(terminated?.message ?? '');
     if (end !== undefined && terminated?.exitCode !== 0) {
       return { failure: { containerId: terminated?.containerID || undefined, ...end } };
     }

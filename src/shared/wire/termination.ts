@@ -13,6 +13,7 @@ export const FAILURE_REASONS = [
   'bad-settings',
   'login-refused',
   'no-credential',
+  'out-of-memory',
   'secret-denied',
   'secret-missing',
   'secret-rejected',

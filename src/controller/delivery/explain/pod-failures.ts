@@ -23,6 +23,7 @@ import { type Diagnosis, fitText } from '../../../shared/wire/diagnosis.ts';
 import { formatGrant, isConfigured } from '../../../shared/wire/grant.ts';
 import { describeMistakes } from '../../../shared/wire/mistakes.ts';
 import type { Result } from '../../../shared/wire/push-answer.ts';
+import { RAISE_MEMORY_LIMIT } from '../../../shared/wire/raise-memory.ts';
 import { contactIn } from '../../../shared/wire/released-sentences.ts';
 import { type KnownSetup, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import type { FailureReason } from '../../../shared/wire/termination.ts';
@@ -65,10 +66,18 @@ const THROTTLED = [
 ] as const;
 const LOGGING_IN = ['the pod is logging in to Vault', forApp`wait`] as const;
 
+const OUT_OF_MEMORY: AssignedExplanation = {
+  message: 'the init container or sidecar was killed because it ran out of memory (OOMKilled)',
+  remedy: forApp`${RAISE_MEMORY_LIMIT}`,
+};
+
+/** The reasons that come with a text from the pod. */
+type QuotedReason = Exclude<ReportedFailure['reason'], 'out-of-memory'>;
+
 /** Where there is no remedy, the pod's own text has one. */
 type Wording = readonly [problem: string, remedy?: AssignedAdvice];
 
-const WORDINGS: Readonly<Record<ReportedFailure['reason'], Wording>> = {
+const WORDINGS: Readonly<Record<QuotedReason, Wording>> = {
   'bad-settings': ['the pod has an error in its manifest'],
   'login-refused': ['the pod cannot log in to Vault'],
   'no-credential': [
@@ -110,6 +119,7 @@ export function explainInitFailure(
   pod: FailedPod,
   setup?: KnownSetup,
 ): AssignedExplanation {
+  if (reason === 'out-of-memory') return OUT_OF_MEMORY;
   const { text, cause, mistakes } = diagnosis;
   const grant = grantRemedy(diagnosis, pod, setup);
   const hasSharedPolicy = pod.usesNamespaceRole && !pod.approle?.includes('.');
@@ -151,7 +161,7 @@ function deletionRemedy({
   return forApp`then delete the pod, because it keeps the error and its StatefulSet may not replace it: ${runnable(`kubectl delete pod ${name} -n ${namespace}`)}`;
 }
 
-function wordingFor(reason: ReportedFailure['reason'], { text, cause }: Diagnosis): Wording {
+function wordingFor(reason: QuotedReason, { text, cause }: Diagnosis): Wording {
   if (cause === 'old-kubelet') return ['the pod cannot get its variables on this node'];
   if (saysBadCertificate(text))
     return ["the pod cannot verify Vault's certificate", CERTIFICATE_REMEDY];

@@ -2,6 +2,7 @@ import type { Remedy } from '../../../shared/base/advice.ts';
 import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
+import { ranOutOfMemory } from '../../../shared/kube/init-facts.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
@@ -221,6 +222,8 @@ export class PodReports {
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
     // its termination message, which only the real container can write.
     if (isExplained && failure.diagnosis?.cause === 'old-kubelet') return;
+    // A container can run out of memory at any time, also right after a true answer.
+    if (ranOutOfMemory(target.start, pod.facts)) return;
     this.answerContradicted(delivery);
   }
 

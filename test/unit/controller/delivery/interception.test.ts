@@ -43,7 +43,29 @@ test('S23 after an unknown outcome a token that is gone is a possible intercepti
   const rig = await minted();
   await rig.resets(WEB);
   await rig.ends('isGone', true);
+  await rig.advance(10_000);
   assert.deepEqual(alarms(rig), ['possible']);
+});
+
+test('a container that runs out of memory before or after its answer is reported only for that', async () => {
+  const silent = await minted();
+  await silent.resets(WEB);
+  await silent.ends('isGone', true);
+  for (const rig of [silent, await answered('exchanged')]) {
+    await rig.sees(WEB.ended(137).saying('out-of-memory', ''));
+    await rig.advance(10_000);
+    assert.deepEqual([alarms(rig), rig.reports('not-finished')], [[], []]);
+    assert.equal(rig.reports('init-failed')[0]?.failure.reason, 'out-of-memory');
+  }
+});
+
+test("a kill for memory explains only that start's token", async () => {
+  const rig = await minted();
+  const restarted = WEB.restarted(137).saying('out-of-memory', '');
+  await rig.sees(restarted);
+  await rig.exchanges(restarted);
+  await rig.sees(restarted.ended(1));
+  assert.deepEqual(alarms(rig), ['delivered-but-not-seen-to-finish']);
 });
 
 test('S23 a token that may have expired proves nothing', async () => {

@@ -141,6 +141,9 @@ test('the reason of a failed init container is read, also while it waits for its
   assert.deepEqual(said(waiting), failure);
   assert.equal(said({ state: ended('of another program: x') }), undefined);
   assert.equal(said({ state: ended('secret-denied: x', 0) }), undefined);
+  const killed = (reason: string) => ({ state: { terminated: { exitCode: 137, reason } } });
+  assert.equal(said(killed('OOMKilled'))?.reason, 'out-of-memory');
+  assert.equal(said(killed('Error')), undefined);
 });
 
 test('only TCP ports of the named init container are declared ports', () => {
