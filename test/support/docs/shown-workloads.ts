@@ -27,9 +27,15 @@ export function shownWorkloads(namespace: string): KubeObject[] {
     .filter((one) => /^(apps|batch)\//.test(one.apiVersion) && one.spec)
     .map((one, at) => ({
       ...one,
-      metadata: { ...one.metadata, namespace, name: `shown-${at}` },
+      metadata: { ...one.metadata, namespace, name: `shown-${at}`, annotations: withoutHooks(one) },
       spec: { ...one.spec, ...(one.kind.endsWith('Job') ? { suspend: true } : { replicas: 0 }) },
     }));
   assert.ok(workloads.length > 15, `${workloads.length} workloads`);
   return workloads;
+}
+
+/** Argo CD would wait for a suspended Job that is a hook. */
+function withoutHooks({ metadata }: KubeObject): object {
+  const annotations = Object.entries(metadata?.annotations ?? {});
+  return Object.fromEntries(annotations.filter(([key]) => !/\/(hook|sync-wave)/.test(key)));
 }
