@@ -12,7 +12,6 @@ import type { Diagnosis } from '../../shared/wire/diagnosis.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { InitError } from '../../shared/wire/termination.ts';
 import type { VersionReport } from '../../shared/wire/versions.ts';
-import type { InTurn } from '../base/concurrency-limit.ts';
 import type { LocalProblem } from '../base/problems.ts';
 import type { RetryDeps } from '../base/retry.ts';
 import type { IssuingVault } from '../credential/credential-files.ts';
@@ -102,7 +101,7 @@ export interface VaultAccess {
   /** The address and the CA of the Vault that has issued the token. */
   readonly issuer?: IssuingVault;
   /** Limits how many KV secrets are read at once. */
-  readonly inKvTurn?: InTurn;
+  readonly inKvTurn?: InKvTurn;
   /** Tells the controller that has pushed the credential why the pod doesn't have its secrets yet. */
   readonly reportWait?: ((diagnosis: Diagnosis) => void) | undefined;
 }
@@ -167,3 +166,6 @@ export interface SecretRotation {
    */
   overdueExpiresInMs(): number | undefined;
 }
+
+/** Runs a read of a KV secret when it is its turn, and returns the text of Vault's answer. */
+export type InKvTurn = (read: () => Promise<string>) => Promise<string>;

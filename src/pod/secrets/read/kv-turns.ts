@@ -1,19 +1,29 @@
 import type { Clock } from '../../../shared/base/clock.ts';
-import { concurrencyLimit, type InTurn } from '../../base/concurrency-limit.ts';
+import { concurrencyLimit } from '../../base/concurrency-limit.ts';
+import type { InKvTurn } from '../../context/pod-secrets.ts';
 
 /** A secret of 1 MB takes over 2 MB of memory while it arrives, and its size is unknown before that. */
-const MAX_CONCURRENT_READS = 4;
+const FEW_READS = 4;
+/** Most pods have only small secrets, and would start slowly with a distant Vault. */
+const MANY_READS = 16;
+const MAX_SMALL_LENGTH = 64 * 1024;
 /** Otherwise, a Vault that hangs would make each read wait for the timeouts of all earlier ones. */
 const MAX_TURN_MS = 1_000;
 
-/** Returns a function that starts a pod's reads of KV secrets a few at a time. */
-export function kvTurns(clock: Clock): InTurn {
-  const inTurn = concurrencyLimit(MAX_CONCURRENT_READS);
-  return <T>(read: () => Promise<T>) =>
-    new Promise<T>((resolve, reject) => {
+/** Returns a function that starts a pod's reads of KV secrets a few at a time, and more while all answers are small. */
+export function kvTurns(clock: Clock): InKvTurn {
+  let [answers, hasLarge] = [0, false];
+  const inTurn = concurrencyLimit(() => (hasLarge || answers < FEW_READS ? FEW_READS : MANY_READS));
+  const noteSize = (text: string) => {
+    answers += 1;
+    hasLarge ||= text.length > MAX_SMALL_LENGTH;
+    return text;
+  };
+  return (read) =>
+    new Promise((resolve, reject) => {
       const turn = (end: (value?: unknown) => void) => {
         const cancel = clock.callAt(clock.now() + MAX_TURN_MS, end);
-        void read().then(resolve, reject).finally(cancel).then(end);
+        void read().then(noteSize).then(resolve, reject).finally(cancel).then(end);
       };
       void inTurn(() => new Promise(turn));
     });

@@ -5,13 +5,14 @@ import { ModelPod } from '../../../../support/secrets/model-pod.ts';
 import { ModelVault } from '../../../../support/secrets/model-vault.ts';
 import { virtualClock } from '../../../../support/virtual-clock.ts';
 
-const NAMES = Array.from({ length: 12 }, (_, index) => `secret-${index}`);
+const NAMES = Array.from({ length: 24 }, (_, index) => `secret-${index}`);
 
 /** Starts a pod whose KV secrets each take this long to arrive. */
-async function startWithDelay(delayMs: number) {
+async function startWithDelay(delayMs: number, first = 'one') {
   const clock = virtualClock();
   const vault = new ModelVault(clock);
   for (const name of NAMES) vault.kv.set(name, { a: 'one' });
+  vault.kv.set('secret-0', { a: first });
   const { send } = vault.client;
   const reads = { open: 0, mostAtOnce: 0 };
   vault.client.send = async (request) => {
@@ -23,14 +24,19 @@ async function startWithDelay(delayMs: number) {
   };
   const secrets = NAMES.map((name) => `${name} = secret/data/${name}#a`).join('\n');
   using pod = new ModelPod(clock, vault, { secrets });
-  await clock.advanceAsync(10_000);
+  await clock.advanceAsync(20_000);
   return { mostAtOnce: reads.mostAtOnce, isReady: pod.isReady };
 }
 
-test('a pod reads four KV secrets at a time', async () => {
-  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 4, isReady: true });
+test('a pod reads 16 small KV secrets at a time', async () => {
+  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 16, isReady: true });
+});
+
+test('a pod that has a large KV secret reads four at a time', async () => {
+  const large = 'x'.repeat(100_000);
+  assert.deepEqual(await startWithDelay(100, large), { mostAtOnce: 4, isReady: true });
 });
 
 test('slow reads delay the next ones by only a second', async () => {
-  assert.deepEqual(await startWithDelay(7_000), { mostAtOnce: 12, isReady: true });
+  assert.deepEqual(await startWithDelay(7_000), { mostAtOnce: 24, isReady: true });
 });
