@@ -111,7 +111,7 @@ test('a workload that needs no init container is not held up', async () => {
   world.secrets.write('shop/api', 'first');
   const web = world.add({ kind: 'StatefulSet', replicas: 1, secrets: [], realSecret: 'api' });
   await world.advanceSeconds(100);
-  world.installation.upgrade(MISSING);
+  world.installation.upgrade({ ...MISSING, ...MISTYPED });
   world.add({ kind: 'Pod', name: 'job', replicas: 1 });
   world.secrets.write('shop/api', 'good');
   await world.advanceSeconds(180);
@@ -156,6 +156,7 @@ test('after the rollback, each stuck pod is replaced once, within a minute and a
 
 test('a correction that is wrong too costs one replacement, and the next one still repairs the pod', async () => {
   const { world, installation, web } = await anApp();
+  installation.leadersAddress = undefined;
   installation.upgrade(MISSING);
   web.evict();
   for (const [count, settings] of [{}, { image: 'registry.test/init:3' }, MISTYPED].entries()) {
@@ -226,4 +227,48 @@ test('if a rollout was the first to try the image, its alert names that, and the
   assert.match(String(outage), /reason="init-image",command="kubectl describe pod web-2 -n shop"/);
   const [web] = listRevisions(world.followed(), () => true).workloads;
   assert.deepEqual([web?.revisions.length, web?.lastGood], [2, null]);
+});
+
+test('no rollout starts while new pods get a mistyped address, and the advice is to roll the chart back', async () => {
+  for (const spec of [...STOPS_FIRST, { kind: 'Deployment' }]) {
+    const { world, installation, web, write } = await anApp(spec);
+    installation.upgrade(MISTYPED);
+    await write('good', 700);
+    assert.deepEqual([world.patches, world.conditions()], [[], ['outdated other-address']]);
+    assert.match(world.events().join('\n'), messageFor('VaultRolloutBlocked', 'other-address'));
+    assert.deepEqual(await world.appAlerts(), []);
+    world.probeError = new RetryableKubeError('unreachable', '', 'timed out');
+    await world.advanceSeconds(180);
+    assert.deepEqual(world.patches, []);
+    world.probeError = undefined;
+    installation.rollBack();
+    await world.advanceSeconds(120);
+    assert.deepEqual(web.serving(), ['good']);
+  }
+});
+
+test('a correct new address is rolled out by a leader of the new release, or by one that knows no address', async () => {
+  const address = 'https://new.test';
+  for (const leadersAddress of [address, undefined]) {
+    const { world, installation, web, write } = await anApp();
+    installation.upgrade({ address });
+    installation.vaultAddress = address;
+    await write('good');
+    installation.leadersAddress = leadersAddress;
+    world.newLeader();
+    await world.advanceSeconds(120);
+    assert.deepEqual(web.serving(), ['good']);
+  }
+});
+
+test('a pod whose lease is running out is kept while new pods get a mistyped address', async () => {
+  const spec = { kind: 'Deployment', replicas: 2, leaseSeconds: LIFE, ...PAUSED };
+  const { world, installation, web } = await anApp(spec);
+  installation.upgrade(MISTYPED);
+  await world.advanceSeconds(LIFE - 200);
+  assert.deepEqual(world.deleted, []);
+  assert.match(String(world.problemOf(web)?.remedy), ofExpiring('other-address'));
+  installation.rollBack();
+  await world.advanceSeconds(90);
+  assert.equal(world.deleted.length, 2);
 });

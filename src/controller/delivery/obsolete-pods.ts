@@ -6,7 +6,7 @@
 import { inBackground } from '../../shared/base/background.ts';
 import { type Clock, pause } from '../../shared/base/clock.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import type { Injection } from '../../shared/kube/our-container.ts';
+import { displayAddress, type Injection } from '../../shared/kube/our-container.ts';
 import { hasEnded, isServed, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { PodKeeper } from '../../shared/kube/pod-keeper.ts';
 import { POLICY_LOADING_MS, type PolicyProbe } from '../../shared/kube/policy-probe.ts';
@@ -158,15 +158,12 @@ function whyObsolete({ ourContainer }: PodFacts, current: Injection): Ineligible
   const obsolete = (setting: string, had: string, has: string): Ineligible => ({
     kind: 'ineligible',
     reason: 'init-container-obsolete',
-    detail: `the ${setting} ${sanitize(had)}, but the admission policy now sets ${sanitize(has)}`,
+    detail: `the ${setting} ${had}, but the admission policy now sets ${has}`,
   });
-  if (imageFault && image !== current.image) return obsolete('image', image, current.image);
+  if (imageFault && image !== current.image)
+    return obsolete('image', sanitize(image), sanitize(current.image));
   if (address === current.address) return undefined;
-  return obsolete('Vault address', withoutPassword(address), withoutPassword(current.address));
-}
-
-function withoutPassword(address: string): string {
-  return address.replace(/(?<=\/\/).*@/, '') || 'none';
+  return obsolete('Vault address', displayAddress(address), displayAddress(current.address));
 }
 
 function keyOf({ image, address }: { image?: string; address?: string | undefined } = {}): string {

@@ -23,7 +23,7 @@ export interface Hold {
   readonly kind: keyof typeof REMEDIES;
   /** The pod, PodDisruptionBudget or ResourceQuota that is in the way. */
   readonly subject?: string;
-  /** A time or an error. */
+  /** A time, an address or an error. */
   readonly detail?: string;
   /** The RBAC rules without which the API server denies the controllers' requests. */
   readonly missingRules?: readonly string[];
@@ -48,6 +48,13 @@ const WAIT = forApp`wait for the controllers to replace it; if they can't, this 
 const ONCE = 'the controllers will replace it once';
 const WONT = "the controllers won't replace it, because";
 const REPAIR = "to avoid that, repair the rollout, as the workload's Events advise";
+
+export const FINISH_UPGRADE =
+  "if the upgrade's controllers don't become ready, correct the address or roll the kubernetes-vault chart back (docs/how-to/upgrading.md#roll-back)";
+
+export function describeOtherAddress(address: string): string {
+  return `an unfinished upgrade of kubernetes-vault gives new pods a different Vault address, ${address}`;
+}
 
 type Remedies = Readonly<Record<string, (parts: Parts) => AssignedAdvice>>;
 
@@ -79,6 +86,8 @@ const SIGNS_OF_FAILURE = {
     forPlatform`${ONCE} a new pod can run the init image of kubernetes-vault, which the pod ${detail} could not; to see why, run: ${kubectl(`describe pod ${detail}`)}`,
   'no-policy': () =>
     forPlatform`${ONCE} the admission policy is in effect again (an upgrade of the chart restores it)`,
+  'other-address': ({ detail }) =>
+    forPlatform`${WONT} ${describeOtherAddress(detail)}; ${FINISH_UPGRADE}`,
 } satisfies Remedies;
 
 const OTHER_OBSTACLES = {

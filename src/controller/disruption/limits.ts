@@ -4,13 +4,16 @@ import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { readNode } from '../../shared/kube/kubelet-versions.ts';
 import { checkRequirements } from '../../shared/kube/label-selector.ts';
+import type { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { refusesReplacement } from '../../shared/kube/resource-quota.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { List, PodDisruptionBudget, ResourceQuota } from '../../shared/wire/kubernetes.ts';
-import type { PolicyStates } from '../delivery/missing-container.ts';
 import type { Replica } from '../pods/replica.ts';
 
 type Kube = Pick<KubeClient, 'json'>;
+type Workload = { readonly declaredInitImage?: string | undefined } | undefined;
+
+export type Policy = Pick<PolicyProbe, 'stateFor' | 'findOtherAddress'>;
 
 /** A PodDisruptionBudget that covers a pod. */
 export interface Budget {
@@ -26,6 +29,8 @@ export interface Limits {
   readonly namedVersions: 'readable' | 'lost' | 'unknown';
   readonly hasVault: boolean;
   readonly lacksPolicy: boolean;
+  /** The Vault address that the replacement would get, if it differs from the one in the leader's own release. */
+  readonly otherAddress: string | false;
   /** The name of a pod that can't run the init image that the replacement would get. */
   readonly podWithBadInitImage: string | false;
   readonly isNodeTainted: boolean;
@@ -78,14 +83,26 @@ export async function exceededQuotasOf(
 
 /** Whether the pod's replacement would be created without the init container that it needs. */
 export async function lacksPolicy(
-  policy: PolicyStates,
-  { owner, hasOnlyRealSecrets }: Replica,
-  workload: { readonly declaredInitImage?: string | undefined } | undefined,
+  policy: Policy,
+  pod: Replica,
+  workload: Workload,
 ): Promise<boolean> {
-  if (hasOnlyRealSecrets || workload?.declaredInitImage !== undefined) return false;
-  const state = await policy.stateFor(owner.namespace, [ANNOTATION.approle]);
+  if (!dependsOnPolicy(pod, workload)) return false;
+  const state = await policy.stateFor(pod.owner.namespace, [ANNOTATION.approle]);
   if (isKubeError(state)) throw state;
   return state === 'not-in-effect';
+}
+
+export async function otherAddressOf(
+  policy: Policy,
+  pod: Replica,
+  workload: Workload,
+): Promise<Limits['otherAddress']> {
+  return dependsOnPolicy(pod, workload) && (await policy.findOtherAddress(pod.owner.namespace));
+}
+
+function dependsOnPolicy({ hasOnlyRealSecrets }: Replica, workload: Workload): boolean {
+  return !hasOnlyRealSecrets && workload?.declaredInitImage === undefined;
 }
 
 /** A DaemonSet leaves its pod on a node that has got a NoSchedule taint, but would not create it there again. */

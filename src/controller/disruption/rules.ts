@@ -169,6 +169,14 @@ export const RULES: readonly Rule[] = [
     test: ({ limits }) => limits.lacksPolicy && { kind: 'no-policy' },
   },
   {
+    reasons: ['other-address'],
+    when: "Its replacement would get [a different Vault address](#a-wrong-vault-address) from the one in the leader's own release",
+    needs: 'otherAddress',
+    test: ({ limits: { otherAddress: detail } }) =>
+      typeof detail === 'string' && { kind: 'other-address', detail },
+    except: { rollout: ALWAYS_CHECKED },
+  },
+  {
     reasons: ['no-init-image'],
     when: "The namespace's newest pod [can't run the init image](#a-missing-init-image) that the replacement would get",
     needs: 'podWithBadInitImage',

@@ -6,7 +6,7 @@ import type { RecentMap } from '../../shared/kube/events/event-queue.ts';
 import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { POLICY_LOADING_MS } from '../../shared/kube/policy-probe.ts';
-import { findCause, type PolicyStates } from '../delivery/missing-container.ts';
+import { findCause } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
 import { type Hold, holdForFailures, isExpected } from '../disruption/holds.ts';
@@ -17,6 +17,8 @@ import {
   isNodeTainted,
   type Limits,
   lacksPolicy,
+  otherAddressOf,
+  type Policy,
 } from '../disruption/limits.ts';
 import { isOverdue } from '../disruption/other-pods.ts';
 import { findHold } from '../disruption/rules.ts';
@@ -31,7 +33,7 @@ import { reportDeletion, reportKeptFailure, reportNoReplacement } from './report
 
 export interface HealingDeps extends EventReporterDeps {
   readonly kube: Kube;
-  readonly policy: PolicyStates;
+  readonly policy: Policy;
   readonly initImages: Pick<InitImages, 'findFailedPod'>;
   /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
   readonly spentBudgets: RecentMap<true>;
@@ -272,6 +274,7 @@ export class Healing {
       hasVault,
       namedVersions: () => checkNamedVersions(pod.uid, signal),
       lacksPolicy: () => lacksPolicy(policy, pod, this.facts),
+      otherAddress: () => otherAddressOf(policy, pod, this.facts),
       podWithBadInitImage: async () => initImages.findFailedPod(pod, this.facts),
       isNodeTainted: () => isNodeTainted(kube, pod),
       exceededQuotas: () => exceededQuotasOf(kube, pod, signal),

@@ -1,8 +1,9 @@
 import type { Term } from '../../shared/base/term.ts';
-import { asKubeError } from '../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import { saysApiOutage } from '../../shared/wire/api-outage.ts';
+import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
@@ -13,6 +14,7 @@ import { isGuarded, type Kube, patchVersionsAnnotation } from './workloads-api.t
 
 interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'> {
   readonly kube: Kube;
+  readonly policy: Policy;
   readonly term: Term;
   readonly poller: VersionPoller;
   readonly fetcher: Fetcher;
@@ -29,7 +31,7 @@ const RETRY_AFTER_UNDO_MS = 600_000;
 /** The delay after Vault has been unavailable. */
 const RETRY_MS = 5_000;
 
-/** Starts the rollouts whose turn has come, after a last look at Vault, the workload and the guard. */
+/** Starts the rollouts whose turn has come, after a last look at Vault, the workload and the admission policies. */
 export class Starter {
   readonly #deps: StarterDeps;
 
@@ -80,6 +82,8 @@ export class Starter {
     if (progress.state !== 'due') return;
     // A newer change needs a turn of its own.
     if (!changes.every(({ id }) => paced.changes.some((one) => one.id === id))) return;
+    const otherAddress = await this.#findOtherAddress(workload);
+    if (otherAddress) return this.#backOff(workload, otherAddress, intervalMs);
 
     try {
       // A workload is patched only if an admission policy restricts what the controllers can change in it.
@@ -115,6 +119,17 @@ export class Starter {
     for (const path of new Set(leases.map(({ listPath }) => listPath)))
       if ((await this.#deps.poller.recheck(path, signal)) === 'failed') return path;
     return undefined;
+  }
+
+  /** This also holds a rollout that would stop no pod first, because its stuck pod would cast suspicion on a good value. */
+  async #findOtherAddress({ pods, facts, backoff }: TrackedWorkload): Promise<Progress | false> {
+    const pod = pods.at(-1);
+    const detail = pod && (await otherAddressOf(this.#deps.policy, pod, facts).catch(asKubeError));
+    if (!isKubeError(detail))
+      return !!detail && { state: 'outdated', reason: 'other-address', detail };
+    // A rotation must not depend on the storage or the webhooks of Events, so the last answer stands.
+    const last = backoff?.progress;
+    return last?.state === 'outdated' && last.reason === 'other-address' && last;
   }
 
   #awaitVault(workload: TrackedWorkload, detail: string): void {

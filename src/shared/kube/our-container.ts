@@ -1,6 +1,7 @@
 /** The image and the Vault address of a pod's init container. A pod keeps both, even if the installation changes. */
 
 import { time } from '../base/json.ts';
+import { sanitize } from '../base/sanitize.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { ContainerStatus, ObjectMeta, Pod, PodSpec, PodStatus } from '../wire/kubernetes.ts';
 import { ownsField } from '../wire/managed-fields.ts';
@@ -74,6 +75,11 @@ export function decodeOurContainer({
         ? 'run'
         : undefined,
   };
+}
+
+/** A Vault address for a message, without the password that a URL can have. */
+export function displayAddress(address: string): string {
+  return sanitize(address.replace(/(?<=\/\/).*@/, '')) || 'none';
 }
 
 /** The API server records who has written a pod's fields before admission, so what a policy adds has no manager. */

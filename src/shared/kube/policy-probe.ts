@@ -12,7 +12,7 @@ import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, isKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
 import { settingIn } from './init-facts.ts';
-import type { Injection } from './our-container.ts';
+import { displayAddress, type Injection } from './our-container.ts';
 import type { UnservedReference } from './unserved-reference.ts';
 import { findPolicyApi } from './versions.ts';
 
@@ -93,9 +93,25 @@ export class PolicyProbe {
 
   /** Always asks anew. Returns undefined if the request fails, or the policy is missing. */
   async injectionFor(namespace: string): Promise<Injection | undefined> {
-    const annotations = { [ANNOTATION.approle]: '' };
-    const event = await dryRun(this.#deps.client, namespace, annotations).catch(asKubeError);
-    if (isKubeError(event) || probeAnswerIn(event.message) === undefined) return undefined;
+    const injection = await this.#askInjection(namespace).catch(asKubeError);
+    return isKubeError(injection) ? undefined : injection;
+  }
+
+  /**
+   * Returns the Vault address that new pods get, for a message, if this controller's own release gives them another one.
+   * An upgrade changes the policy at once, but with a wrong address its controllers never replace the old ones.
+   * @throws KubeError
+   */
+  async findOtherAddress(namespace: string): Promise<string | false> {
+    const own = settingIn(this.#deps.variables['KUBERNETES_VAULT_INJECTED_ADDR']);
+    if (!own) return false;
+    const { address = own } = (await this.#askInjection(namespace)) ?? {};
+    return address !== own && displayAddress(address);
+  }
+
+  async #askInjection(namespace: string): Promise<Injection | undefined> {
+    const event = await dryRun(this.#deps.client, namespace, { [ANNOTATION.approle]: '' });
+    if (probeAnswerIn(event.message) === undefined) return undefined;
     const [image, address = ''] = [event.source?.component, event.source?.host].map(settingIn);
     return image ? { image, address } : undefined;
   }

@@ -143,6 +143,18 @@ test('another configuration changes the pods, and the same one does not', async 
   assert.notEqual(await checksum('--set', 'config.vault.wrappingTTL=2m'), before);
 });
 
+test("the controllers get the pods' Vault address, which the kubelet must not expand", async () => {
+  const addressWith = async (...args: string[]) => {
+    const { spec } = theOnly('Deployment', await renderedObjects('injection', ...args));
+    const variables: KubeObject[] = spec.template.spec.containers[0].env;
+    return variables.find(({ name }) => name === 'KUBERNETES_VAULT_INJECTED_ADDR')?.value;
+  };
+  assert.equal(await addressWith(), 'https://vault.vault:8200');
+  const ofPods = '--set=injection.env.VAULT_ADDR=https://$(POD_IP)';
+  assert.equal(await addressWith(ofPods), 'https://$$(POD_IP)');
+  assert.equal(await addressWith('--set=injection.enabled=false'), undefined);
+});
+
 test('the alerts are those of deploy/monitoring, without the disabled ones', () => {
   const { spec, metadata } = theOnly('PrometheusRule', objectsOf('monitoring'));
   const unwanted = ['KubernetesVaultPodsRefused', 'KubernetesVaultWatchBroken'];

@@ -9,6 +9,10 @@ const WORKING: Injected = { image: 'registry.test/init:1', address: 'https://vau
 
 export class ModelInstallation {
   current = WORKING;
+  /** The pods' address in the leader's own release. Without it, the leader compares none. */
+  leadersAddress: string | undefined = WORKING.address;
+  /** The address at which Vault answers. */
+  vaultAddress = WORKING.address;
   /** The images that the registry has. */
   readonly images = new Set([WORKING.image]);
   /** A webhook that changes the image of each new pod. */
@@ -31,6 +35,6 @@ export class ModelInstallation {
   }
 
   works(injected = this.inject()): boolean {
-    return this.canPull(injected) && injected.address === WORKING.address;
+    return this.canPull(injected) && injected.address === this.vaultAddress;
   }
 }

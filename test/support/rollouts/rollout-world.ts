@@ -166,6 +166,11 @@ export class RolloutWorld {
       stateFor: async () => this.probeError ?? (this.hasPolicy ? 'serves' : 'not-in-effect'),
       injectionFor: async () =>
         this.hasPolicy && !this.probeError ? this.installation.current : undefined,
+      findOtherAddress: async () => {
+        if (this.probeError) throw this.probeError;
+        const { current, leadersAddress = current.address } = this.installation;
+        return current.address !== leadersAddress && current.address;
+      },
     } as const;
     const obsoletePods = new ObsoletePods({ clock, policy, onVerdict() {} });
     const initImages = new InitImages(clock, obsoletePods);

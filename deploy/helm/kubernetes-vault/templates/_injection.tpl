@@ -1,17 +1,7 @@
 {{- /* The settings of the policies in files/injection: a CEL expression for each name. */ -}}
 {{- define "kubernetes-vault.injection.settings" -}}
 {{- $injection := .Values.injection -}}
-{{- $vault := .Values.config.vault | default dict -}}
 {{- $pem := include "kubernetes-vault.injection.pem" . -}}
-{{- $env := dict -}}
-{{- range $name, $value := merge (deepCopy $injection.env) (dict
-  "VAULT_ADDR" .Values.vault.addr
-  "VAULT_NAMESPACE" $vault.namespace
-  "VAULT_APPROLE_MOUNT" $vault.appRoleMount
-  "VAULT_TLS_SERVER_NAME" .Values.vault.tlsServerName
-  "VAULT_CACERT_BYTES" $pem) -}}
-{{- with include "kubernetes-vault.injection.text" (list $value) }}{{ $_ := set $env $name . }}{{ end -}}
-{{- end -}}
 {{- $roleIds := list -}}
 {{- range .Values.authorization.rules -}}
 {{- $namespaces := include "kubernetes-vault.injection.regex" (list .namespaces "^(?:%s)$") -}}
@@ -38,7 +28,7 @@
   "watched" $isWatched
   "watched-workload" $isWatched
   "image" (include "kubernetes-vault.image" (list . .Values.initImage) | toRawJson)
-  "env" (toRawJson $env)
+  "env" (include "kubernetes-vault.injection.env" .)
   "roleIds" (toRawJson $roleIds)
   "agentAnnotations" (toRawJson $injection.agentAnnotations)
   "renew" (toRawJson $injection.renew)
@@ -60,6 +50,21 @@
   "rollouts" (toRawJson .Values.rollouts.enabled)
   "securityContext" (include "kubernetes-vault.injection.cel" (list $injection.securityContext))
   | toJson -}}
+{{- end -}}
+
+{{- /* The variables that the policy gives the init container, as JSON. */ -}}
+{{- define "kubernetes-vault.injection.env" -}}
+{{- $vault := .Values.config.vault | default dict -}}
+{{- $env := dict -}}
+{{- range $name, $value := merge (deepCopy .Values.injection.env) (dict
+  "VAULT_ADDR" .Values.vault.addr
+  "VAULT_NAMESPACE" $vault.namespace
+  "VAULT_APPROLE_MOUNT" $vault.appRoleMount
+  "VAULT_TLS_SERVER_NAME" .Values.vault.tlsServerName
+  "VAULT_CACERT_BYTES" (include "kubernetes-vault.injection.pem" .)) -}}
+{{- with include "kubernetes-vault.injection.text" (list $value) }}{{ $_ := set $env $name . }}{{ end -}}
+{{- end -}}
+{{- toRawJson $env -}}
 {{- end -}}
 
 {{- /* The CA certificates that the policy writes into pods, if any. */ -}}

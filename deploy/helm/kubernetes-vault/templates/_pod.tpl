@@ -31,6 +31,10 @@ securityContext:
 # The doctor then fails while the admission policy is not in effect.
 - name: KUBERNETES_VAULT_INJECTION
   value: 'true'
+{{- /* Unlike the ConfigMap, a variable stays with its pod during an upgrade. The kubelet turns $$ back into $. */}}
+# The leader stops no pod while the admission policy gives new pods another address.
+- name: KUBERNETES_VAULT_INJECTED_ADDR
+  value: {{ get (include "kubernetes-vault.injection.env" . | fromJson) "VAULT_ADDR" | replace "$" "$$" | quote }}
 {{- end }}
 {{- with .Values.extraEnv }}
 {{ toYaml . }}

@@ -111,6 +111,7 @@ function progressFor({ kind, subject = '', detail = '', missingRules = [] }: Hol
     case 'missed-again':
     case 'no-secrets':
     case 'no-vault':
+    case 'other-address':
     case 'other-release':
     case 'recreate':
     case 'same-end':

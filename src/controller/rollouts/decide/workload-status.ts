@@ -78,6 +78,7 @@ export type Progress =
       | 'pod-refused'
       | 'no-policy'
       | 'no-init-image'
+      | 'other-address'
       | 'budget'
       | 'member-down'
       | 'pods-kept'

@@ -34,6 +34,7 @@ const PLATFORM_REASONS: readonly Reason[] = [
   'no-init-image',
   'no-permission',
   'no-policy',
+  'other-address',
   'pod-not-running',
   'read-again',
   'refused',

@@ -211,6 +211,8 @@ objects:
                 fieldPath: status.podIP
           - name: KUBERNETES_VAULT_INJECTION
             value: "true"
+          - name: KUBERNETES_VAULT_INJECTED_ADDR
+            value: https://vault.vault:8200
         ports:
           - name: metrics
             containerPort: 9102
@@ -394,6 +396,8 @@ objects:
                 fieldPath: status.podIP
           - name: KUBERNETES_VAULT_INJECTION
             value: "true"
+          - name: KUBERNETES_VAULT_INJECTED_ADDR
+            value: https://vault.vault:8200
         readinessProbe:
           tcpSocket:
             port: 8080

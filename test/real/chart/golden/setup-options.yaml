@@ -265,6 +265,8 @@ objects:
                 fieldPath: status.podIP
           - name: KUBERNETES_VAULT_INJECTION
             value: "true"
+          - name: KUBERNETES_VAULT_INJECTED_ADDR
+            value: https://vault.vault:8200
         ports:
           - name: metrics
             containerPort: 9102
@@ -448,6 +450,8 @@ objects:
                 fieldPath: status.podIP
           - name: KUBERNETES_VAULT_INJECTION
             value: "true"
+          - name: KUBERNETES_VAULT_INJECTED_ADDR
+            value: https://vault.vault:8200
         readinessProbe:
           tcpSocket:
             port: 8080

@@ -261,3 +261,18 @@ test('the warning of a missed pod follows the policy and healing, is repeated, a
   await rig.watchSays({ kind: 'gone', uid: podOf({}, ENV).uid });
   assert.deepEqual([await newWarnings(3_600_000), rig.clock.pending()], [[], 0]);
 });
+
+test("the policy's Vault address is reported if it differs from a known one of the controller's own release", async () => {
+  const compare = (own: string | undefined, answer: object) =>
+    new PolicyProbe({
+      client: { json: async () => answer } as unknown as KubeClient,
+      clock: virtualClock(),
+      variables: { KUBERNETES_VAULT_INJECTED_ADDR: own },
+      settings: { kubernetes: { serviceNamespace: 'kubernetes-vault' } },
+    }).findOtherAddress('shop');
+  const injecting = (host: string) => ({ message: 'served', source: { component: 'init', host } });
+  assert.equal(await compare('https://vault', injecting('https://a:b@valut')), 'https://valut');
+  assert.equal(await compare('https://vault', injecting('https://vault')), false);
+  assert.equal(await compare(undefined, injecting('https://valut')), false);
+  assert.equal(await compare('https://vault', {}), false, 'a missing policy has a rule of its own');
+});
