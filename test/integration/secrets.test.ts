@@ -120,7 +120,7 @@ test('S18 the controller prints nothing of the token that an API server repeats'
   const body = JSON.stringify({ kind: 'Status', code: 403, message: echoOf([token]) });
   kubeProxy.faults.order({
     fault: { kind: 'answer', status: 403, body },
-    url: /\/pods\?/,
+    url: /\/pods\?.*watch=true/,
     times: 1,
   });
   kubeProxy.cutConnections();

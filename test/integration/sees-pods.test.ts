@@ -7,7 +7,7 @@ import { type PodWish, sharedInstallation } from '../support/installation/instal
 import type { Pod } from '../support/installation/pod.ts';
 import { EXCHANGED, exchanging, receiver } from '../support/installation/receiver.ts';
 import { messageFor } from '../support/messages.ts';
-import { isWatch } from '../support/servers/faulty-proxy.ts';
+import { checksWatch, isWatch } from '../support/servers/faulty-proxy.ts';
 import { until } from '../support/until.ts';
 
 const podNamespaces = ['shop', 'shop-2', 'elsewhere'];
@@ -27,9 +27,10 @@ test('S1 pods are served one after another, over one watch', async () => {
   const { kubeProxy } = home.servers;
   // A controller is ready after its list, so only a first pod shows that its watch has begun.
   await serveAnother();
-  const before = kubeProxy.callsTo(/\/pods\?/);
+  const requests = () => kubeProxy.callsTo(/\/pods\?/).filter((call) => !checksWatch(call));
+  const before = requests();
   for (let count = 0; count < 10; count++) await serveAnother();
-  assert.deepEqual(kubeProxy.callsTo(/\/pods\?/), before);
+  assert.deepEqual(requests(), before);
   assert.equal(before.filter(isWatch).length, 1);
 });
 

@@ -9,8 +9,8 @@ import { watchInjection } from '../../src/bin/controller/injection.ts';
 import { podReadiness, watchPods } from '../../src/bin/controller/pod-watch.ts';
 import { startRollouts } from '../../src/bin/controller/rollouts.ts';
 import type { ControllerVault } from '../../src/bin/controller/vault.ts';
+import { watchState } from '../../src/bin/controller/watch-state.ts';
 import { ReverseConnections } from '../../src/controller/delivery/reverse-connections.ts';
-import { WatchProgress } from '../../src/controller/election/fitness/watch-progress.ts';
 import { FreshnessMonitor } from '../../src/controller/freshness/monitor.ts';
 import { VariablesMonitor } from '../../src/controller/freshness/variables.ts';
 import { createLog } from '../../src/shared/base/logger.ts';
@@ -49,7 +49,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   const config = { ...likeSetup(45_681), vault: { addr: 'https://vault.test', token: 'test' } };
   const loaded = loadSettings(stringify(config), variables, () => '');
   if (!loaded.ok) assert.fail(JSON.stringify(loaded.problems));
-  const context = {
+  const basics = {
     settings: loaded.settings,
     variables,
     logger: createLog('error', clock, assert.fail),
@@ -58,6 +58,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
     clock,
     random: seededRandom(1),
   };
+  const context = { ...basics, ...watchState(basics) };
 
   const versionOf = kubeletVersions(kube, clock);
   const injection = watchInjection(context, ignore);
@@ -84,7 +85,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   return {
     rollouts,
     start(): void {
-      watchPods(context, podReadiness(), new WatchProgress(clock), (event) => {
+      watchPods(context, podReadiness(), (event) => {
         for (const worker of [initImages, ...workers]) worker?.take(event);
       });
     },

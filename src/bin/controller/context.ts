@@ -8,9 +8,10 @@ import { findCredentials } from '../../shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { createMetrics, type Metrics } from '../../shared/telemetry/metrics/metrics.ts';
 import type { MemoryUse } from '../../shared/telemetry/process-memory.ts';
+import { type WatchState, watchState } from './watch-state.ts';
 
 /** What every part of the controller works with. */
-export interface ControllerContext extends Timing {
+export interface ControllerContext extends Timing, WatchState {
   readonly settings: ControllerSettings;
   readonly variables: Environment;
   readonly logger: Logger;
@@ -31,15 +32,8 @@ export function createControllerContext(
 ): ControllerContext {
   const credentials = findCredentials(variables, clock);
   const kube = createKubeClient(credentials, clock);
-  return {
-    settings,
-    variables,
-    logger,
-    metrics: processMetrics(),
-    kube,
-    clock,
-    random,
-  };
+  const basics = { settings, variables, logger, metrics: processMetrics(), kube, clock, random };
+  return { ...basics, ...watchState(basics) };
 }
 
 function processMetrics(): Metrics {

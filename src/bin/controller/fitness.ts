@@ -2,11 +2,9 @@ import { FitnessMonitor } from '../../controller/election/fitness/monitor.ts';
 import { PeerContact } from '../../controller/election/fitness/peer-contact.ts';
 import { reportFitness } from '../../controller/election/fitness/reporter.ts';
 import type { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
-import { WatchProgress } from '../../controller/election/fitness/watch-progress.ts';
 import { greetByTcp } from '../../controller/election/peer-port.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { PodNotice } from '../../shared/kube/events/events-api.ts';
-import { podScope } from '../../shared/kube/follow-pods.ts';
 import type { ControllerContext } from './context.ts';
 import { listedPeers, type StartedElection, startElection } from './election.ts';
 
@@ -18,8 +16,6 @@ interface MonitoredElectionDeps extends ControllerContext {
 
 interface MonitoredElection extends StartedElection {
   readonly fitness: FitnessMonitor;
-  /** Must hear from the watch of pods. */
-  readonly progress: WatchProgress;
 }
 
 /**
@@ -29,9 +25,7 @@ interface MonitoredElection extends StartedElection {
 export async function startMonitoredElection(
   deps: MonitoredElectionDeps,
 ): Promise<MonitoredElection> {
-  const { settings, clock, logger, vault, write } = deps;
-  const { watch, podSelector = '' } = settings.kubernetes;
-  const progress = new WatchProgress(clock, `${podScope(watch).path} ${podSelector}`);
+  const { settings, clock, logger, vault, progress, write } = deps;
   const running = new DisposableStack();
   const { election, roster } = running.use(
     await startElection({
@@ -60,5 +54,5 @@ export async function startMonitoredElection(
     },
   });
   running.use(fitness);
-  return { election, roster, fitness, progress, [Symbol.dispose]: () => running.dispose() };
+  return { election, roster, fitness, [Symbol.dispose]: () => running.dispose() };
 }

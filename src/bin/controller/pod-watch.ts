@@ -1,5 +1,5 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
-import type { WatchProgress } from '../../controller/election/fitness/watch-progress.ts';
+import { checkWatch } from '../../controller/election/fitness/watch-check.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import {
   createPodsApi,
@@ -9,6 +9,7 @@ import {
   podScope,
 } from '../../shared/kube/follow-pods.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
+import { podVersions } from '../../shared/kube/pod-versions.ts';
 import { Readiness } from '../../shared/telemetry/health.ts';
 import type { Pod } from '../../shared/wire/kubernetes.ts';
 import type { ControllerContext } from './context.ts';
@@ -21,14 +22,13 @@ export function podReadiness(): Readiness<'list' | 'watch'> {
 
 type PodReadiness = ReturnType<typeof podReadiness>;
 
-/** Lists and watches the pods that the settings select. */
+/** Lists and watches the pods that the settings select, and reconnects while the watch is behind. */
 export function watchPods(
   context: ControllerContext,
   readiness: PodReadiness,
-  progress: WatchProgress,
   sink: (event: PodEvent) => void,
 ): Disposable {
-  const { settings, kube, clock, random, logger } = context;
+  const { settings, kube, clock, random, logger, progress } = context;
   const { watch, podSelector } = settings.kubernetes;
   const options = eligibilityOptions(settings, context.variables);
   const { rollouts, healing, tokens } = settings;
@@ -40,7 +40,7 @@ export function watchPods(
       { pod, error },
       'cannot read this pod, so it is not served: please report this bug',
     );
-  return followPods({
+  const follower = followPods({
     pods: { ...pods, onUnreadable },
     clock,
     random,
@@ -51,6 +51,21 @@ export function watchPods(
       reportPodWatch(context, readiness, report);
     },
   });
+  const running = new DisposableStack();
+  running.use(follower);
+  running.use(
+    checkWatch({
+      pods: podVersions(kube, podScope(watch), podSelector),
+      clock,
+      random,
+      progress,
+      reconnect({ detail }) {
+        logger.warn({}, `this controller reconnects to the API server, because ${detail}`);
+        follower.reconnect();
+      },
+    }),
+  );
+  return running;
 }
 
 /** Shows the state of the watch in the log, in the metrics and at `/readyz`. */

@@ -75,7 +75,7 @@ export async function startController(
     for (const worker of workers) worker?.lead(term);
   };
   const { write, history } = reporting;
-  const { election, roster, fitness, progress } = starting.use(
+  const { election, roster, fitness } = starting.use(
     await startMonitoredElection({ ...context, onTerm, vault: vault.contact, write }),
   );
 
@@ -94,7 +94,7 @@ export async function startController(
     for (const worker of [injection.initImages, ...workers]) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
-  starting.use(watchPods(context, pods, progress, onPodEvent));
+  starting.use(watchPods(context, pods, onPodEvent));
 
   const campaigning = pendingListed.promise.then(async () => {
     await fitness.untilEligible(vault.ready);

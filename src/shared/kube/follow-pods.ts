@@ -48,9 +48,18 @@ const SHORT_WATCH_MS = 5_000;
 /** An API server that was restored from a backup sends no events for a version from its future. */
 const SILENT_WATCHES_BEFORE_RELIST = 3;
 
+export interface PodWatch extends Disposable {
+  /** Resumes the watch on a new connection, which may lead to another API server. */
+  reconnect(): void;
+}
+
 /** Lists and watches pods until it is disposed of, and retries after every error. */
-export function followPods(deps: Deps): Disposable {
-  return inBackground((signal) => new PodFollower(deps).run(signal));
+export function followPods(deps: Deps): PodWatch {
+  const follower = new PodFollower(deps);
+  return {
+    ...inBackground((signal) => follower.run(signal)),
+    reconnect: () => follower.reconnect(),
+  };
 }
 
 /** One list of all pods, and the watch that continues it. */
@@ -78,6 +87,7 @@ class PodFollower {
   #silentWatches = 0;
   /** A server need not send bookmarks. */
   #hasBookmarks = false;
+  #interrupt: AbortController | undefined;
 
   constructor(deps: Deps) {
     this.#deps = deps;
@@ -116,6 +126,10 @@ class PodFollower {
         report({ kind: 'relisting', error: asKubeError(error) });
       }
     }
+  }
+
+  reconnect(): void {
+    this.#interrupt?.abort(brokenWatch(this.#deps.pods, 'the watch is behind'));
   }
 
   /** Its pods wait for its end: if it failed halfway, no watch would report their deletion. */
@@ -193,7 +207,9 @@ class PodFollower {
       let hasEvents = false;
       let hasPods = false;
       let isProven = false;
+      this.#interrupt = new AbortController();
       const watch = {
+        interrupt: this.#interrupt.signal,
         clock,
         random,
         version: sync.position,
@@ -210,6 +226,7 @@ class PodFollower {
       };
       const { error, wasSilent } = await watchOnce(pods, watch, sync.signal);
       report({ kind: 'watch-ended', error });
+      if (watch.interrupt.aborted) continue;
       const hasLasted = clock.now() - openedAt >= SHORT_WATCH_MS;
       if (hasLasted) this.#failedSyncs = 0;
       if (hasLasted || hasPods) this.#watches.resetBackoff();

@@ -27,6 +27,8 @@ export interface Collection<T, Item = never> {
   readonly name: string;
   readonly path: string;
   readonly selectors: Query;
+  /** The media type of a list, if it is not `application/json`. */
+  readonly accept?: string;
   /**
    * Keeps what is needed of an object, as plain data; undefined skips it. Lists and watches pass on a `bounded` copy
    * of the result. May throw a MalformedJsonError.
@@ -58,12 +60,12 @@ export async function listPage<T>(
   onObject: (object: T) => void,
   signal: AbortSignal,
 ): Promise<Page> {
-  const { client, path, selectors, listDeadlineMs: deadlineMs } = collection;
+  const { client, path, selectors, accept, listDeadlineMs: deadlineMs } = collection;
   const name = `list ${collection.name}`;
   const query = { ...selectors, ...parameters };
   const scanner = listScanner(MAX_OBJECT_BYTES);
   try {
-    for await (const chunk of client.stream({ name, path, query, deadlineMs, signal })) {
+    for await (const chunk of client.stream({ name, path, query, accept, deadlineMs, signal })) {
       for (const element of scanner.push(chunk)) {
         const object = keptOf(collection, parse(collection, element));
         if (object !== undefined) onObject(object);
@@ -97,6 +99,8 @@ interface Watch<T> extends Timing {
   /** A watch that stays accepted for this time works, even without events. */
   readonly provenAfterMs: number;
   readonly onProven: () => void;
+  /** Ends the watch, with its reason as the error. That must be a KubeError. */
+  readonly interrupt?: AbortSignal;
   /** May throw a MalformedJsonError. */
   readonly onEvent: (event: WatchEvent<T>) => void;
 }
@@ -147,7 +151,11 @@ export async function watchOnce<T>(
     cancelProof = clock.callAt(clock.now() + watch.provenAfterMs, watch.onProven);
   };
   const name = `watch ${collection.name}`;
-  const signal = AbortSignal.any([stop, silence.signal]);
+  const signal = AbortSignal.any([
+    stop,
+    silence.signal,
+    ...(watch.interrupt ? [watch.interrupt] : []),
+  ]);
   const request = { name, path: collection.path, query, signal, onAccepted };
   const lines = lineSplitter(MAX_OBJECT_BYTES);
   try {

@@ -8,9 +8,10 @@ export const UNFIT_REASONS = {
       `check that Vault is unsealed, that the controllers can authenticate to it, that its certificate is trusted, and that ${node} can reach it`,
   },
   watch: {
-    cannot: 'see the changes of pods that other controllers see',
+    cannot: 'keep up with the changes of pods',
     ask: 'platform',
-    advice: (node = 'its node') => `check the connection between ${node} and the API server`,
+    advice: (node = 'its node') =>
+      `check that each API server can read pods from etcd, and check the connection between ${node} and the API servers`,
   },
   nodes: {
     cannot: 'reach any controller on another node',

@@ -4,13 +4,16 @@ import { existsSync } from 'node:fs';
 import { connect, type ListenOptions, Server } from 'node:net';
 import { mock, test } from 'node:test';
 import { connect as connectByTls } from 'node:tls';
+import { headline } from '../../../src/controller/status/describe.ts';
 import { idle } from '../../support/installation/image.ts';
+import { aPod } from '../../support/kube/pods.ts';
 import { serviceEndpoints } from '../../support/kubelet/service-endpoints.ts';
 import { aGossipKey, aLiveNode } from '../../support/raft/gossip/live-node.ts';
 import { freePort } from '../../support/real/process/free-port.ts';
 import { until } from '../../support/until.ts';
 import { virtualClock } from '../../support/virtual-clock.ts';
 import {
+  create,
   home,
   kubeProxy,
   list,
@@ -150,6 +153,19 @@ for (const [outcome, fault, unfitness] of WATCH_FAULTS) {
     assert.equal(await unfitnessOf(second), unfitness);
   });
 }
+
+test('a leader on its own reconnects a watch that is behind, and shows that until it has helped', async () => {
+  const repair = kubeProxy.faults.order({ url: /pods\?.*watch=true/, fault: { kind: 'hang' } });
+  await using leader = await localLeader(home);
+  assert.equal(await leader.metric('watch_behind'), 0);
+  const pod = aPod({ namespace: 'shop', name: 'starting' }).pending().build();
+  await create({ ...pod, spec: { ...pod.spec, nodeName: 'node-1' } });
+  assert.equal(await advanceUntil('it is unfit', () => unfitnessOf(leader)), 'watch');
+  assert.equal(await leader.metric('watch_behind'), 1);
+  assert.equal(headline(await leader.status(), false).severity, 'problem');
+  repair();
+  await advanceUntil('it is fit', async () => !(await unfitnessOf(leader)), 20);
+});
 
 test('a controller that stops writes its last Events, releases the Lease, and sends nothing more', async () => {
   const parts = {

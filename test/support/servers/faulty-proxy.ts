@@ -73,6 +73,11 @@ export function isWatch({ url }: Call): boolean {
   return new URL(url, 'http://proxy').searchParams.get('watch') === 'true';
 }
 
+/** Whether it is one of the small lists with which a controller checks its watch of pods, at times of its own. */
+export function checksWatch({ url }: Call): boolean {
+  return /[?&]limit=1$|spec\.nodeName/.test(url);
+}
+
 /** After its end, it forwards nothing more from the server, not even a head that was still on its way. */
 function recording(call: Call, responder: Responder): Responder {
   let ended = false;

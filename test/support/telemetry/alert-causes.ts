@@ -57,6 +57,7 @@ function immediate(alert: string, minutes: number, series: AlertCause['series'])
 export const ALERT_CAUSES: readonly AlertCause[] = [
   immediate('Absent', 2, { 'build_info{}': [undefined, 1] }),
   immediate('NoLeader', 0.5, { 'election_acting{}': [0, 1] }),
+  immediate('WatchBehind', 2, { 'watch_behind{}': [1, 0], 'election_acting{}': [1, 1] }),
   immediate('RaftLeaderless', 0.5, { 'raft_leading{}': [0, 1] }),
   immediate('VaultUnavailable', 1, { 'vault_up{}': [0, 1] }),
   immediate('TokenExpiring', 0, {

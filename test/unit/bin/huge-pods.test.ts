@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
+import { watchState } from '../../../src/bin/controller/watch-state.ts';
 import type { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
-import { WatchProgress } from '../../../src/controller/election/fitness/watch-progress.ts';
 import { fields } from '../../../src/shared/base/json.ts';
 import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
@@ -29,6 +29,7 @@ const kube = inMemoryKube();
 const log = recordedLog();
 const context = {
   ...kube,
+  kube: kube.client,
   settings: settingsOf(atTheEnd('rollouts:\n  enabled: true\nhealing:\n  enabled: true')),
   variables: {},
   logger: log.logger,
@@ -53,9 +54,8 @@ async function factsOf(pods: readonly string[], from: 'list' | 'watch' = 'list')
   }
   const sink = (event: PodEvent) => void (event.kind === 'pod' && all.push(event.facts));
   using _watch = watchPods(
-    { ...context, kube: { ...kube.client, stream } },
+    { ...context, ...watchState(context), kube: { ...kube.client, stream } },
     podReadiness(),
-    new WatchProgress(kube.clock),
     sink,
   );
   await isOver;

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startReporting } from '../../../src/bin/controller/delivery.ts';
 import { podReadiness, reportPodWatch } from '../../../src/bin/controller/pod-watch.ts';
+import { watchState } from '../../../src/bin/controller/watch-state.ts';
 import type { LeaseReport } from '../../../src/controller/election/lease/messages.ts';
 import { reportLease } from '../../../src/controller/election/lease/reporter.ts';
 import { FinalKubeError, RetryableKubeError } from '../../../src/shared/kube/api/kube-error.ts';
@@ -62,8 +63,16 @@ test('a value that the metrics reject is logged, and the delivery still gets its
   const { logger, lines } = recordedLog();
   const { client: kube, clock } = inMemoryKube();
   const settings = settingsOf(atTheEnd(''));
-  const context = { settings, variables: {}, logger, kube, clock, random: () => 0 };
-  using reporting = startReporting({ ...context, metrics: newMetrics() });
+  const context = {
+    settings,
+    variables: {},
+    logger,
+    kube,
+    clock,
+    random: () => 0,
+    metrics: newMetrics(),
+  };
+  using reporting = startReporting({ ...context, ...watchState(context) });
   const reports = SECTIONS.flatMap(({ messages }) => messages).map(({ report }) => report);
   const delivered = reports.find((report) => report?.kind === 'delivered') ?? assert.fail();
   const record = mock.method(reporting.history, 'record');

@@ -33,7 +33,7 @@ export interface KubeRequest {
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: { readonly contentType: string; readonly value: unknown };
   /** The media type of the answer, if it is not `application/json`. */
-  readonly accept?: string;
+  readonly accept?: string | undefined;
   /** What `json` parses the answer with, if not `parseJson`. */
   readonly parse?: typeof parseJson;
   /** Time limit for the whole response, in milliseconds. By default, `json` has 10 s, and `stream` is a watch, which has none. */

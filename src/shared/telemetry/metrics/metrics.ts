@@ -356,6 +356,10 @@ function clusterMetrics() {
       'Restarted watches of pods. timeout: normal every few minutes; error: interrupted; expired: all pods had to be listed again',
       ['cause'],
     ),
+    watchBehind: unknownGauge(
+      'watch_behind',
+      "1 while this controller's watch of pods misses changes, or the API server doesn't list pods",
+    ),
     discoveredNodes: unknownGauge(
       'kubernetes_discovered_nodes_total',
       'Controllers behind the Service, ready or not',

@@ -7,7 +7,7 @@ import type { Pod } from '../../../support/installation/pod.ts';
 import { messageFor } from '../../../support/messages.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startControlPlane } from '../../../support/real/control-plane.ts';
-import { type FaultyProxy, isWatch } from '../../../support/servers/faulty-proxy.ts';
+import { checksWatch, type FaultyProxy, isWatch } from '../../../support/servers/faulty-proxy.ts';
 import { until } from '../../../support/until.ts';
 
 const home = await sharedInstallation({ plane: startControlPlane(), proxied: true });
@@ -118,7 +118,8 @@ for (const [what, trouble, next] of TROUBLES) {
 
 test('S2 the watch is resumed where it ended, and all pods are listed again only after 410', async () => {
   const { kubeProxy } = home.servers;
-  const lists = () => kubeProxy.callsTo(/\/pods\?/).filter((call) => !isWatch(call)).length;
+  const lists = () =>
+    kubeProxy.callsTo(/\/pods\?/).filter((call) => !isWatch(call) && !checksWatch(call)).length;
   const before = lists();
   kubeProxy.endWatches();
   await home.servedPod();
