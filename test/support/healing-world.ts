@@ -97,6 +97,7 @@ export class HealingWorld {
       policy: new PolicyProbe({ client: kube, clock, variables: {}, settings }),
       logger: SILENT,
       write: (notice) => this.notices.push(notice),
+      confirmPods: async () => true,
       hasVault: async () => this.hasVault,
       initImages: { findFailedPod: () => false },
       obsoletePods: () => new Map(),

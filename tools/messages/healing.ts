@@ -54,6 +54,7 @@ const EXPIRY_HOLDS: readonly Hold[] = [
   { kind: 'other-release' },
   { kind: 'bad-version' },
   { kind: 'no-policy' },
+  { kind: 'stale-watch' },
   { kind: 'other-address', detail: 'https://valut.example.com:8200' },
   { kind: 'no-init-image', subject: 'report-29384750-x7k2p' },
   { kind: 'later', detail: formatTime(NOW) },

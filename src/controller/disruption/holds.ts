@@ -63,6 +63,9 @@ const EXPECTED = {
   'in-progress': () => WAIT,
   'not-checked': () => WAIT,
   changed: () => WAIT,
+  // A watch that stays behind has an alert of its own.
+  'stale-watch': () =>
+    forPlatform`${ONCE} the leader's watch of pods has caught up; if that takes more than a minute, run: ${runnable('kubernetes-vault status')}`,
   later: ({ detail }) => forApp`the controllers will replace it at about ${detail}; ${REPAIR}`,
   'last-call': ({ detail }) =>
     forApp`the controllers will replace it at ${detail}, with a short outage, because it is the app's only running replica; ${REPAIR}`,

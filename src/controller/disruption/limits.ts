@@ -37,6 +37,8 @@ export interface Limits {
   readonly exceededQuotas: readonly string[];
   readonly budgets: readonly Budget[];
   readonly isGuarded: boolean;
+  /** A consistent read shows the workload's pods as the leader knows them. */
+  readonly arePodsConfirmed: boolean;
 }
 
 export async function budgetsOf(

@@ -236,6 +236,14 @@ export const RULES: readonly Rule[] = [
       down: COSTS_NOTHING,
     },
   },
+  // Only this one follows them, because its answer is valid for just a moment.
+  {
+    reasons: ['stale-watch'],
+    when: "The leader's watch is [behind](../explanation/elections.md#when-an-api-server-fails), or a consistent read shows a change of the workload's pods that the watch hasn't delivered",
+    needs: 'arePodsConfirmed',
+    test: ({ limits }) => !limits.arePodsConfirmed && { kind: 'stale-watch' },
+    except: { rollout: ALWAYS_CHECKED },
+  },
 ];
 
 const POD_RULES = RULES.filter(({ isAboutPod }) => isAboutPod);

@@ -11,6 +11,7 @@ import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
 import { type Hold, holdForFailures, isExpected } from '../disruption/holds.ts';
 import type { InitImages } from '../disruption/init-images.ts';
+import type { ConfirmPods } from '../disruption/known-pods.ts';
 import {
   budgetsOf,
   exceededQuotasOf,
@@ -38,6 +39,7 @@ export interface HealingDeps extends EventReporterDeps {
   /** The states of budgets that don't count one of our deletions yet. Several workloads can share a budget. */
   readonly spentBudgets: RecentMap<true>;
   readonly clock: Clock;
+  readonly confirmPods: ConfirmPods;
   readonly hasVault: () => Promise<boolean>;
   readonly checkNamedVersions: (
     uid: string,
@@ -270,6 +272,7 @@ export class Healing {
   /** @throws KubeError; the signal's reason */
   #read(limit: keyof Limits, pod: Replica, signal: AbortSignal): Promise<Limits[keyof Limits]> {
     const { kube, policy, initImages, hasVault, checkNamedVersions, spentBudgets } = this.#deps;
+    const known = { namespace: pod.owner.namespace, selector: this.facts?.selector ?? '' };
     const readers: { [Name in keyof Limits]: () => Promise<Limits[Name]> } = {
       hasVault,
       namedVersions: () => checkNamedVersions(pod.uid, signal),
@@ -283,6 +286,7 @@ export class Healing {
           spentBudgets.has(one.state) ? { ...one, disruptionsAllowed: 0 } : one,
         ),
       isGuarded: () => isGuarded(kube, { namespace: pod.owner.namespace, name: pod.name }, signal),
+      arePodsConfirmed: () => this.#deps.confirmPods({ ...known, pods: this.#all() }, signal),
     };
     return readers[limit]();
   }

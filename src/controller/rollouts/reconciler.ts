@@ -6,6 +6,7 @@ import type { EventReporterDeps } from '../../shared/kube/events/events-api.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import type { Writer } from '../../shared/kube/writer-access.ts';
 import { namespaceOf, type SecretChanges } from '../../shared/wire/secret-changes.ts';
+import type { ConfirmPods } from '../disruption/known-pods.ts';
 import type { Limits } from '../disruption/limits.ts';
 import type { Deadline } from './decide/deadlines.ts';
 import { evaluate } from './decide/evaluate.ts';
@@ -35,6 +36,7 @@ export interface ReconcilerDeps
     RecorderDeps,
     Pick<FetcherDeps, 'policy' | 'initImages'> {
   readonly settings: GrantSettings;
+  readonly confirmPods: ConfirmPods;
   /** The setting `healing.enabled`. */
   readonly hasHealing: boolean;
   /** Whether the controllers have found that the token of the pod with this UID no longer exists. */

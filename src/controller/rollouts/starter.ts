@@ -3,6 +3,7 @@ import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import { saysApiOutage } from '../../shared/wire/api-outage.ts';
+import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
@@ -15,6 +16,7 @@ import { isGuarded, type Kube, patchVersionsAnnotation } from './workloads-api.t
 interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'> {
   readonly kube: Kube;
   readonly policy: Policy;
+  readonly confirmPods: ConfirmPods;
   readonly term: Term;
   readonly poller: VersionPoller;
   readonly fetcher: Fetcher;
@@ -28,10 +30,10 @@ interface StarterDeps extends Pick<PollerDeps, 'vault' | 'clock' | 'intervalMs'>
  * delay, a deployment tool that removes it at each sync would keep the workload rolling.
  */
 const RETRY_AFTER_UNDO_MS = 600_000;
-/** The delay after Vault has been unavailable. */
+/** The delay after Vault has been unavailable, or the watch of pods has been behind. */
 const RETRY_MS = 5_000;
 
-/** Starts the rollouts whose turn has come, after a last look at Vault, the workload and the admission policies. */
+/** Starts the rollouts whose turn has come, after a last look at Vault, the workload, its pods and the admission policies. */
 export class Starter {
   readonly #deps: StarterDeps;
 
@@ -90,6 +92,8 @@ export class Starter {
       if (!(await isGuarded(kube, owner, signal))) {
         return this.#backOff(workload, { state: 'outdated', reason: 'unguarded' }, intervalMs);
       }
+      if (await this.#wouldStopUnconfirmedPod(workload, signal))
+        return this.#backOff(workload, { state: 'waiting', reason: 'stale-watch' }, RETRY_MS);
       if (!term.isValid(clock.now())) return;
       const versionsAnnotation = formatVersionsAnnotation(changes, isReady);
       const desired = { resourceVersion: workload.facts.resourceVersion, versionsAnnotation };
@@ -130,6 +134,14 @@ export class Starter {
     // A rotation must not depend on the storage or the webhooks of Events, so the last answer stands.
     const last = backoff?.progress;
     return last?.state === 'outdated' && last.reason === 'other-address' && last;
+  }
+
+  async #wouldStopUnconfirmedPod(
+    { owner: { namespace }, facts, pods }: TrackedWorkload,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    if (!facts?.maxUnavailable) return false;
+    return !(await this.#deps.confirmPods({ namespace, selector: facts.selector, pods }, signal));
   }
 
   #awaitVault(workload: TrackedWorkload, detail: string): void {

@@ -23,6 +23,8 @@ import { readVersionsAnnotation } from './versions-annotation.ts';
 export interface WorkloadFacts extends WorkloadState {
   readonly uid: string;
   readonly resourceVersion: string;
+  /** Its `matchLabels`, as in `app=web,tier=front`. */
+  readonly selector: string;
   /** The annotation `vault-versions` in the pod template, or ''. */
   readonly versionsAnnotation: string;
   /** A digest of the pod template. */
@@ -65,6 +67,9 @@ export function decodeWorkload({ kind }: Owner, workload: Workload): WorkloadFac
     uid: metadata.uid ?? '',
     resourceVersion: metadata.resourceVersion ?? '',
     generation: metadata.generation,
+    selector: Object.entries(spec.selector?.matchLabels ?? {})
+      .map((label) => label.join('='))
+      .join(),
     versionsAnnotation: readVersionsAnnotation(spec.template?.metadata),
     ...digestsOf(spec.template),
     updatedPods: countUpdatedPods(workload, own),

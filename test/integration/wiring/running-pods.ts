@@ -99,6 +99,19 @@ test('a missed pod is replaced, but only while Vault works', async () => {
   assert.equal(await leader.metric('missed_pods_replaced_total'), 1);
 });
 
+test('a missed pod is not replaced while the watch has missed a change of its workload', async () => {
+  await deploy(MISSED);
+  const repair = kubeProxy.faults.order({ url: /pods\?.*watch=true/, fault: { kind: 'hang' } });
+  await using leader = await localLeader(home, { healing: { enabled: true } });
+  const [{ metadata }] = await list('/api/v1/pods');
+  const sibling = MISSED.running().build();
+  await create({ ...sibling, metadata: { ...metadata, name: 'web-2' } });
+  await untilEvent('web-1', 'VaultSecretFailed', /watch of pods has caught up/);
+  assert.equal(await leader.metric('missed_pods_replaced_total'), 0);
+  repair();
+  await untilEvent('web', 'VaultPodReplaced');
+});
+
 // Proves: watchInjection
 test('a pod with an image that the policy no longer adds is reported and replaced', async () => {
   await using leader = await localLeader(home, { healing: { enabled: true } });

@@ -90,6 +90,7 @@ export class RolloutWorld {
   mayCheck = (_path: string) => true;
   hasGuard = true;
   hasPolicy = true;
+  isWatchBehind = false;
   /** The probe of the admission policy fails with this. */
   probeError: KubeError | undefined;
   /** The setting `tokens.keepAlive`. */
@@ -172,13 +173,14 @@ export class RolloutWorld {
         return current.address !== leadersAddress && current.address;
       },
     } as const;
+    const confirmPods = async () => !this.isWatchBehind;
     const obsoletePods = new ObsoletePods({ clock, policy, onVerdict() {} });
     const initImages = new InitImages(clock, obsoletePods);
     [this.#obsoletePods, this.#initImages] = [obsoletePods, initImages];
     if (this.heals) {
       this.#healer = new Healer({
         ...{ clock, logger: log.logger, kube, write, onReplace() {} },
-        ...{ policy, initImages, obsoletePods: () => obsoletePods.found() },
+        ...{ policy, initImages, confirmPods, obsoletePods: () => obsoletePods.found() },
         hasVault: async () => !kv.isDown,
         checkNamedVersions: (uid, signal) =>
           (this.#rollouts ?? assert.fail()).checkNamedVersions(uid, signal),
@@ -194,7 +196,7 @@ export class RolloutWorld {
       random: this.#random,
       mayCheck: (path) => this.mayCheck(path),
       watch: { kind: 'matching', regex: /./ },
-      ...{ kube, policy, initImages, write },
+      ...{ kube, policy, initImages, confirmPods, write },
       isTokenGone: (uid) => this.lostTokens.has(uid),
       onStart: (cause) => metrics.rollouts.started.inc({ cause }),
     });

@@ -140,7 +140,9 @@ function rolloutTest(
   const { progress, changes } = status;
   const waitsFor = progress.state === 'waiting' ? progress.reason : undefined;
   const isAboutToStart =
-    progress.state === 'due' || (waitsFor === 'turn' && changes.some(isRotation));
+    progress.state === 'due' ||
+    waitsFor === 'stale-watch' ||
+    (waitsFor === 'turn' && changes.some(isRotation));
   const newPods = pods.filter(({ revision }) => revision === current?.hash && !current.hasFailed);
   // Until a new pod is ready, another one is only another attempt, as with a mistyped image. But a leader that has not
   // seen the template change has only the pods to go by.

@@ -115,6 +115,7 @@ function progressFor({ kind, subject = '', detail = '', missingRules = [] }: Hol
     case 'other-release':
     case 'recreate':
     case 'same-end':
+    case 'stale-watch':
     case 'tainted-node':
     case 'too-often':
     case 'too-short':

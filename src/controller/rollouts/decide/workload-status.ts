@@ -63,6 +63,7 @@ export type Progress =
       | 'turn'
       | 'trial'
       | 'vault-away'
+      | 'stale-watch'
       | 'release'
       | 'promotion'
       | 'last-call'

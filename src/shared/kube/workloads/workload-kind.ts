@@ -1,6 +1,6 @@
 /** What rollouts and healing need to know about a kind of workload. Each kind has a file, and kinds.ts lists them. */
 
-import type { ObjectMeta, PodTemplate } from '../../wire/kubernetes.ts';
+import type { LabelSelector, ObjectMeta, PodTemplate } from '../../wire/kubernetes.ts';
 
 export interface WorkloadKind<Json = Workload> {
   readonly apiVersion: string;
@@ -27,7 +27,11 @@ export interface WorkloadKind<Json = Workload> {
 /** The fields that mean the same in all kinds. */
 export interface Workload {
   readonly metadata?: ObjectMeta;
-  readonly spec?: { readonly template?: PodTemplate; readonly minReadySeconds?: number };
+  readonly spec?: {
+    readonly selector?: LabelSelector;
+    readonly template?: PodTemplate;
+    readonly minReadySeconds?: number;
+  };
   readonly status?: {
     /** A string in an Argo Rollout, and a number in the built-in kinds. */
     readonly observedGeneration?: string | number;

@@ -89,6 +89,7 @@ function usual(column: Column): Disruption {
       exceededQuotas: [],
       budgets: [],
       isGuarded: true,
+      arePodsConfirmed: true,
     },
     now: NOW,
   };
@@ -221,6 +222,7 @@ const TABLE: Row[] = [
   ["a new pod can't pull the init image, and the pod is down and expired", [limits({ podWithBadInitImage: 'job' }), DOWN, lease(ago(61), 60 * MINUTE)], { 'no-init-image': but(ALL, 'obsolete deletion') }],
   ['the node is tainted', [limits({ isNodeTainted: true })], { 'tainted-node': DELETIONS }],
   ['a quota would refuse the replacement', [limits({ exceededQuotas: ['compute'] })], { 'over-quota': ALL }],
+  ['the watch is behind', [limits({ arePodsConfirmed: false })], { 'stale-watch': DELETIONS }],
   ['the guard is missing', [limits({ isGuarded: false })], { unguarded: DELETIONS }],
 
   // Disruption budgets
