@@ -110,7 +110,7 @@ noticedBy('unit/pod/secrets/waiting', {}, [
   {
     title: 'names a field that comes from a secret',
     file: 'src/pod/secrets/template/template.ts',
-    from: ' && source.includes(name)',
+    from: ' && includes(source, name)',
     to: '',
   },
 ]);

@@ -2,8 +2,9 @@
  * Finds errors that would make a template fail in the pod, without asking Vault. It reports only errors that occur
  * whatever the secrets contain: each function is tried with sample values of every type that its arguments can have.
  */
+import { Budget, OverBudget } from '../../../pod/secrets/template/budget.ts';
 import { functions } from '../../../pod/secrets/template/functions.ts';
-import type { Command, Node, Operand, Pipe } from '../../../pod/secrets/template/parse.ts';
+import type { Block, Command, Node, Operand, Pipe } from '../../../pod/secrets/template/parse.ts';
 import { parseTemplate, TemplateError } from '../../../pod/secrets/template/template.ts';
 import {
   fromJson,
@@ -11,14 +12,20 @@ import {
   TemplateProblem,
   type Value,
 } from '../../../pod/secrets/template/values.ts';
+import { Variables } from '../../../pod/secrets/template/variables.ts';
 
 /**
  * What can be inferred about a value without running the template. It is absent (`nothing`), Vault's response to
  * `secret` (`response`), a part of that response's `.Data` (`data`), a literal, or unknown (`any`).
  */
 type Inferred = 'nothing' | 'response' | 'data' | { readonly literal: Value } | 'any';
-/** The template's variables by name, with the dot as `.`. A variable that is reassigned somewhere is `varying`. */
-type Scope = Map<string, Inferred | 'varying'>;
+
+interface Scope {
+  /** The dot has the name `.`. A variable that is reassigned somewhere is `varying`. */
+  readonly variables: Variables<Inferred | 'varying'>;
+  /** For the calls with samples. Once it is spent, the remaining calls are not checked. */
+  readonly budget: Budget;
+}
 
 const RESPONSE_FIELDS =
   /^(RequestID|LeaseID|LeaseDuration|Renewable|Data|Warnings|Auth|WrapInfo|MountType)$/;
@@ -34,9 +41,11 @@ const MAX_COMBINATIONS = 3_000;
 /** Returns an error such as `line 2, column 7: eq cannot compare …`, or undefined if the template can work. */
 export function findTemplateError(source: string): string | undefined {
   try {
-    const scope: Scope = new Map(['.', '$'].map((name) => [name, 'nothing']));
+    const scope: Scope = { variables: new Variables(), budget: new Budget() };
+    for (const name of ['.', '$']) declare(scope, name, 'nothing');
     // The value of a reassigned variable depends on the branch that was taken, so nothing is inferred about it.
-    for (const [name] of source.matchAll(/\$\w*(?=\s*=)/g)) scope.set(name, 'varying');
+    for (const [name] of source.matchAll(/\$\w*(?=\s*=)/g))
+      scope.variables.declare(name, 'varying');
     checkNodes(parseTemplate(source).nodes, scope);
     return undefined;
   } catch (error) {
@@ -49,18 +58,19 @@ export function findTemplateError(source: string): string | undefined {
 function checkNodes(nodes: readonly Node[], scope: Scope): void {
   for (const node of nodes) {
     if (node.kind === 'print') checkPipe(node.pipe, scope);
-    if (!('body' in node)) continue;
-    const inner = new Map(scope);
-    const inferred = checkPipe(node.pipe, inner);
-    checkNodes(node.otherwise, new Map(inner));
-    if (node.kind === 'range') {
-      const [element, key] = node.pipe.variables.toReversed();
-      for (const name of ['.', element])
-        declare(inner, name, inferred === 'data' ? inferred : 'any');
-      declare(inner, key, 'any');
-    } else if (node.kind === 'with') inner.set('.', inferred);
-    checkNodes(node.body, inner);
+    if ('body' in node) scope.variables.inBlock(() => checkBlock(node, scope));
   }
+}
+
+function checkBlock({ kind, pipe, body, otherwise }: Block, scope: Scope): void {
+  const inferred = checkPipe(pipe, scope);
+  scope.variables.inBlock(() => checkNodes(otherwise, scope));
+  if (kind === 'range') {
+    const [element, key] = pipe.variables.toReversed();
+    for (const name of ['.', element]) declare(scope, name, inferred === 'data' ? inferred : 'any');
+    declare(scope, key, 'any');
+  } else if (kind === 'with') declare(scope, '.', inferred);
+  checkNodes(body, scope);
 }
 
 function checkPipe({ commands, variables }: Pipe, scope: Scope): Inferred {
@@ -70,8 +80,8 @@ function checkPipe({ commands, variables }: Pipe, scope: Scope): Inferred {
   return inferred ?? 'any';
 }
 
-function declare(scope: Scope, name: string | undefined, inferred: Inferred): void {
-  if (name !== undefined && scope.get(name) !== 'varying') scope.set(name, inferred);
+function declare({ variables }: Scope, name: string | undefined, inferred: Inferred): void {
+  if (name !== undefined && variables.get(name) !== 'varying') variables.declare(name, inferred);
 }
 
 function checkCommand([first, ...rest]: Command, scope: Scope, piped?: Inferred): Inferred {
@@ -80,7 +90,7 @@ function checkCommand([first, ...rest]: Command, scope: Scope, piped?: Inferred)
       ...rest.map((operand) => checkCommand([operand], scope)),
       ...(piped ? [piped] : []),
     ];
-    inCall(first.name, first.offset, () => tryCall(first.name, args));
+    inCall(first.name, first.offset, () => tryCall(first.name, args, scope.budget));
   }
   return first.fields.reduce(
     (parent, name) => inferField(parent, name, first.offset),
@@ -92,7 +102,7 @@ function inferOperand(operand: Operand, scope: Scope): Inferred {
   if (operand.kind === 'value') return { literal: operand.value };
   if (operand.kind === 'pipe') return checkPipe(operand.pipe, scope);
   if (operand.kind === 'function') return operand.name === 'secret' ? 'response' : 'any';
-  const inferred = scope.get(operand.kind === 'dot' ? '.' : operand.name);
+  const inferred = scope.variables.get(operand.kind === 'dot' ? '.' : operand.name);
   return inferred === undefined || inferred === 'varying' ? 'any' : inferred;
 }
 
@@ -107,7 +117,7 @@ function inferField(parent: Inferred, name: string, offset: number): Inferred {
  * Calls the function with each combination of sample arguments until one works.
  * @throws TemplateProblem from the first call, if all calls fail
  */
-function tryCall(name: string, args: readonly Inferred[]): void {
+function tryCall(name: string, args: readonly Inferred[], budget: Budget): void {
   const call = functions.get(name);
   // printf can only be checked if its format string is a literal.
   const isValueDependent =
@@ -121,17 +131,18 @@ function tryCall(name: string, args: readonly Inferred[]): void {
   let failure: unknown;
   for (const values of combinations(choices)) {
     try {
-      call(...values);
+      budget.countStep(0);
+      budget.call(name, values, 0, () => call(...values));
       return;
     } catch (error) {
+      if (error instanceof OverBudget) return;
       failure ??= error;
     }
   }
   throw failure;
 }
 
-function combinations([first, ...others]: readonly (readonly Value[])[]): Value[][] {
-  if (first === undefined) return [[]];
-  const tails = combinations(others);
-  return first.flatMap((value) => tails.map((tail) => [value, ...tail]));
+function* combinations([first, ...others]: readonly (readonly Value[])[]): Generator<Value[]> {
+  if (first === undefined) yield [];
+  for (const value of first ?? []) for (const tail of combinations(others)) yield [value, ...tail];
 }

@@ -1,5 +1,6 @@
+import { Budget } from './budget.ts';
 import { print } from './format.ts';
-import { checkLength, functions, loop, MAX_STRING_LENGTH } from './functions.ts';
+import { checkLength, functions, loop } from './functions.ts';
 import type { Block, Command, Node, Operand, Pipe } from './parse.ts';
 import {
   fromByteString,
@@ -8,18 +9,20 @@ import {
   isMap,
   isTruthy,
   kindOf,
+  MAX_STRING_LENGTH,
   Missing,
   StrictMap,
   TemplateProblem,
   type Value,
 } from './values.ts';
+import { Variables } from './variables.ts';
 
 /** Implements the template functions that read secrets and environment variables, such as `secret` and `env`. */
 type CallExternal = (name: string, args: readonly Value[]) => Value;
 type NamedOperand = Extract<Operand, { name: string }>;
 type Jump = 'break' | 'continue' | undefined;
+type Held = { readonly value: Value; readonly size: number };
 
-const MAX_STEPS = 1_000_000;
 /** These functions accept a missing field, so that a template can test for it. `and` and `or` accept one too. */
 const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default', 'get']);
 /**
@@ -27,7 +30,7 @@ const ACCEPTS_MISSING = new Set(['not', 'eq', 'ne', 'sprig_default', 'get']);
  * External Secrets has the secret's fields there, so its `{{range $k, $v := .}}` would render nothing.
  */
 const TOP_LEVEL_DOT = new Missing(
-  'there is no secret here: put {{with secret "PATH"}} … {{end}} around it',
+  () => 'there is no secret here: put {{with secret "PATH"}} … {{end}} around it',
 );
 
 /**
@@ -48,15 +51,19 @@ export function evaluateTemplate(
 class Evaluation {
   output = '';
   readonly #callExternal: CallExternal;
-  readonly #variables: { readonly name: string; value: Value }[] = [
-    { name: '$', value: TOP_LEVEL_DOT },
-  ];
+  readonly #budget = new Budget();
+  readonly #variables = new Variables<Held>(({ size }) => {
+    this.#bytesInVariables -= size;
+  });
   readonly #noValue: string | undefined;
-  #steps = 0;
+  #bytesInVariables = 0;
+  /** The size of the pipelines' results that a call or a block is still going to use. */
+  #bytesInResults = 0;
 
   constructor(callExternal: CallExternal, noValue: string | undefined) {
     this.#callExternal = callExternal;
     this.#noValue = noValue;
+    this.#variables.declare('$', { value: TOP_LEVEL_DOT, size: 0 });
   }
 
   /**
@@ -64,16 +71,19 @@ class Evaluation {
    * keyword.
    */
   run(nodes: readonly Node[], dot: Value): Jump {
+    const bytesInResults = this.#bytesInResults;
     for (const node of nodes) {
       if (!('text' in node || 'pipe' in node)) return node.kind;
+      let jump: Jump;
       if (node.kind === 'text') this.#write(node.text);
       else if (node.kind === 'print') this.#print(node.pipe, dot);
       else {
-        const outerVariableCount = this.#variables.length;
-        const jump = node.kind === 'range' ? this.#range(node, dot) : this.#ifOrWith(node, dot);
-        this.#variables.length = outerVariableCount;
-        if (jump !== undefined) return jump;
+        jump = this.#variables.inBlock(() =>
+          node.kind === 'range' ? this.#range(node, dot) : this.#ifOrWith(node, dot),
+        );
       }
+      this.#bytesInResults = bytesInResults;
+      if (jump !== undefined) return jump;
     }
     return undefined;
   }
@@ -88,7 +98,9 @@ class Evaluation {
     const value = this.#pipe(pipe, dot);
     if (pipe.variables.length > 0) return;
     const standIn = value === null || value instanceof Missing ? this.#noValue : undefined;
-    this.#write(standIn ?? print(requireValue(value, pipe.offset)), pipe.offset);
+    const text =
+      standIn ?? inCall('print', pipe.offset, () => print(requireValue(value, pipe.offset)));
+    this.#write(text, pipe.offset);
   }
 
   #ifOrWith({ kind, pipe, body, otherwise }: Block, dot: Value): Jump {
@@ -98,38 +110,44 @@ class Evaluation {
   }
 
   #range({ pipe, body, otherwise }: Block, dot: Value): Jump {
-    const items = entriesOf(this.#pipe({ ...pipe, variables: [] }, dot), pipe.offset);
-    if (items.length === 0) return this.run(otherwise, dot);
+    const items = rangedOver(
+      this.#pipe({ ...pipe, variables: [] }, dot),
+      pipe.offset,
+      this.#budget,
+    );
+    if (!isTruthy(items)) return this.run(otherwise, dot);
     const [first, second] = pipe.variables;
-    const outerVariableCount = this.#variables.length;
-    for (const [key, value] of items) {
-      this.#countStep(pipe.offset);
-      if (first !== undefined) this.#setVariable(pipe, first, second === undefined ? value : key);
-      if (second !== undefined) this.#setVariable(pipe, second, value);
-      const jump = this.run(body, value);
-      this.#variables.length = outerVariableCount;
+    for (const [position, value] of items.entries()) {
+      this.#budget.countStep(pipe.offset);
+      const key = typeof position === 'number' ? BigInt(position) : position;
+      const jump = this.#variables.inBlock(() => {
+        if (first !== undefined) this.#setVariable(pipe, first, second === undefined ? value : key);
+        if (second !== undefined) this.#setVariable(pipe, second, value);
+        return this.run(body, value);
+      });
       if (jump === 'break') break;
     }
     return undefined;
   }
 
-  #countStep(offset: number): void {
-    if (++this.#steps > MAX_STEPS)
-      throw new TemplateProblem('this template takes too many steps', offset);
-  }
-
   /** With `=` (`assigns` is true), this updates the innermost variable of that name. With `:=`, it declares one. */
   #setVariable({ assigns }: Pipe, name: string, value: Value): void {
-    const variable = assigns
-      ? this.#variables.findLast((candidate) => candidate.name === name)
-      : undefined;
-    if (variable === undefined) this.#variables.push({ name, value });
-    else variable.value = value;
+    const held = { value, size: this.#budget.sizeOf(value) };
+    this.#bytesInVariables += held.size;
+    if (assigns) this.#variables.assign(name, held);
+    else this.#variables.declare(name, held);
   }
 
   #pipe(pipe: Pipe, dot: Value): Value {
+    const bytesInResults = this.#bytesInResults;
     let result: Value | undefined;
-    for (const command of pipe.commands) result = this.#command(command, dot, result);
+    for (const command of pipe.commands) {
+      result = this.#command(command, dot, result);
+      // A variable or the dot is counted already.
+      const isNew = command[0].kind === 'function' || command[0].kind === 'pipe';
+      this.#bytesInResults = bytesInResults + (isNew ? this.#budget.sizeOf(result) : 0);
+      this.#budget.checkHeld(this.#bytesInVariables + this.#bytesInResults, pipe.offset);
+    }
     const value = result ?? null;
     for (const name of pipe.variables) this.#setVariable(pipe, name, value);
     return value;
@@ -147,7 +165,7 @@ class Evaluation {
     dot: Value,
     piped?: Value,
   ): Value {
-    this.#countStep(offset);
+    this.#budget.countStep(offset, fields.length);
     if (name === 'and' || name === 'or')
       return this.#shortCircuit(name === 'or', operands, dot, piped);
     const values = operands.map((operand) => {
@@ -160,7 +178,7 @@ class Evaluation {
     const result = inCall(name, offset, () => {
       // Both the arguments and the result are checked, so that no call can use much memory.
       checkLength(values);
-      const returned = call(...values);
+      const returned = this.#budget.call(name, values, offset, () => call(...values));
       checkLength([returned]);
       return returned;
     });
@@ -178,10 +196,10 @@ class Evaluation {
   }
 
   #operand(operand: Operand, dot: Value): Value {
-    this.#countStep(operand.offset);
+    this.#budget.countStep(operand.offset, operand.fields.length);
     if (operand.kind === 'function') return this.#call(operand, [], dot);
     const term = this.#term(operand, dot);
-    if (term === TOP_LEVEL_DOT) throw new TemplateProblem(TOP_LEVEL_DOT.reason, operand.offset);
+    if (term === TOP_LEVEL_DOT) throw new TemplateProblem(TOP_LEVEL_DOT.reason(), operand.offset);
     return accessFields(term, operand.fields, operand.offset);
   }
 
@@ -190,7 +208,7 @@ class Evaluation {
     if (operand.kind === 'dot') return dot;
     if (operand.kind === 'value') return operand.value;
     if (operand.kind === 'pipe') return this.#pipe(operand.pipe, dot);
-    return this.#variables.findLast(({ name }) => name === operand.name)?.value ?? null;
+    return this.#variables.get(operand.name)?.value ?? null;
   }
 }
 
@@ -202,7 +220,7 @@ function accessFields(value: Value, names: readonly string[], offset: number): V
     const field = map.get(name);
     if (field !== undefined) return field;
     const missing = new Missing(
-      `there is no field ${fromByteString(name)} here${suggestField(name, map)}`,
+      () => `there is no field ${fromByteString(name)} here${suggestField(name, map)}`,
       { map, name },
     );
     return map instanceof StrictMap ? requireField(missing, offset) : missing;
@@ -218,7 +236,7 @@ function suggestField(name: string, map: ReadonlyMap<string, Value>): string {
 }
 
 function requireField(value: Value, offset: number): Value {
-  if (value instanceof Missing) throw new TemplateProblem(value.reason, offset, value.field);
+  if (value instanceof Missing) throw new TemplateProblem(value.reason(), offset, value.field);
   return value;
 }
 
@@ -231,10 +249,16 @@ function requireValue(value: Value, offset: number): Value {
   );
 }
 
-function entriesOf(value: Value, offset: number): readonly (readonly [Value, Value])[] {
-  if (isMap(value)) return [...value];
-  const list = typeof value === 'bigint' ? inCall('range', offset, () => loop(value)) : value;
-  if (isList(list)) return list.map((item, index) => [BigInt(index), item]);
+function rangedOver(
+  value: Value,
+  offset: number,
+  budget: Budget,
+): readonly Value[] | ReadonlyMap<string, Value> {
+  const items =
+    typeof value === 'bigint'
+      ? inCall('range', offset, () => budget.call('loop', [value], offset, () => loop(value)))
+      : value;
+  if (isList(items) || isMap(items)) return items;
   if (value === null || value instanceof Missing) return [];
   throw new TemplateProblem(`range takes a map or a list, not ${kindOf(value)}`, offset);
 }

@@ -6,21 +6,56 @@ import {
   fromByteString,
   isList,
   isMap,
+  isTruthy,
   kindOf,
+  requireLength,
   TemplateProblem,
   textOf,
   toByteString,
   type Value,
 } from './values.ts';
 
+type Write = (text: string) => void;
+
+/**
+ * Returns what `format` writes, but stops it at the length limit. A list can contain another list many times, and
+ * indentation repeats on each line, so the text of a small value can take gigabytes.
+ */
+function written(format: (write: Write) => void): string {
+  const parts: string[] = [];
+  let length = 0;
+  try {
+    format((text) => {
+      length += text.length;
+      requireLength(length);
+      if (text !== '') parts.push(text);
+    });
+  } catch (error) {
+    // The stack has overflowed.
+    if (error instanceof RangeError)
+      throw new TemplateProblem('was given a value that is nested too deeply');
+    throw error;
+  }
+  return parts.join('');
+}
+
 /** Formats a value as Go's `%v` does. */
 export function print(value: Value): string {
-  if (typeof value === 'number') return printFloat(value);
-  if (isList(value)) return `[${value.map(print).join(' ')}]`;
-  if (isMap(value)) {
-    return `map[${[...value].map(([key, item]) => `${key}:${print(item)}`).join(' ')}]`;
-  }
-  return textOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value));
+  return textOf(value) ?? written((write) => writeValue(value, write));
+}
+
+function writeValue(value: Value, write: Write): void {
+  if (isList(value) || isMap(value)) {
+    write(isMap(value) ? 'map[' : '[');
+    let gap = '';
+    for (const [key, item] of value.entries()) {
+      write(isMap(value) ? `${gap}${key}:` : gap);
+      writeValue(item, write);
+      gap = ' ';
+    }
+    write(']');
+  } else if (typeof value === 'number') write(printFloat(value));
+  else write(textOf(value) ?? (typeof value === 'object' ? '<nil>' : String(value)));
 }
 
 /**
@@ -38,7 +73,19 @@ function printFloat(value: number): string {
 export function printAll(values: readonly Value[]): string {
   const isText = values.map((value) => textOf(value) !== undefined);
   const gap = (index: number) => (index === 0 || isText[index] || isText[index - 1] ? '' : ' ');
-  return values.map((value, index) => gap(index) + print(value)).join('');
+  return written((write) => {
+    for (const [index, value] of values.entries()) {
+      write(gap(index));
+      writeValue(value, write);
+    }
+  });
+}
+
+export function println(values: readonly Value[]): string {
+  return printAll([
+    ...values.flatMap((value, index) => (index > 0 ? [' ', value] : [value])),
+    '\n',
+  ]);
 }
 
 const MAX_WIDTH = 1000;
@@ -48,7 +95,7 @@ const SUPPORTED_VERBS =
 /** Implements the verbs of Go's Printf that secret files need. It throws where Go would print `%!d(string=a)`. */
 export function printf(format: Value = null, ...values: readonly Value[]): string {
   if (typeof format !== 'string') throw new TemplateProblem('takes a string such as "%s" first');
-  let next = 0;
+  let [next, length] = [0, 0];
   const text = format.replace(/%(%|(-?)(0?)(\d*)(\.\d+)?(.?))/gs, (_, rest, ...parts) => {
     if (rest === '%') return '%';
     const value = values[next++];
@@ -60,7 +107,11 @@ export function printf(format: Value = null, ...values: readonly Value[]): strin
         `cannot print value ${next}, ${kindOf(value)}, like this: write ${SUPPORTED_VERBS}`,
       );
     }
-    const padding = Math.max(0, Number(width) - Array.from(fromByteString(printed)).length);
+    length += printed.length;
+    requireLength(length);
+    // A character has at most four bytes, so the rest of a longer text can't change the padding.
+    const start = fromByteString(printed.slice(0, 4 * Number(width)));
+    const padding = Math.max(0, Number(width) - Array.from(start).length);
     if (left) return printed + ' '.repeat(padding);
     const sign = zero && verb === 'd' && printed.startsWith('-') ? '-' : '';
     return sign + (zero || ' ').repeat(padding) + printed.slice(sign.length);
@@ -155,18 +206,30 @@ export function unquote(quoted: string, offset: number): string {
 
 /** @param lineBreak the newline and indentation that start each line, or '' for output on a single line */
 export function toJson(value: Value, lineBreak = ''): string {
-  if (typeof value === 'string') {
-    return toByteString(
-      JSON.stringify(fromByteString(value)).replace(/[\u2028\u2029]/g, unicodeEscape),
-    );
-  }
-  const inner = lineBreak && `${lineBreak}  `;
-  const joined = (items: string[]) =>
-    items.length === 0 ? '' : inner + items.join(`,${inner}`) + lineBreak;
-  if (isList(value)) return `[${joined(value.map((item) => toJson(item, inner)))}]`;
-  if (!isMap(value)) return textOf(value) ?? (typeof value === 'object' ? 'null' : String(value));
-  const colon = lineBreak === '' ? ':' : ': ';
-  return `{${joined([...value].map(([key, item]) => toJson(key) + colon + toJson(item, inner)))}}`;
+  return written((write) => writeJson(value, lineBreak, write));
+}
+
+function writeJson(value: Value, lineBreak: string, write: Write): void {
+  if (isList(value) || isMap(value)) {
+    const inner = lineBreak && `${lineBreak}  `;
+    write(isMap(value) ? '{' : '[');
+    let gap = inner;
+    for (const [key, item] of value.entries()) {
+      write(gap);
+      if (typeof key === 'string') write(jsonText(key) + (lineBreak === '' ? ':' : ': '));
+      writeJson(item, inner, write);
+      gap = `,${inner}`;
+    }
+    if (isTruthy(value)) write(lineBreak);
+    write(isMap(value) ? '}' : ']');
+  } else if (typeof value === 'string') write(jsonText(value));
+  else write(textOf(value) ?? (typeof value === 'object' ? 'null' : String(value)));
+}
+
+function jsonText(bytes: string): string {
+  return toByteString(
+    JSON.stringify(fromByteString(bytes)).replace(/[\u2028\u2029]/g, unicodeEscape),
+  );
 }
 
 /** Also escapes `<`, `>` and `&`, as Go's JSON encoder does by default. */
@@ -175,17 +238,26 @@ export function toGoJson(value: Value, lineBreak = ''): string {
 }
 
 /** Formats a value as Go's YAML library does, except that long lines are not folded. */
-export function toYaml(value: Value, lineBreak = '\n'): string {
+export function toYaml(value: Value): string {
+  return written((write) => writeYaml(value, '\n', write));
+}
+
+function writeYaml(value: Value, lineBreak: string, write: Write): void {
   const inner = `${lineBreak}  `;
-  if (typeof value === 'string') return yamlText(value, lineBreak === '\n' ? inner : lineBreak);
-  if (isList(value)) return value.map((item) => `- ${toYaml(item, inner)}`).join(lineBreak) || '[]';
-  if (!isMap(value)) return value === null ? 'null' : print(value);
-  const entries = [...value].map(([key, item]) => {
-    const itemLineBreak = isList(item) ? lineBreak : inner;
-    const isBlock = (isList(item) && item.length > 0) || (isMap(item) && item.size > 0);
-    return `${yamlText(key)}:${isBlock ? itemLineBreak : ' '}${toYaml(item, itemLineBreak)}`;
-  });
-  return entries.join(lineBreak) || '{}';
+  if (isList(value) || isMap(value)) {
+    if (!isTruthy(value)) write(isMap(value) ? '{}' : '[]');
+    let gap = '';
+    for (const [key, item] of value.entries()) {
+      const itemLineBreak = isMap(value) && isList(item) ? lineBreak : inner;
+      const isBlock = (isList(item) || isMap(item)) && isTruthy(item);
+      write(gap);
+      write(typeof key === 'string' ? `${yamlText(key)}:${isBlock ? itemLineBreak : ' '}` : '- ');
+      writeYaml(item, itemLineBreak, write);
+      gap = lineBreak;
+    }
+  } else if (typeof value === 'string')
+    write(yamlText(value, lineBreak === '\n' ? inner : lineBreak));
+  else write(value === null ? 'null' : print(value));
 }
 
 /** Matches strings that YAML 1.1 or 1.2 would read as null, a boolean, a number, a date or a merge key. */
@@ -201,6 +273,7 @@ function yamlText(bytes: string, lineBreak?: string): string {
     return YAML_SYNTAX.test(bytes) ? `'${bytes.replaceAll("'", "''")}'` : bytes;
   }
   if (lineBreak === undefined || /^[ \n]| \n| $|\n\n$/.test(bytes)) return quote(bytes);
-  const lines = `\n${bytes.replace(/\n$/, '')}`.replace(/\n(?!\n)/g, lineBreak);
-  return `|${bytes.endsWith('\n') ? '' : '-'}${lines}`;
+  const lines = `\n${bytes.replace(/\n$/, '')}`.split(/\n(?!\n)/);
+  requireLength((lines.length - 1) * lineBreak.length);
+  return `|${bytes.endsWith('\n') ? '' : '-'}${lines.join(lineBreak)}`;
 }

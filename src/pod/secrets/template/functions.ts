@@ -4,7 +4,8 @@
  */
 
 import { hash } from 'node:crypto';
-import { print, printAll, printf, quote, toGoJson, toJson, toYaml } from './format.ts';
+import { print, printAll, printf, println, quote, toGoJson, toJson, toYaml } from './format.ts';
+import { includes, splitAt } from './search.ts';
 import {
   fromByteString,
   fromJson,
@@ -12,7 +13,9 @@ import {
   isMap,
   isTruthy,
   kindOf,
+  MAX_STRING_LENGTH,
   Missing,
+  requireLength,
   sortedMap,
   TemplateProblem,
   textOf,
@@ -23,14 +26,13 @@ import {
 
 type TemplateFunction = (...values: Value[]) => Value;
 
-/** The longest string that a template may produce. It matches the size limit for a secret. */
-export const MAX_STRING_LENGTH = 1024 * 1024;
-
 /** The characters for which Go's `unicode.IsSpace` is true. */
 const WHITESPACE = toByteString(
   ' \t\n\v\f\r\x85\xa0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a\u2028\u2029\u202f\u205f\u3000',
 );
 const MAX_LOOP_LENGTH = 10_000;
+/** `prefixKeys` multiplies its arguments, so its result is limited before it is made. */
+const MAX_PREFIXES_MIB = 8;
 
 /** These functions are implemented elsewhere, because they evaluate their arguments lazily or read external data. */
 export const SPECIAL_FUNCTIONS: readonly string[] =
@@ -53,7 +55,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, TemplateFunction>> = {
   in: fixedArity(isIn),
   contains: fixedArity((part, collection) => isIn(collection, part)),
   print: (...values) => printAll(values),
-  println: (...values) => `${values.map(print).join(' ')}\n`,
+  println: (...values) => println(values),
   printf,
   urlquery: (...values) => escapeUrl(printAll(values)),
   html: stringFunction((text) => text.replace(/["'&<>]/g, (found) => `&${HTML_ENTITIES[found]};`)),
@@ -106,17 +108,21 @@ export const OWN_FUNCTIONS: Readonly<Record<string, TemplateFunction>> = {
     join(['', ...stringOf(text).split('\n')], `\n${' '.repeat(nonNegativeIntegerOf(spaces))}`),
   ),
   splitList: stringFunction((separator, text) =>
-    separator === '' ? Array.from(fromByteString(text), toByteString) : text.split(separator),
+    separator === '' ? Array.from(fromByteString(text), toByteString) : splitAt(text, separator),
   ),
   first: fixedArity((list) => {
     if (isList(list)) return list[0] ?? null;
     throw new TemplateProblem(`takes a list, not ${kindOf(list)}`);
   }),
-  textFields: (...maps) =>
-    sortedMap(maps.flatMap((map) => [...mapOf(map)]).map(([name, value]) => [name, asText(value)])),
-  prefixKeys: fixedArity((prefix, map) =>
-    sortedMap([...mapOf(map)].map(([name, value]) => [stringOf(prefix) + name, value])),
-  ),
+  textFields(...maps) {
+    const merged = new Map(maps.values().flatMap(mapOf));
+    return sortedMap(Array.from(merged, ([name, value]) => [name, asText(value)]));
+  },
+  prefixKeys: fixedArity((prefix, map) => {
+    if ((textOf(prefix)?.length ?? 0) * mapOf(map).size > MAX_PREFIXES_MIB * 2 ** 20)
+      throw new TemplateProblem(`adds at most ${MAX_PREFIXES_MIB} MiB to the keys`);
+    return sortedMap([...mapOf(map)].map(([name, value]) => [stringOf(prefix) + name, value]));
+  }),
 };
 
 /** The subset of the functions of Go's text/template and of consul-template that secret files need, and our own. */
@@ -213,7 +219,7 @@ function requireSameKind(a: Value, b: Value): void {
 }
 
 function isIn(collection: Value, part: Value): boolean {
-  if (!isList(collection)) return stringOf(collection).includes(stringOf(part));
+  if (!isList(collection)) return includes(stringOf(collection), stringOf(part));
   return collection.includes(part);
 }
 
@@ -223,7 +229,7 @@ function itemOf(collection: Value, key: Value): Value {
     const field = collection.get(name);
     // The error does not name the key, because the key may come from a secret.
     return field === undefined
-      ? new Missing('there is no field of this name', { map: collection, name })
+      ? new Missing(() => 'there is no field of this name', { map: collection, name })
       : field;
   }
   if (collection instanceof Missing)
@@ -299,12 +305,12 @@ function mapCharacters(text: string, change: (character: string) => string): str
 }
 
 function replaceAll(from: string, to: string, text: string): string {
-  if (from !== '') return join(text.split(from), to);
+  if (from !== '') return join(splitAt(text, from), to);
   throw new TemplateProblem('cannot replace an empty string');
 }
 
 function split(separator: string, text: string): string[] {
-  return text === '' ? [] : text.split(separator);
+  return text === '' ? [] : splitAt(text, separator);
 }
 
 function indent(spaces: number, text: string): string {
@@ -325,5 +331,5 @@ export function checkLength(values: readonly Value[], separatorLength = 0): void
     (sum, value) => sum + separatorLength + (typeof value === 'string' ? value.length : 0),
     -separatorLength,
   );
-  if (length > MAX_STRING_LENGTH) throw new TemplateProblem('handles at most 1 MiB');
+  requireLength(length);
 }

@@ -1,6 +1,7 @@
 import type { SecretRequest } from '../read/request.ts';
 import type { Node, Operand, Pipe } from './parse.ts';
 import { isSecretFunction, requestOf, requestsIn, type Template } from './template.ts';
+import { Variables } from './variables.ts';
 
 export interface NamedField {
   readonly request: SecretRequest;
@@ -8,14 +9,14 @@ export interface NamedField {
 }
 
 /** The request from whose answer the dot and each variable come, as far as that is known. */
-type Origins = Map<string, SecretRequest | undefined>;
+type Origins = Variables<SecretRequest | undefined>;
 
 /**
  * Lists the fields that a template names in each secret, as in `.Data.a` or `index .Data "a"`, without rendering it.
  * A request whose path or arguments are computed is left out.
  */
 export function namedFields({ nodes }: Template): NamedField[] {
-  return fieldsIn(nodes, new Map());
+  return fieldsIn(nodes, new Variables());
 }
 
 function fieldsIn(nodes: readonly Node[], origins: Origins): NamedField[] {
@@ -36,12 +37,21 @@ function fieldsIn(nodes: readonly Node[], origins: Origins): NamedField[] {
       const names = typeof literal === 'string' ? [literal] : operand.fields;
       return request ? names.map((name) => ({ request, name })) : [];
     });
-    const inBlock = 'body' in node ? new Map(origins) : origins;
-    for (const variable of node.pipe.variables) inBlock.set(variable, origin);
-    if (!('body' in node)) return fields;
-    const inBody = new Map(inBlock);
-    if (node.kind !== 'if') inBody.set('.', origin);
-    return [...fields, ...fieldsIn(node.body, inBody), ...fieldsIn(node.otherwise, inBlock)];
+    const declareVariables = () => {
+      for (const variable of node.pipe.variables) origins.declare(variable, origin);
+    };
+    if (!('body' in node)) {
+      declareVariables();
+      return fields;
+    }
+    const fieldsInBranch = (branch: readonly Node[], setsDot: boolean) =>
+      origins.inBlock(() => {
+        declareVariables();
+        if (setsDot) origins.declare('.', origin);
+        return fieldsIn(branch, origins);
+      });
+    const inBody = fieldsInBranch(node.body, node.kind !== 'if');
+    return [...fields, ...inBody, ...fieldsInBranch(node.otherwise, false)];
   });
 }
 

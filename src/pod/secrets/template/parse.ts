@@ -5,6 +5,7 @@ import { functions, SPECIAL_FUNCTIONS } from './functions.ts';
 import { type Action, type Token, unexpectedToken } from './scan.ts';
 import { SPRIG_NAMES } from './sprig-names.ts';
 import { TemplateProblem, toByteString, type Value } from './values.ts';
+import { Variables } from './variables.ts';
 
 export type Node =
   | { readonly kind: 'text'; readonly text: string }
@@ -54,14 +55,15 @@ export class Parser {
   #actionOffset = 0;
   #depth = 0;
   #rangeDepth = 0;
-  /** The variables in scope. Go predefines `$`. */
-  readonly #variables = ['$'];
+  readonly #variables = new Variables<true>();
   readonly #isFunction: (name: string) => boolean;
 
   /** @param isFunction lets `convert` parse a template with another program's functions */
   constructor(pieces: readonly (string | Action)[], isFunction = isOurFunction) {
     this.#isFunction = isFunction;
     this.#pieces = pieces.values();
+    // Go predefines `$`.
+    this.#variables.declare('$', true);
   }
 
   /**
@@ -100,7 +102,7 @@ export class Parser {
 
   #node(): Node {
     const block = BLOCKS.find((keyword) => this.#take(keyword));
-    if (block !== undefined) return this.#block(block);
+    if (block !== undefined) return this.#variables.inBlock(() => this.#block(block));
     const jump = (['break', 'continue'] as const).find((keyword) => this.#take(keyword));
     if (jump === undefined) return { kind: 'print', pipe: this.#pipeToEnd(false) };
     if (this.#rangeDepth === 0)
@@ -111,7 +113,6 @@ export class Parser {
 
   #block(kind: Block['kind']): Block {
     const openedAt = this.#actionOffset;
-    const outerVariableCount = this.#variables.length;
     this.#enterNesting(openedAt);
     const pipe = this.#pipeToEnd(kind === 'range');
     if (kind === 'range') this.#rangeDepth++;
@@ -119,8 +120,6 @@ export class Parser {
     if (kind === 'range') this.#rangeDepth--;
     const otherwise = this.#elseAndEnd(kind, openedAt);
     this.#depth--;
-    // Variables go out of scope at the end of their block.
-    this.#variables.length = outerVariableCount;
     return { kind, pipe, body, otherwise };
   }
 
@@ -163,7 +162,7 @@ export class Parser {
         throw new TemplateProblem('only a function can follow "|"', first.offset);
       commands.push(command);
     }
-    if (!assigns) this.#variables.push(...variables);
+    if (!assigns) for (const name of variables) this.#variables.declare(name, true);
     return { offset, variables, assigns, commands };
   }
 
@@ -233,7 +232,7 @@ export class Parser {
   }
 
   #requireDeclared(name: string, offset: number): void {
-    if (this.#variables.includes(name)) return;
+    if (this.#variables.get(name)) return;
     throw new TemplateProblem(`${name} does not exist here: declare it with ${name} := …`, offset);
   }
 

@@ -12,6 +12,7 @@ import {
 import { evaluateTemplate } from './evaluate.ts';
 import { type Node, type Operand, Parser, type Pipe } from './parse.ts';
 import { type Delimiters, scan } from './scan.ts';
+import { includes } from './search.ts';
 import {
   fromByteString,
   fromJson,
@@ -63,7 +64,7 @@ export class TemplateError extends Error {
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');
     // A name that the template doesn't spell out may come from a secret.
-    this.missingField = request && source.includes(name) ? { request, name } : undefined;
+    this.missingField = request && includes(source, name) ? { request, name } : undefined;
   }
 }
 

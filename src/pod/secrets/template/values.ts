@@ -26,10 +26,11 @@ class DataNumber {
 
 /** A field that does not exist. A template may test it, but any other use fails with `reason` as the message. */
 export class Missing {
-  readonly reason: string;
+  /** It is a function because it may search the whole map, which a mere test must not do. */
+  readonly reason: () => string;
   readonly field: FieldOfMap | undefined;
 
-  constructor(reason: string, field?: FieldOfMap) {
+  constructor(reason: () => string, field?: FieldOfMap) {
     this.reason = reason;
     this.field = field;
   }
@@ -53,6 +54,14 @@ export class TemplateProblem extends Error {
     this.missingField = missingField;
     this.offset = offset;
   }
+}
+
+/** The longest string that a template may produce. It matches the size limit for a secret. */
+export const MAX_STRING_LENGTH = 1024 * 1024;
+
+/** For a function to call before it makes a string of this length. */
+export function requireLength(length: number): void {
+  if (length > MAX_STRING_LENGTH) throw new TemplateProblem('handles at most 1 MiB');
 }
 
 /** Runs a template function, and adds the function's name and position to any TemplateProblem that it throws. */
@@ -83,14 +92,18 @@ export function fromByteString(bytes: string): string {
  * quadratic time.
  */
 export function trim(cutset: string, text: string, atStart = true, atEnd = true): string {
-  const characters = Array.from(new Set(fromByteString(cutset)), toByteString);
+  const characters = new Set(Array.from(new Set(fromByteString(cutset)), toByteString));
+  const lengths = [...new Set(characters.values().map(({ length }) => length))];
   let [from, to] = [0, text.length];
-  const leadingLength = () =>
-    characters.find((character) => text.startsWith(character, from))?.length ?? 0;
-  const trailingLength = () =>
-    characters.find((character) => text.endsWith(character, to))?.length ?? 0;
-  while (atStart && leadingLength() > 0) from += leadingLength();
-  while (atEnd && from < to && trailingLength() > 0) to -= trailingLength();
+  const isAt = (start: number, length: number) =>
+    start >= 0 &&
+    start + length <= text.length &&
+    characters.has(text.slice(start, start + length));
+  const begins = (length: number) => isAt(from, length);
+  const ends = (length: number) => from < to && isAt(to - length, length);
+  for (let length = atStart && lengths.find(begins); length; length = lengths.find(begins))
+    from += length;
+  for (let length = atEnd && lengths.find(ends); length; length = lengths.find(ends)) to -= length;
   return text.slice(from, to);
 }
 
