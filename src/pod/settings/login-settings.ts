@@ -117,7 +117,7 @@ function withNamespaceRole(
 
 /** Also accepts a full login path such as `auth/kubernetes/login`, which some other Vault clients expect. */
 const parseLoginMount = parser(
-  (text) => parseAuthMount(text.replace(/(?<=auth\/.+)\/login\/?$/, '')),
+  (text) => parseAuthMount(text.replace(/(?=\/login\/?$)(?<=auth\/.+).+/, '')),
   'is not the path of an auth method, such as kubernetes',
 );
 

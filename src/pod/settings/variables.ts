@@ -123,7 +123,8 @@ export function parseTimeout(text: string): number {
 const VAULT_OR_BAO_PREFIX = /^(?:VAULT|BAO)_/i;
 
 /** Matches the variables that Kubernetes sets for each Service in the namespace, such as VAULT_SERVICE_HOST. */
-const SERVICE_LINK = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
+const SERVICE_LINK =
+  /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w{1,63})?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w{0,63})?)$/;
 
 /** Advice for variables of Vault's own client that this container ignores. The keys omit the prefix VAULT_ or BAO_. */
 const ALTERNATIVES: Readonly<Record<string, string>> = {

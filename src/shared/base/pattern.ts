@@ -7,10 +7,18 @@ export interface Pattern {
 
 /** Compiles a glob for whole names, case-sensitive. `*` is any text, `?` one character. */
 export function compileGlob(source: string): Pattern {
-  const body = source
+  const parts = source
     .replace(/[\\^$.+()[\]{}|/]/g, '\\$&')
-    .replace(/\*+/g, '.*')
-    .replaceAll('?', '.');
+    .replaceAll('?', '.')
+    .split(/\*+/);
+  const body = parts
+    .map((part, index) => {
+      if (index === 0) return part;
+      // The first place where a part fits is always the best. A lookahead never tries a later one, which would
+      // multiply the time by the name's length for each `*`.
+      return index === parts.length - 1 ? `.*${part}` : `(?=(.*?${part}))\\${index}`;
+    })
+    .join('');
   return { source, matches: new RegExp(`^${body}$`, 'su') };
 }
 

@@ -79,7 +79,7 @@ export function decodeOurContainer({
 
 /** A Vault address for a message, without the password that a URL can have. */
 export function displayAddress(address: string): string {
-  return sanitize(address.replace(/(?<=\/\/).*@/, '')) || 'none';
+  return sanitize(address.replace(/^((?:(?!\/\/).)*\/\/).*@/s, '$1')) || 'none';
 }
 
 /** The API server records who has written a pod's fields before admission, so what a policy adds has no manager. */

@@ -1,5 +1,6 @@
 /** The layout of the namespaces' folders in Vault, as `setup`, the controllers and the init container all write it. */
 
+import { withoutFinalSlashes } from '../base/slashes.ts';
 import { parseMountPath } from './vault-address.ts';
 
 /** Stands for a namespace's name. It must be a whole part of the path, as in `teams/{namespace}/prod`. */
@@ -20,7 +21,7 @@ export function parseLayout(text: string): string | undefined {
   if (!hasPlaceholder(text)) return parseMountPath(text);
   const [before = '', after = '', ...more] = text.split(NAMESPACE_PLACEHOLDER);
   const parent = parseMountPath(before);
-  const below = /^\/*$/.test(after) ? '' : after.replace(/\/+$/, '');
+  const below = withoutFinalSlashes(after);
   const isValid = more.length === 0 && parseMountPath(`${parent}${below}`) !== undefined;
   return parent !== undefined && isValid ? `${parent}/${NAMESPACE_PLACEHOLDER}${below}` : undefined;
 }

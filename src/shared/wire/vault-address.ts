@@ -1,4 +1,5 @@
 import { isIP, isIPv6 } from 'node:net';
+import { trimSlashes, withoutFinalSlashes } from '../base/slashes.ts';
 import { cleanText } from '../base/user-text.ts';
 
 /** Vault's address. */
@@ -36,11 +37,11 @@ export function readVaultAddress(written: string): VaultAddress | WrongAddress {
     return { message: 'names a host that is neither a DNS name nor an IP address' };
   }
   // Apps append /v1/…, and Vault 2 refuses a path with two slashes in a row.
-  return { text: text.replace(/\/+$/, ''), url };
+  return { text: withoutFinalSlashes(text), url };
 }
 
 function missingBrackets(text: string): WrongAddress | undefined {
-  const [, scheme, authority = '', path] = /^(\w+:\/\/)([^/]+)([^?#\s]*)$/.exec(text) ?? [];
+  const [, scheme, authority = '', path = ''] = /^(\w+:\/\/)([^/]+)(\/[^?#\s]*)?$/.exec(text) ?? [];
   // The last group could also belong to the address, but is more likely a port if it looks like one.
   const [, host = '', port] = /^(.+)(:(?:80|\d{3,5}))$/.exec(authority) ?? [];
   const message = 'has an IPv6 address without brackets';
@@ -55,7 +56,7 @@ export function endsInApiPath({ pathname }: URL): boolean {
 
 /** The URL of a path below `v1/`. */
 export function apiUrl(address: string, path: string): URL {
-  return new URL(`${new URL(address).href.replace(/\/+$/, '')}/v1/${path}`);
+  return new URL(`${withoutFinalSlashes(new URL(address).href)}/v1/${path}`);
 }
 
 /** Reads the name in Vault's certificate. Undefined if it is neither a DNS name nor an IP address. */
@@ -76,7 +77,7 @@ const SEGMENT = /^[A-Za-z0-9_.~+@-]+$/;
  */
 export function parseMountPath(text: string): string | undefined {
   // Only the path of a request begins with /v1/.
-  const mount = text.replace(/^\/v1\/(?=.)/, '').replace(/^\/+|\/+$/g, '');
+  const mount = trimSlashes(text.replace(/^\/v1\/(?=.)/, ''));
   const segments = mount.split('/');
   const good = segments.every((one) => SEGMENT.test(one) && one !== '.' && one !== '..');
   return good ? mount : undefined;
@@ -89,5 +90,5 @@ export function parseAuthMount(text: string): string | undefined {
 
 /** Vault ignores slashes at the ends of a namespace, and `root` is the one without a name. */
 export function namespacePath(namespace: string): string {
-  return namespace.replace(/^\/+|\/+$/g, '').replace(/^root$/, '');
+  return trimSlashes(namespace).replace(/^root$/, '');
 }

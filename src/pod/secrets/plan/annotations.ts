@@ -4,6 +4,7 @@
  */
 
 import { join } from 'node:path';
+import { ExpansionLimit } from '../../../shared/base/expansion-limit.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import { decodeUnicode, type Environment } from '../../../shared/base/user-text.ts';
 import type { AnnotationName } from '../../../shared/wire/annotations.ts';
@@ -87,12 +88,18 @@ export function parseAnnotation(
   // Comments are skipped. So are the variable names in vault-env, because the admission policy uses them as written.
   const skipped = isEnv ? '^[ \\t]*#.*|^[^=\\n]+' : '^[ \\t]*#.*';
   const references = new RegExp(String.raw`${skipped}|\$\(([A-Za-z_][\w.-]*)\)`, 'gm');
+  const limit = new ExpansionLimit();
   let unknownReference: string | undefined;
   const expanded = text.replace(references, (match, name?: string) => {
-    const value = name === undefined ? match : environment[name];
+    if (name === undefined) return match;
+    const value = environment[name];
     if (value === undefined) unknownReference ??= match;
-    return value ?? match;
+    return value !== undefined && limit.allows(value.length) ? value : match;
   });
+  if (limit.isExceeded) {
+    const problem = `has references of the form $(NAME) that insert more than ${limit.text}: use fewer`;
+    return { files: [], problems: [problem] };
+  }
   if (unknownReference === undefined) {
     const reserved = annotation === 'vault-secrets' ? ANNOTATED_FOLDER.reserved : [];
     return isEnv

@@ -4,6 +4,7 @@
  */
 
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { trimSlashes } from '../../../shared/base/slashes.ts';
 import { cleanText, unexpandedVariable } from '../../../shared/base/user-text.ts';
 import type { Mistake } from '../../../shared/wire/mistakes.ts';
 import { EXAMPLE_FOLDER } from '../../../shared/wire/namespace-folder.ts';
@@ -67,7 +68,7 @@ const CREDENTIALS_FOLDER: OutputFolder = {
   reserved: ['vault-token', 'vault-secret-id', 'vault-wrapped-secret-id', 'ca.crt'],
 };
 /** Matches `FILE [OPTIONS] = SOURCE`. */
-const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\])?\s*=\s*(?<source>.*)$/;
+const LINE = /^(?<file>[^\s=[\]]+)\s*(?:\[(?<options>[^\]]*)\]\s*)?=\s*(?!\s)(?<source>.*)$/;
 /** Matches `PATH?QUERY#FIELD`, where the query and the field are optional. */
 const TARGET = /^(?<rawPath>[^?#]*)(?:\?(?<query>[^#]*))?(?:#(?<field>.+))?$/;
 /** Matches `NAME="a value with spaces"`, or anything up to the next space. */
@@ -79,8 +80,8 @@ const FOLDED_LINES = /^[\w-]+\/\S+ (?:\S+ )+= | = [\w-]+\/(?:data|creds|issue)\/
  * a variable or file name followed by a template that reads its own secret.
  */
 const FOLDED_AFTER_TEMPLATE = [
-  /\}\}[^{}]*\s[\w./-]+ *(\[[^\]]*\] *)?(= *[\w-]+\/[^\s#{]+#\w|= +[\w-]+\/[\w-]+\/)/,
-  /\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) /,
+  /\}\}[^{}]*\s[\w./-]+ *(\[[^[\]]*\] *)?(= *[\w-]+\/[^\s#{]+#\w|= +[\w-]+\/[\w-]+\/)/,
+  /\}\}[^{}]*\s([A-Z][A-Z\d_]*|[\w/-]+\.[\w.-]+) +(\[[^[\]]*\] *)?= +[^\s{]*\{\{[^}]*(secret|pkiCert) /,
 ];
 const QUOTED_ARGUMENT = / \w+=(?:"[^"]*"|'[^']*')(?!\S)/g;
 const STRAY_QUOTE = /^["'`“‘]|["'`”’]$/;
@@ -268,7 +269,7 @@ function parseSource(
     query = '',
     field = defaultField,
   } = TARGET.exec(cleanText(target))?.groups ?? {};
-  const path = cleanText(rawPath).replace(/^\/+|\/+$/g, '');
+  const path = trimSlashes(cleanText(rawPath));
   if (!path.includes('/')) {
     // The error does not quote the text, because it may be an argument that contains a password.
     throw new LineError(`= must be followed by a Vault path, such as ${EXAMPLE_FOLDER}db`, {

@@ -3,8 +3,10 @@
  * lines of the annotation vault-as-secret. A Secret `from-vault.NAME` without such a line has the fields of the secret
  * NAME in the namespace's folder.
  */
+
 import { join } from 'node:path/posix';
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import { withoutFinalSlashes } from '../../../shared/base/slashes.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { FROM_VAULT_PREFIX } from '../../../shared/wire/from-vault.ts';
 import type { ReportProblem } from './annotations.ts';
@@ -144,7 +146,7 @@ function planVolume(
   const place = (file: PlannedFile, path: string, mode = defaultMode, user = defaultUser) => ({
     ...file,
     // With an empty path, this ends with a slash, which stands for a file for each field.
-    path: join(`/${name}/`, path.replace(/\/+$/, '')),
+    path: join(`/${name}/`, withoutFinalSlashes(path)),
     mode: modeFor(mode, name, references, owner, user),
   });
   const files = sources.flatMap(({ secret, optional, items }) => {

@@ -150,8 +150,10 @@ function planFiles(
     ? "is missing or empty: create it in the pod's namespace, with a key for each template"
     : 'names an empty folder';
   if (folder === undefined) return planned;
+  // The files of one folder can't overlap each other.
+  const taken = planned.map(({ path }) => path);
   for (const file of readTemplates(volumes, folder, reportTemplates, emptyMessage)) {
-    const isTaken = planned.some(({ path }) => overlap(path, file.path));
+    const isTaken = taken.some((path) => overlap(path, file.path));
     const problem =
       fileProblem(file.path, output) ?? (isTaken && `is written by ${linesSettingName}, too`);
     if (problem) reportFile(`${sanitize(file.path)} ${problem}`);

@@ -24,8 +24,12 @@ export function splitCertificate(files: readonly PlannedFile[]): string | undefi
   const unpaired = [...Map.groupBy(halves, ({ request }) => requestKey(request)).values()]
     .filter((group) => new Set(group.map(({ isKey }) => isKey)).size === 1)
     .flat();
+  const keysByPath = Map.groupBy(
+    unpaired.filter(({ isKey }) => isKey),
+    ({ request }) => request.path,
+  );
   for (const { file, request } of unpaired.filter(({ isKey }) => !isKey)) {
-    const key = unpaired.find((half) => half.isKey && half.request.path === request.path);
+    const key = keysByPath.get(request.path)?.[0];
     if (key === undefined) continue;
     const pair = `the certificate in ${sanitize(file)} wouldn't match the key in ${sanitize(key.file)}`;
     return `${pair}, because their arguments for ${sanitize(request.path)} differ: give both the same arguments`;
@@ -44,12 +48,13 @@ function halvesIn({ path: file, source }: PlannedFile): Half[] {
 
 function halvesAmong(file: string, fields: readonly NamedField[]): Half[] {
   const issued = fields.filter(({ request }) => request.args !== undefined);
-  return [...Map.groupBy(issued, ({ request }) => requestKey(request)).values()].flatMap(
-    (group) => {
-      const certificate = group.find(({ name }) => CERTIFICATE.test(name));
-      const key = group.find(({ name }) => PRIVATE_KEY.test(name));
-      const half = certificate && key ? undefined : (certificate ?? key);
-      return half ? [{ file, request: half.request, isKey: half === key }] : [];
-    },
-  );
+  // A long request can have many fields, so its key is computed only once.
+  const byCall = Map.groupBy(issued, ({ request }) => request);
+  return [...Map.groupBy(byCall, ([request]) => requestKey(request)).values()].flatMap((calls) => {
+    const group = calls.flatMap(([, named]) => named);
+    const certificate = group.find(({ name }) => CERTIFICATE.test(name));
+    const key = group.find(({ name }) => PRIVATE_KEY.test(name));
+    const half = certificate && key ? undefined : (certificate ?? key);
+    return half ? [{ file, request: half.request, isKey: half === key }] : [];
+  });
 }

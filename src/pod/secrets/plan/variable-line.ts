@@ -6,7 +6,7 @@ const NAME = String.raw`[A-Za-z_][\w.-]*`;
 /** Matches the names at the start of a line. The admission policy must extract the same names from each line. */
 const LINE = new RegExp(String.raw`^[ \t]*(${NAME}(?:[ \t]*,[ \t]*${NAME})*)(\s*[=[].*)$`);
 /** Matches attempts to request all fields: `*`, `DB_* = PATH`, or a path on its own. */
-const WILDCARD = /^[^=]*\*|^\s*[^\s=#]*\/[^\s=#]*$/;
+const WILDCARD = /^[^=]*\*|^\s*[^\s=#/]*\/[^\s=#]*$/;
 
 const SYNTAX_MESSAGE = `write NAME = PATH#FIELD, such as DB_PASSWORD = ${EXAMPLE_FOLDER}db#password`;
 const LIST_SYNTAX_MESSAGE = 'write A, B = PATH, without #FIELD, for the fields A and B';

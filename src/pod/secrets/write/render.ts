@@ -107,7 +107,7 @@ function propertiesLine(name: string, value: unknown): string {
  * who can write the secret cannot take over the app by adding a field.
  */
 export const CODE_LOADING_VARIABLE =
-  /^(?:PATH|LD_.*|BASH_ENV|NODE_OPTIONS|NODE_PATH|PYTHON(?:PATH|HOME|STARTUP)|PERL5(?:OPT|LIB|DB)|RUBY(?:OPT|LIB)|.*JAVA_.*OPTIONS|GIT_(?:SSH|EXEC|CONFIG).*)$/;
+  /^(?:PATH|LD_.*|BASH_ENV|NODE_OPTIONS|NODE_PATH|PYTHON(?:PATH|HOME|STARTUP)|PERL5(?:OPT|LIB|DB)|RUBY(?:OPT|LIB)|(?=.*JAVA_).*OPTIONS|GIT_(?:SSH|EXEC|CONFIG).*)$/;
 
 /** Renders a `.env` line that a shell and Node's `--env-file` read in the same way. */
 function environmentLine(name: string, text: string, isSelectedByOnly: boolean): string {
@@ -150,7 +150,7 @@ function fieldOf(data: Fields, field: string, acceptsNull: boolean): unknown {
 function decodeBase64(text: string, field: string): Buffer {
   const compact = text.replace(/\s/g, '');
   // A single leftover character means that the value was truncated. Node would silently drop that character.
-  const isTruncated = compact.replace(/=+$/, '').length % 4 === 1;
+  const isTruncated = compact.replace(/(?<!=)=+$/, '').length % 4 === 1;
   if (isTruncated || !/^[\w+/-]*={0,2}$/.test(compact)) throw fieldError(field, 'is not base64');
   return Buffer.from(compact, 'base64');
 }

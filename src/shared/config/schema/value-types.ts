@@ -262,12 +262,14 @@ const NAME = '[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?';
 const PREFIX = '(?=.{1,253}/)[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?/';
 const KEY = `(?:${PREFIX})?${NAME}`;
 const VALUE = `(?:${NAME})?`;
+/** The spaces around an empty value must match in only one way, or a list of such values takes exponential time. */
+const SPACED_VALUE = `\\s*(?:${NAME}\\s*)?`;
 
 /** The syntax of one requirement, as in Kubernetes' labels.Parse. */
 const REQUIREMENTS: readonly RegExp[] = [
   new RegExp(`^!?\\s*${KEY}$`),
   new RegExp(`^${KEY}\\s*(?:=|==|!=)\\s*${VALUE}$`),
-  new RegExp(`^${KEY}\\s+(?:in|notin)\\s*\\(\\s*${VALUE}\\s*(?:,\\s*${VALUE}\\s*)*\\)$`),
+  new RegExp(`^${KEY}\\s+(?:in|notin)\\s*\\(${SPACED_VALUE}(?:,${SPACED_VALUE})*\\)$`),
   new RegExp(`^${KEY}\\s*[<>]\\s*\\d+$`),
 ];
 
@@ -275,7 +277,10 @@ const REQUIREMENTS: readonly RegExp[] = [
  * A label selector, as in `kubectl -l`. Checked here, because the API server only answers with 400.
  */
 export const labelSelector = value('label selector', (text) => {
-  const requirements = text.split(/,(?![^(]*\))/).map((part) => part.trim());
+  const requirements = Array.from(
+    `${text},`.matchAll(/((?:[^,(]|\([^()]*\)|\()*),/g),
+    ([, part = '']) => part.trim(),
+  );
   const unfit = requirements.find((part) => !REQUIREMENTS.some((form) => form.test(part)));
   if (unfit === undefined) return text;
   const message =

@@ -1,4 +1,5 @@
 import * as yaml from 'yaml';
+import { ExpansionLimit } from '../../base/expansion-limit.ts';
 import { cleanText } from '../../base/user-text.ts';
 import {
   type ConfigPath,
@@ -83,6 +84,8 @@ interface Walk {
   /** The parents of the current node. An alias to one of them would never end. */
   readonly around: Set<yaml.Node>;
   values: number;
+  /** Counts the text of all keys and values. Only aliases can exceed it. */
+  readonly textLimit: ExpansionLimit;
 }
 
 /**
@@ -125,10 +128,15 @@ export function parseTree(text: string, problems: ConfigProblem[]): YamlTree | u
     report,
     around: new Set(),
     values: 0,
+    textLimit: new ExpansionLimit(),
   };
   const tree = toTree(walk, document.contents, [], positionAt(0));
   // The values beyond the limit were not read, and other checks would report each of them as missing.
-  return walk.values > MAX_VALUES ? undefined : tree;
+  return isBeyondLimits(walk) ? undefined : tree;
+}
+
+function isBeyondLimits({ values, textLimit }: Walk): boolean {
+  return values > MAX_VALUES || textLimit.isExceeded;
 }
 
 /**
@@ -175,10 +183,11 @@ function toTree(walk: Walk, node: yaml.Node | null, path: ConfigPath, outerAt: P
   const at = start === end ? outerAt : walk.positionAt(start);
   if (node === null) return scalar(at, '');
   countValue(walk, path, at);
-  if (walk.values > MAX_VALUES || path.length >= MAX_DEPTH) return scalar(at, '');
+  if (isBeyondLimits(walk) || path.length >= MAX_DEPTH) return scalar(at, '');
   if (yaml.isAlias(node)) return follow(walk, node, path, at);
   if (yaml.isScalar(node)) {
     const text = node.value === null ? '' : (node.source ?? '');
+    countText(walk, text, path, at);
     // YAML leaves a no-break space at the ends of a value without quotes.
     return scalar(at, node.type === 'PLAIN' ? text.trim() : text);
   }
@@ -205,6 +214,22 @@ function countValue(walk: Walk, path: ConfigPath, at: Position): void {
     const message = `is nested ${MAX_DEPTH} levels deep`;
     walk.report(at, path, message, 'no setting needs more than 4 levels');
   }
+}
+
+/** Reports the first text that exceeds the limit. */
+function countText(
+  { textLimit, report }: Walk,
+  text: string,
+  path: ConfigPath,
+  at: Position,
+): void {
+  if (textLimit.isExceeded || textLimit.allows(text.length)) return;
+  report(
+    at,
+    path,
+    `aliases expand the configuration to more than ${textLimit.text} from here on`,
+    'use fewer aliases',
+  );
 }
 
 function follow(walk: Walk, alias: yaml.Alias, path: ConfigPath, at: Position): YamlTree {
@@ -234,6 +259,7 @@ function toMapping(walk: Walk, node: YamlMapping, path: ConfigPath, at: Position
   const merged: Collection['children'][] = [];
   for (const { key, value } of node.items) {
     const keyAt = key.range ? walk.positionAt(key.range[0]) : at;
+    countText(walk, String(key.value), path, keyAt);
     const name = cleanText(String(key.value));
     const merges = name === '<<' && key.type === 'PLAIN';
     const tree = toTree(walk, value, merges ? path : [...path, name], keyAt);
