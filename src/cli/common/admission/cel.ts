@@ -1,4 +1,5 @@
 import { type ASTNode, Environment } from '@marcbachmann/cel-js';
+import { RE2JS } from 're2js';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Fields } from '../../../shared/base/json.ts';
 import { quantity } from '../../../shared/kube/quantity.ts';
@@ -15,7 +16,10 @@ const compiledPrograms = new Map<string, (activation: Fields) => unknown>();
  */
 export function evaluate(expression: string, activation: Fields, subject = 'an object'): unknown {
   try {
-    const program = compiledPrograms.get(expression) ?? environment.parse(expression);
+    const program =
+      compiledPrograms.get(expression) ??
+      // cel-js allows no replacement for its own `matches`.
+      environment.parse(expression.replaceAll('.matches(', '.matchesRe2('));
     compiledPrograms.set(expression, program);
     return program(activation);
   } catch (cause) {
@@ -72,6 +76,18 @@ function indexedMacro(collect: (values: unknown[]) => unknown) {
   };
 }
 
+const compiledRegexes = new Map<string, RE2JS>();
+
+/**
+ * The policies are written for the API server's RE2, which takes linear time. JavaScript's engine backtracks, and would
+ * take minutes for a long annotation.
+ */
+function re2(regex: string): RE2JS {
+  const compiled = compiledRegexes.get(regex) ?? RE2JS.compile(regex);
+  compiledRegexes.set(regex, compiled);
+  return compiled;
+}
+
 /** The functions from Kubernetes' CEL libraries that our policies use and cel-js lacks. */
 const FUNCTIONS = {
   'list.transformList(ast, ast, ast): dyn': indexedMacro((values) => values),
@@ -87,8 +103,13 @@ const FUNCTIONS = {
   'double.isGreaterThan(double): bool': (a: number, b: number) => a > b,
   // This is `strings.quote`. The constant `strings`, registered below, is an empty map that serves as its namespace.
   'map.quote(string): string': (_: unknown, text: string) => JSON.stringify(text),
-  'string.findAll(string, int): list<string>': (text: string, regex: string, limit: bigint) =>
-    (text.match(new RegExp(regex, 'g')) ?? []).slice(0, Number(limit)),
+  'string.findAll(string, int): list<string>': (text: string, regex: string, limit: bigint) => {
+    const matcher = re2(regex).matcher(text);
+    const found: string[] = [];
+    while (found.length < limit && matcher.find()) found.push(matcher.group() ?? '');
+    return found;
+  },
+  'string.matchesRe2(string): bool': (text: string, regex: string) => re2(regex).test(text),
 };
 
 const environment = new Environment({
