@@ -30,7 +30,9 @@ export function unrenderedObjects(
 ): UnrenderedObject[] {
   const checkValues = valuesChecker(input);
   // The title of one of a custom resource's several pods ends with its path.
-  const podsByTitle = Map.groupBy(workloads, ({ title }) => title.replace(/ \(.*\)$/, ''));
+  const podsByTitle = Map.groupBy(workloads, ({ title }) =>
+    title.endsWith(')') ? title.replace(/ \(.*/s, '') : title,
+  );
   return input.objects.flatMap((object) => {
     const title = titleOf(object, namespace);
     const pods = podsByTitle.get(title) ?? [];

@@ -246,7 +246,7 @@ function vaultNamer(all: readonly Converted[]): (one: Converted) => string[] {
 }
 
 function withoutFinalSlash(vault: string): string {
-  return vault.replace(/\/+(?=#|$)/g, '');
+  return vault.replace(/(?<!\/)\/+(?=#|$)/g, '');
 }
 
 function mostUsed(vaults: readonly string[]): string[] {

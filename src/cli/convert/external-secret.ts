@@ -87,10 +87,13 @@ export function fromExternalSecret(object: InputObject, objects: Objects): Entry
   const from = keepsFetched ? fetched.extracted.map(({ source }) => source) : [];
   // A secret that no key uses needs no grant.
   const texts = [...from, ...[...keys.values()].map((source) => source.text)];
+  const withActions = texts.filter((one) => one.includes('{{'));
+  const linesBySource = Map.groupBy(texts, (one) => one.split('#')[0]);
   const reads = fetched.reads.flatMap(({ secret, parts }) => {
-    const users = texts.filter(
-      (one) => one.includes(secret.call) || one.split('#')[0] === secret.source,
-    );
+    const users = [
+      ...(linesBySource.get(secret.source) ?? []),
+      ...withActions.filter((one) => one.includes(secret.call)),
+    ];
     // A template replaces the fetched keys, and usually takes only some of them.
     return users.length === 0
       ? []

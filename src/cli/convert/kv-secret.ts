@@ -1,4 +1,5 @@
 import { looksLikeAction } from '../../pod/secrets/read/request.ts';
+import { withoutFinalSlashes } from '../../shared/base/slashes.ts';
 import { isGrantable } from '../../shared/wire/grant.ts';
 import { requireNoVariable, UnconvertibleError } from './objects.ts';
 
@@ -15,7 +16,10 @@ export interface Vault {
 }
 
 export function vaultAt(address: string | undefined, namespace = ''): Vault {
-  return { address: address?.replace(/\/+$/, ''), namespace: withoutEmptyParts(namespace) };
+  return {
+    address: address && withoutFinalSlashes(address),
+    namespace: withoutEmptyParts(namespace),
+  };
 }
 
 /** A store or a connection can also name its Vault namespace in a header. */

@@ -3,6 +3,7 @@
  * So the names in a template are replaced with ours, and a `with` around it provides that data. Its lines and comments stay.
  */
 import {
+  type Block,
   type Command,
   type Node,
   type Operand,
@@ -109,6 +110,19 @@ function enclose(expression: string, body: string): string {
   return `{{ with ${expression} ${breaksLine ? '-}}\n' : '}}'}${body}${end}`;
 }
 
+/** Pairs the offset of each token with the offset behind the last token of its command. */
+function commandEndsIn({ tokens }: Action): [number, number][] {
+  // The tokens are read backwards. There is one end for each open parenthesis, and none yet after a `|` or `)`.
+  const ends: (number | undefined)[] = [undefined];
+  return tokens.toReversed().map(({ text, offset }) => {
+    if (text === '(') ends.pop();
+    const end = ends.pop() ?? offset + text.length;
+    ends.push(text === '|' ? undefined : end);
+    if (text === ')') ends.push(undefined);
+    return [offset, end];
+  });
+}
+
 /** Collects the changes to a template's text. In its methods, `isTop` says whether the dot is the operator's data. */
 class Editor {
   /** Undefined once the data has been used as a whole. */
@@ -116,37 +130,51 @@ class Editor {
   usesRoot = false;
   readonly #edits: { offset: number; old: string; text: string }[] = [];
   /** The variables that hold the operator's data. */
-  #aliases = new Set(['$']);
+  readonly #aliases = new Set(['$']);
+  /** The aliases that the current block has changed, and whether each was an alias before the block. */
+  #changed = new Map<string, boolean>();
   readonly #key: string;
   readonly #data: Data;
-  readonly #actions: readonly Action[];
+  readonly #commandEnds: ReadonlyMap<number, number>;
 
   constructor(key: string, data: Data, actions: readonly Action[]) {
     this.#key = key;
     this.#data = data;
-    this.#actions = actions;
+    this.#commandEnds = new Map(actions.flatMap(commandEndsIn));
   }
 
   applyTo(source: string): string {
-    return this.#edits
-      .toSorted((a, b) => b.offset - a.offset)
-      .reduce(
-        (all, { offset, old, text }) =>
-          all.slice(0, offset) + text + all.slice(offset + old.length),
-        source,
-      );
+    let [edited, copiedUpTo] = ['', 0];
+    // Of two edits at one place, the one that was made later comes first.
+    for (const { offset, old, text } of this.#edits
+      .toReversed()
+      .toSorted((a, b) => a.offset - b.offset)) {
+      edited += source.slice(copiedUpTo, offset) + text;
+      copiedUpTo = offset + old.length;
+    }
+    return edited + source.slice(copiedUpTo);
   }
 
   nodes(nodes: readonly Node[], isTop: boolean): void {
     for (const node of nodes) {
       if (!('pipe' in node)) continue;
-      const outer = new Set(this.#aliases);
-      this.#pipe(node.pipe, isTop, node.kind === 'range');
-      if (node.kind === 'print') continue;
-      this.nodes(node.body, isTop && node.kind === 'if');
-      this.nodes(node.otherwise, isTop);
-      this.#aliases = this.#aliases.intersection(outer);
+      if (node.kind === 'print') this.#pipe(node.pipe, isTop);
+      else this.#block(node, isTop);
     }
+  }
+
+  /** Afterwards, a variable is an alias only if it was one both before the block and at its end. */
+  #block({ kind, pipe, body, otherwise }: Block, isTop: boolean): void {
+    const outer = this.#changed;
+    this.#changed = new Map();
+    this.#pipe(pipe, isTop, kind === 'range');
+    this.nodes(body, isTop && kind === 'if');
+    this.nodes(otherwise, isTop);
+    for (const [name, wasAlias] of this.#changed) {
+      if (!wasAlias) this.#aliases.delete(name);
+      if (!outer.has(name)) outer.set(name, wasAlias);
+    }
+    this.#changed = outer;
   }
 
   #pipe({ variables, commands }: Pipe, isTop: boolean, isRange = false): void {
@@ -155,6 +183,7 @@ class Editor {
     for (const [index, command] of commands.entries()) this.#command(command, isTop, index > 0);
     const [value, more] = commands.flat();
     for (const name of variables) {
+      if (!this.#changed.has(name)) this.#changed.set(name, this.#aliases.has(name));
       if (!isRange && !more && this.#isTextMap(value, isTop)) this.#aliases.add(name);
       else this.#aliases.delete(name);
     }
@@ -168,7 +197,11 @@ class Editor {
       const [call = '', ...further] = this.#ours(isGet ? 'get' : head.name).split(/(?= \| )/);
       this.#edits.push({ offset: head.offset, old: head.name, text: call });
       if (further.length > 0)
-        this.#edits.push({ offset: this.#endOf(head), old: '', text: further.join('') });
+        this.#edits.push({
+          offset: this.#commandEnds.get(head.offset) ?? head.offset,
+          old: '',
+          text: further.join(''),
+        });
     }
     for (const operand of head.kind === 'function' ? operands : command)
       this.#operand(operand, isTop, lookedUp(command));
@@ -179,18 +212,6 @@ class Editor {
     if (!this.#data.isText || operand?.fields.length !== 0) return false;
     if (operand.kind === 'variable') return this.#aliases.has(operand.name);
     return operand.kind === 'dot' && isTop;
-  }
-
-  /** Returns the offset behind the last token of the command that begins with this operand. */
-  #endOf(head: Operand): number {
-    const { tokens = [] } = this.#actions.findLast(({ offset }) => offset < head.offset) ?? {};
-    let [depth, end] = [0, head.offset];
-    for (const { text, offset } of tokens.filter((token) => token.offset >= head.offset)) {
-      if (depth === 0 && (text === '|' || text === ')')) break;
-      depth += Number(text === '(') - Number(text === ')');
-      end = offset + text.length;
-    }
-    return end;
   }
 
   #ours(name: string): string {

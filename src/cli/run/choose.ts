@@ -101,7 +101,11 @@ function chooseWorkload(
     candidates: lastOfEach(
       workloads.filter((one) => !one.entries && (isServed(one) || ourContainer(one.workload.pod))),
     ),
-    namesOf: ({ title }) => [title.replace(/^.*?\//, ''), title.replace(/ .*?\//, '/'), title],
+    namesOf: ({ title }) => [
+      title.replace(/^.*?\//, ''),
+      title.replace(/^([^ ]*) .*?\//, '$1/'),
+      title,
+    ],
     preferences:
       wanted === undefined ? [isServed, (one) => !isTestHook(one.workload.object)] : [isInjected],
     ifNone:

@@ -1,8 +1,10 @@
 /** Says what needs the caller's consent. The manifest may be a stranger's, and the caller may have more rights than the pod. */
+
 import { withoutDataSegment } from '../../pod/secrets/read/denial.ts';
 import type { Engine } from '../../pod/secrets/read/engine.ts';
 import type { SecretRequest } from '../../pod/secrets/read/request.ts';
 import { CODE_LOADING_VARIABLE } from '../../pod/secrets/write/render.ts';
+import { withoutFinalSlashes } from '../../shared/base/slashes.ts';
 import { isKvRead } from '../common/caller/render.ts';
 
 export interface Consent {
@@ -27,7 +29,7 @@ export function missingFlag(
 ): PathFlag | undefined {
   const { path, args } = request;
   const unless = (allowed: readonly string[], flag: PathFlag) =>
-    allowed.some((one) => covers(one.replace(/\/+$/, ''), path, engine)) ? undefined : flag;
+    allowed.some((one) => covers(withoutFinalSlashes(one), path, engine)) ? undefined : flag;
   if (isKvRead(request, engine)) return unless([folder, ...allowRead], '--allow-read');
   // These endpoints answer with the token that has called them.
   if (/(^|\/)auth\/token\/(lookup|renew)/.test(path) && !passToken) return '--pass-token';

@@ -1,4 +1,5 @@
 /** Plans the files of a pod that declares our init container itself, with `VAULT_SECRETS` or `TEMPLATES_PATH`. */
+
 import { join } from 'node:path/posix';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
@@ -7,7 +8,8 @@ import type { Container } from '../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
 import { ourContainer } from '../common/model/our-container.ts';
 import { type PodModel, planPod } from '../common/model/pod-model.ts';
-import { expand, type VariableSources, variablesOf } from './variables.ts';
+import { Expander } from './expander.ts';
+import { type VariableSources, variablesOf } from './variables.ts';
 
 interface OwnContainer {
   readonly container: Container;
@@ -24,9 +26,10 @@ export function planOwnContainer(
   const container = ourContainer(model.pod);
   if (container === undefined) return undefined;
   const settings = new Map<string, string>();
+  const expander = new Expander(settings);
   for (const one of variablesOf({ ...sources, container, isAnnotated: false }, [])) {
     const value = 'value' in one ? one.value : (sources.environment[one.name] ?? UNKNOWN);
-    settings.set(one.name, one.kind === 'literal' ? expand(value, settings) : value);
+    settings.set(one.name, one.kind === 'literal' ? expander.expand(value) : value);
   }
   if (!settings.get('VAULT_SECRETS') && !settings.get('TEMPLATES_PATH')) return undefined;
   // Templates see the caller's Vault.

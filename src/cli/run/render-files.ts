@@ -1,13 +1,14 @@
 /** Renders a container's files and volumes, and records where the pod has each file. */
+
 import { dirname, join, resolve } from 'node:path/posix';
 import type { RenderedFile } from '../../pod/secrets/write/render.ts';
 import { listOf } from '../../shared/base/json.ts';
 import type { Volume, VolumeMount } from '../../shared/wire/kubernetes.ts';
 import { providing } from '../common/model/writer-entries.ts';
 import type { App } from './app.ts';
+import { Expander } from './expander.ts';
 import { projectionsOf } from './real-secrets.ts';
 import { type RenderContext, warnLeftOut } from './values.ts';
-import { expand } from './variables.ts';
 
 export interface Files {
   readonly files: readonly RenderedFile[];
@@ -24,6 +25,7 @@ export async function renderFiles(
   context: RenderContext,
 ): Promise<Files> {
   const { values, skip, problems } = context;
+  const expander = new Expander(variables);
   const files: RenderedFile[] = [];
   const paths = new Map<string, string>();
   const mountsOf = (volume: string) =>
@@ -31,7 +33,7 @@ export async function renderFiles(
   const addVolume = (name: string, content: readonly RenderedFile[]) => {
     for (const mount of mountsOf(name)) {
       for (const file of content) {
-        const inPod = pathsInPod(file.path, mount, variables).map(([path]) => path);
+        const inPod = pathsInPod(file.path, mount, expander).map(([path]) => path);
         if (inPod[0]) files.push({ ...file, path: inPod[0] });
         for (const path of inPod) paths.set(path, path);
       }
@@ -39,7 +41,7 @@ export async function renderFiles(
   };
   const addFile = (file: RenderedFile) => {
     files.push(file);
-    for (const pair of app.fileMounts.flatMap((one) => pathsInPod(file.path, one, variables)))
+    for (const pair of app.fileMounts.flatMap((one) => pathsInPod(file.path, one, expander)))
       paths.set(...pair);
   };
 
@@ -97,9 +99,9 @@ async function renderRealSecrets(
 function pathsInPod(
   file: string,
   { mountPath, subPath, subPathExpr }: VolumeMount,
-  variables: ReadonlyMap<string, string>,
+  expander: Expander,
 ): [inPod: string, inVolume: string][] {
-  const root = join(`/${subPath || expand(String(subPathExpr ?? ''), variables)}/`);
+  const root = join(`/${subPath || expander.expand(String(subPathExpr ?? ''))}/`);
   const pairs: [string, string][] = [];
   for (let path = resolve('/', file); `${path}/`.startsWith(root); path = dirname(path)) {
     pairs.push([resolve(`/${mountPath}`, path.slice(root.length)), path]);

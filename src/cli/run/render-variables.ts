@@ -1,12 +1,14 @@
 /** Gives a container's variables their values. */
+
 import type { Environment } from '../../shared/base/user-text.ts';
 import { listedKeys, providing } from '../common/model/writer-entries.ts';
 import type { App } from './app.ts';
+import { Expander } from './expander.ts';
 import { isRiskyVariable } from './guards.ts';
 import { type Refused, riskOf } from './refusal.ts';
 import { BINARY, isBinary } from './unusable.ts';
 import { type RenderContext, type Rendered, warnLeftOut } from './values.ts';
-import { expand, type Variable, variablesOf } from './variables.ts';
+import { type Variable, variablesOf } from './variables.ts';
 
 interface Context extends RenderContext {
   /** The variables that the command inherits. */
@@ -25,18 +27,20 @@ export async function renderVariables(
   for (const one of variablesOf(app, skip))
     planned.push(...(one.kind === 'all-keys' ? await keysOf(one, context) : [one]));
   const variables = new Map<string, string>();
+  const expander = new Expander(variables);
+  const replaced = replacedAmong(planned);
   const refused: Refused[] = [];
-  for (const [index, variable] of planned.entries()) {
+  for (const variable of planned) {
     const { name } = variable;
     let value: string | undefined;
     if (skip.includes(name)) value = inherited(name, context);
     else if (variable.kind === 'unavailable') refused.push(variable);
     else if (variable.kind === 'unusable') {
-      if (isReplaced(name, planned.slice(index + 1))) continue;
+      if (replaced.has(variable)) continue;
       if (variable.isOptional) warnLeftOut(name, [variable.reason], context);
       else refused.push(variable);
     } else if (!isRiskyVariable(name) || allowVariable.includes(name))
-      value = await renderVariable(variable, variables, context);
+      value = await renderVariable(variable, expander, context);
     else if (isDispensable(variable)) warnLeftOut(name, [riskOf([name])], context);
     else refused.push({ name });
     if (value !== undefined) variables.set(name, value);
@@ -44,13 +48,17 @@ export async function renderVariables(
   return { variables, names: planned.map(({ name }) => name), refused };
 }
 
-/** Whether a later variable has the same name, and no variable refers to the value before that. */
-function isReplaced(name: string, later: readonly Variable[]): boolean {
-  for (const one of later) {
-    if (one.kind === 'literal' && one.value.includes(`$(${name})`)) return false;
-    if (one.name === name) return true;
+/** The variables for which a later one has the same name, and no variable refers to the value before that. */
+function replacedAmong(planned: readonly Variable[]): Set<Variable> {
+  const replaced = new Set<Variable>();
+  const setLater = new Set<string>();
+  for (const one of planned.toReversed()) {
+    if (setLater.has(one.name)) replaced.add(one);
+    setLater.add(one.name);
+    const references = one.kind === 'literal' ? one.value.matchAll(/\$\(([^()]*)\)/g) : [];
+    for (const [, name = ''] of references) setLater.delete(name);
   }
-  return false;
+  return replaced;
 }
 
 /** Only Vault knows which keys the sources in `from` add. */
@@ -65,7 +73,7 @@ async function keysOf(all: OfKind<'all-keys'>, context: Context): Promise<Variab
 
 async function renderVariable(
   variable: Variable,
-  earlier: ReadonlyMap<string, string>,
+  expander: Expander,
   context: Context,
 ): Promise<string | undefined> {
   const { name } = variable;
@@ -73,7 +81,7 @@ async function renderVariable(
     case 'copied':
       return variable.value;
     case 'literal':
-      return expand(variable.value, earlier, (other) => {
+      return expander.expand(variable.value, (other) => {
         if (context.skip.includes(other))
           context.say(
             `warning: ${name} refers to ${other}, which is skipped: set it in your shell`,

@@ -1,14 +1,15 @@
-/** Does the kubelet's part for a container's variables: their order, their sources, and `$(NAME)`. */
+/** Does the kubelet's part for a container's variables: their order and their sources. */
+
 import { KUBELET_ENV_FILE } from '../../pod/secrets/plan/annotations.ts';
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import { envFileKey, type References } from '../../pod/secrets/plan/references.ts';
-import { fields } from '../../shared/base/json.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import type { Container, EnvVar, StringMap } from '../../shared/wire/kubernetes.ts';
+import type { Container, EnvVar } from '../../shared/wire/kubernetes.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
 import type { ManifestObject } from '../common/manifests/shapes.ts';
+import { ObjectData } from './object-data.ts';
 import type { RealSecret, RealSecrets } from './real-secrets.ts';
-import { type Content, contentOf, isCiphertext, whyUnusable } from './unusable.ts';
+import { type Content, whyUnusable } from './unusable.ts';
 
 /** A container, and everything from which its variables can come. */
 export interface VariableSources {
@@ -45,10 +46,12 @@ export type Variable = { readonly name: string } & (
 /** Lists the variables in the order in which the kubelet sets them, so a later one replaces an earlier one. */
 export function variablesOf(app: VariableSources, skip: readonly string[]): Variable[] {
   const own = app.container.env ?? [];
+  const ownNames = new Set(own.map(({ name }) => name));
+  const data = new ObjectData(app.objects);
   const annotated = app.files
     .filter(({ path }) => app.isAnnotated && path === KUBELET_ENV_FILE)
     .flatMap(plannedVariables)
-    .filter(({ path }) => !own.some(({ name }) => name === path))
+    .filter(({ path }) => !ownNames.has(path))
     .map(
       (file): Variable => ({
         name: file.path,
@@ -58,9 +61,9 @@ export function variablesOf(app: VariableSources, skip: readonly string[]): Vari
       }),
     );
   return [
-    ...importedVariables(app, skip),
+    ...importedVariables(app, data, skip),
     ...annotated,
-    ...own.flatMap((one) => fromEntry(one, app)),
+    ...own.flatMap((one) => fromEntry(one, app, data)),
   ];
 }
 
@@ -68,13 +71,17 @@ function plannedVariables({ source }: PlannedFile): readonly PlannedFile[] {
   return source.kind === 'variables' ? source.variables : [];
 }
 
-function importedVariables(app: VariableSources, skip: readonly string[]): Variable[] {
+function importedVariables(
+  app: VariableSources,
+  objects: ObjectData,
+  skip: readonly string[],
+): Variable[] {
   return (app.container.envFrom ?? []).flatMap(
     ({ configMapRef, secretRef, prefix }): Variable[] => {
       const { name = '', optional } = configMapRef ?? secretRef ?? {};
       if (skip.includes(name)) return [];
       const kind = configMapRef ? 'ConfigMap' : 'Secret';
-      const data = dataOf(kind, name, app);
+      const data = objects.contentsOf(kind, name);
       const isUsable = data?.values().every((content) => 'value' in content);
       const secret = isUsable || configMapRef ? undefined : app.realSecrets.get(name);
       if (secret)
@@ -83,16 +90,23 @@ function importedVariables(app: VariableSources, skip: readonly string[]): Varia
         ];
       if (data === undefined && !optional)
         return [
-          { name: String(name), kind: 'unavailable', reason: lacks(kind, 'of envFrom', app) },
+          { name: String(name), kind: 'unavailable', reason: objects.lacks(kind, 'of envFrom') },
         ];
       return [...(data ?? [])].map(([key, content]) =>
-        copied(`${prefix ?? ''}${key}`, content, `the ${kind} ${name}`, !!optional),
+        copied(objects, `${prefix ?? ''}${key}`, content, `the ${kind} ${name}`, !!optional),
       );
     },
   );
 }
 
-function copied(name: string, content: Content, source: string, isOptional: boolean): Variable {
+function copied(
+  objects: ObjectData,
+  name: string,
+  content: Content,
+  source: string,
+  isOptional: boolean,
+): Variable {
+  objects.countCopy(name, content);
   return 'value' in content
     ? { name, kind: 'copied', value: content.value }
     : { name, kind: 'unusable', reason: `the value in ${source} ${content.problem}`, isOptional };
@@ -105,7 +119,11 @@ function literal(name: string, value: string): Variable {
     : { name, kind: 'unusable', reason: `the value ${problem}`, isOptional: false };
 }
 
-function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSources): Variable[] {
+function fromEntry(
+  { name: given, value, valueFrom }: EnvVar,
+  app: VariableSources,
+  objects: ObjectData,
+): Variable[] {
   const name = String(given);
   if (!valueFrom) return [literal(name, String(value ?? ''))];
   const { secretKeyRef, configMapKeyRef, fieldRef } = valueFrom;
@@ -119,23 +137,16 @@ function fromEntry({ name: given, value, valueFrom }: EnvVar, app: VariableSourc
       .map((file) => ({ name, kind: 'vault', file, isOptional: optional === true }));
   }
   const kind = secretKeyRef ? 'Secret' : 'ConfigMap';
-  const data = dataOf(kind, source, app);
+  const data = objects.contentsOf(kind, source);
   const found = data?.get(key);
   const secret = secretKeyRef && app.realSecrets.get(source);
   if (found && ('value' in found || !secret))
-    return [copied(name, found, `the ${kind} ${source}`, !!optional)];
+    return [copied(objects, name, found, `the ${kind} ${source}`, !!optional)];
   if (secret) return [{ name, kind: 'key', secret, key: String(key), isOptional: !!optional }];
   const reason = data
     ? `the input does not contain the key ${key} of the ${kind} ${source}`
-    : lacks(kind, source, app);
+    : objects.lacks(kind, source);
   return optional ? [] : [{ name, kind: 'unavailable', reason }];
-}
-
-function lacks(kind: string, which: string, { objects }: VariableSources): string {
-  const writer = kind === 'Secret' ? ' or its writer' : '';
-  // By default, SOPS encrypts every value in a file, even an object's name.
-  const isHidden = objects.some(({ metadata }) => isCiphertext(String(metadata?.name)));
-  return `the input does not contain the ${kind} ${which}${writer}${isHidden ? ', unless SOPS has encrypted its name' : ''}`;
 }
 
 function fromPodField(name: string, field: string | undefined, app: VariableSources): Variable {
@@ -144,32 +155,4 @@ function fromPodField(name: string, field: string | undefined, app: VariableSour
   return value === UNKNOWN
     ? { name, kind: 'unavailable', reason: 'only a running pod has the value' }
     : { name, kind: 'copied', value };
-}
-
-function dataOf(
-  kind: string,
-  name: string,
-  { objects }: VariableSources,
-): Map<string, Content> | undefined {
-  const object = objects.findLast((one) => one.kind === kind && one.metadata?.name === name);
-  if (object === undefined) return undefined;
-  const decode = (field: string, encoding: 'base64' | 'utf8') =>
-    Object.entries(fields(object[field]) as StringMap).map(
-      ([key, value]) => [key, contentOf(String(value ?? ''), encoding)] as const,
-    );
-  const data = decode('data', kind === 'Secret' ? 'base64' : 'utf8');
-  return new Map([...data, ...decode('stringData', 'utf8')]);
-}
-
-/** As in Kubernetes, `$$` is a dollar sign, and a reference to an unknown variable stays as it is. */
-export function expand(
-  text: string,
-  earlier: ReadonlyMap<string, string>,
-  onUnknown?: (name: string) => void,
-): string {
-  return text.replace(/\$\$|\$\(([^)]*)\)/g, (whole, name?: string) => {
-    if (name === undefined) return '$';
-    if (!earlier.has(name)) onUnknown?.(name);
-    return earlier.get(name) ?? whole;
-  });
 }

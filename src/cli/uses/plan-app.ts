@@ -2,6 +2,7 @@
  * Gives the pod's own planner what the init container would find. An app's team may not read the admission policy, so
  * this starts from what the team has written, which a pod and its template have in common.
  */
+
 import { join } from 'node:path/posix';
 import { agentRootOf } from '../../pod/secrets/plan/agent-files.ts';
 import type { SecretPlan } from '../../pod/secrets/plan/plan.ts';
@@ -10,6 +11,7 @@ import {
   parseReferences,
   type References,
 } from '../../pod/secrets/plan/references.ts';
+import { ExpansionLimit } from '../../shared/base/expansion-limit.ts';
 import { type Environment, parseBoolean } from '../../shared/base/user-text.ts';
 import { allContainers } from '../../shared/kube/containers.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
@@ -40,13 +42,14 @@ export function secretsNamedBy({ spec = {} }: Pod): NamedSecret[] {
   const add = (as: NamedSecret['as'], secret = '', items: readonly { key: string }[] = []) => {
     if (isSecretName(secret)) named.push({ as, secret, keys: items.map(({ key }) => key) });
   };
+  const volumes = new Map(spec.volumes?.map((volume) => [volume.name, volume]));
   for (const { name } of spec.imagePullSecrets ?? []) add('pull-secret', name);
   for (const { env, envFrom, volumeMounts } of allContainers(spec)) {
     const keyRefs = (env ?? []).flatMap(({ valueFrom }) => valueFrom?.secretKeyRef ?? []);
     for (const keyRef of keyRefs) add('variable', keyRef.name, [keyRef]);
     for (const { secretRef } of envFrom ?? []) add('variable', secretRef?.name);
     for (const mount of volumeMounts ?? []) {
-      const volume = spec.volumes?.find(({ name }) => name === mount.name);
+      const volume = volumes.get(mount.name);
       const as = hasSubPath(mount) ? 'subPath' : 'file';
       add(as, volume?.secret?.secretName, volume?.secret?.items);
       for (const { secret } of volume?.projected?.sources ?? [])
@@ -115,8 +118,12 @@ function environmentOf({ pod, owner, isTemplate }: App): Environment {
   const variables = new Map<string, string>(
     podFields.map(([name, , value]) => [name, value ?? UNKNOWN_VALUE]),
   );
-  const expand = (_: string, name?: string) =>
-    name === undefined ? '$' : (variables.get(name) ?? UNKNOWN_VALUE);
+  const limit = new ExpansionLimit();
+  const expand = (_: string, name?: string) => {
+    const value = name === undefined ? '$' : variables.get(name);
+    // One team's pod must not end the search in all other namespaces.
+    return value !== undefined && limit.allows(value.length) ? value : UNKNOWN_VALUE;
+  };
   for (const { name, value = '', valueFrom } of ourContainer(pod)?.env ?? []) {
     const [, , field = UNKNOWN_VALUE] =
       podFields.find(([, path]) => path === valueFrom?.fieldRef?.fieldPath) ?? [];
@@ -134,8 +141,7 @@ function mountsOf(pod: Pod): VolumeMount[] {
 }
 
 export function templateConfigMapsOf(pod: Pod): string[] {
-  const mounted = mountsOf(pod).map(
-    ({ name }) => pod.spec?.volumes?.find((one) => one.name === name)?.configMap?.name,
-  );
+  const configMaps = new Map(pod.spec?.volumes?.map((one) => [one.name, one.configMap?.name]));
+  const mounted = mountsOf(pod).map(({ name }) => configMaps.get(name));
   return [annotationsOf(pod)[ANNOTATION.templates], ...mounted].flatMap((name) => name ?? []);
 }

@@ -263,7 +263,7 @@ function restoreProbe(
     return;
   }
   restoreTimeout(probe, variableLines(ourContainers, 'RESTART_PROBES'), line.split(' ')[0]);
-  const [, scheme, digits, appPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/.exec(line) ?? [];
+  const [, scheme, digits, appPath] = /^\S+ .*?\b(HTTPS?|TCP) (\d+)(?: (.*))?$/s.exec(line) ?? [];
   if (scheme === undefined) return;
   const appPort = Number(digits);
   const httpGet = {

@@ -3,7 +3,7 @@ import { placesIn } from '../references/places.ts';
 
 const SENSITIVE = /pass|pwd|secret|token|key|credential|auth/i;
 /** Such a value names a Secret or a user, which the reader needs in order to understand the message. */
-const NAMING = /(existing\w*|name|user|enabled)$/i;
+const NAMING = /(existing\w{0,100}|name|user|enabled)$/i;
 /** Replacing shorter texts would remove parts of ordinary words. */
 const MIN_LENGTH = 3;
 

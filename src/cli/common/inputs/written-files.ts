@@ -1,12 +1,14 @@
 /** The local files from which Helm or kustomize has rendered. Their output no longer shows what YAML has dropped. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { elements, fields, listOf, text } from '../../../shared/base/json.ts';
+import { elements, type Fields, fields, listOf, text } from '../../../shared/base/json.ts';
 import { readTextSync } from '../../../shared/base/user-text.ts';
 import { ANNOTATION_PREFIX } from '../../../shared/wire/annotations.ts';
+import { InputError } from '../manifests/input-error.ts';
 import { isManifestName } from '../manifests/manifest-files.ts';
 import type { Source } from '../manifests/origins.ts';
-import { parseDocuments } from '../manifests/yaml/kubectl-values.ts';
+import { DocumentValues, parseDocuments } from '../manifests/yaml/kubectl-values.ts';
 import { filesUnder } from './discovery/tree.ts';
 import { KUSTOMIZATION_FILES } from './kustomize.ts';
 import { isFile, shown } from './paths.ts';
@@ -46,7 +48,7 @@ export function filesOfKustomization(given: string, seen: Set<string> = new Set(
   seen.add(folder);
   const [own] = KUSTOMIZATION_FILES.flatMap((name) => readIfFile(shown(join(folder, name))));
   if (own === undefined) return [];
-  const all = fields(parseDocuments(own.text)[0]?.toJS({ maxAliasCount: -1 }));
+  const all = settingsIn(own);
   const generated = [...listOf(all, 'configMapGenerator'), ...listOf(all, 'secretGenerator')]
     .flatMap(({ files }) => elements(files))
     .map((entry) => String(entry).replace(/^.*?=/, ''))
@@ -60,6 +62,17 @@ export function filesOfKustomization(given: string, seen: Set<string> = new Set(
     return [...readIfFile(shown(target)), ...filesOfKustomization(target, seen)];
   });
   return [own, ...named];
+}
+
+/** kustomize reports a file that is invalid. */
+function settingsIn({ file, text: content }: Source): Fields {
+  const [document] = parseDocuments(content);
+  try {
+    return fields(document && new DocumentValues(document, file).toJson(document.contents));
+  } catch (error) {
+    if (error instanceof InputError) return {};
+    throw error;
+  }
 }
 
 /** The path may also be a folder or a URL. */

@@ -46,7 +46,9 @@ export class Locator {
   /** The policies and the init container report only sentences. This finds the first of the pod's annotations in one. */
   annotationIn(message: string): Origin | undefined {
     const annotations = annotationsOf(this.#workload.pod);
-    for (const [, word = '', line] of message.matchAll(/([\w./-]*\w)(?: line (\d+))?/g)) {
+    for (const [, word = '', line] of message.matchAll(
+      /(?<![\w./-])([\w./-]*\w)(?: line (\d+))?/g,
+    )) {
       const key = [ANNOTATION_PREFIX + word, word].find((one) => Object.hasOwn(annotations, one));
       if (key && /[/_-]/.test(word)) return this.annotation(key, Number(line) || undefined);
     }

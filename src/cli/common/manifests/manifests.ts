@@ -5,7 +5,7 @@ import { type RenderedInput, recordOrigin } from './origins.ts';
 import type { ManifestObject } from './shapes.ts';
 import { sizeProblem } from './size-limit.ts';
 import { editDocument } from './yaml/edit.ts';
-import { DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
+import { aliasLimit, DocumentValues, parseDocuments } from './yaml/kubectl-values.ts';
 import { type LineTree, lineFinder, lineTreeOf, type Step } from './yaml/lines.ts';
 import { jsonAsYaml } from './yaml/write.ts';
 
@@ -41,9 +41,11 @@ export function parseManifest(content: string, file: string, input?: RenderedInp
     jsonObjectsIn(written)
       ?.map(({ yaml }) => `---\n${yaml}\n`)
       .join('') ?? written;
+  const limitOfFile = aliasLimit();
   const documents = parseDocuments(source).map((document) => {
-    const readValue = () => new DocumentValues(document, file).toJson(document.contents);
-    return { document, readValue, root: readValue() };
+    const readValue = (limit = aliasLimit()) =>
+      new DocumentValues(document, file, limit).toJson(document.contents);
+    return { document, readValue, root: readValue(limitOfFile) };
   });
   const found = documents.flatMap(({ root }, index) => flattenLists(fields(root), [index]));
   const lines = linesOnDemand(written, file);
@@ -103,8 +105,9 @@ function jsonObjectsIn(source: string): { yaml: string; offset: number }[] | und
   const objects: { json: string; offset: number }[] = [];
   let depth = 0;
   let start = 0;
-  // Strings are matched as whole tokens, so that braces inside them are not counted.
-  for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}]/g)) {
+  // Strings are matched as whole tokens, so that braces inside them are not counted. An unclosed string is a token
+  // too, or each escaped quote in it would begin another search.
+  for (const { 0: token, index } of source.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|[{}]/g)) {
     if (token === '{') depth += 1;
     if (token !== '}' || --depth > 0) continue;
     const json = source.slice(start, index + 1).trim();

@@ -33,7 +33,7 @@ export const APP_KINDS = [...ROLLED_OUT_KINDS, 'Pod', 'Job', 'CronJob'];
 
 /** A custom resource can have the same kind as a built-in one, such as Volcano's Job, so its API group decides. */
 export function isCustomResource({ apiVersion }: KubeObject): boolean {
-  return /\..*(?<!\.k8s\.io)\//.test(text(apiVersion) ?? '');
+  return /^[^.]*\..*(?<!\.k8s\.io)\//.test(text(apiVersion) ?? '');
 }
 
 export function podPathOf(object: KubeObject): readonly string[] | undefined {

@@ -90,13 +90,13 @@ export function namesIn(content: string): string[] {
 /** The names that a text defines, if it is the annotation vault-as-secret. */
 export function definedIn({ path, value }: Place): string[] {
   return path.endsWith(ANNOTATION.asSecret)
-    ? (value.match(/(?<=^[ \t]*)[a-z0-9][a-z0-9.-]*(?=\/)/gm) ?? [])
+    ? (value.match(/(?=[a-z0-9])(?<=^[ \t]*)[a-z0-9.-]+(?=\/)/gm) ?? [])
     : [];
 }
 
 /** Whether a field is one that names a Secret, such as `secretName`, `secretRef.name` or `existingSecret`. */
 export function namesSecret({ path }: Pick<Place, 'path'>): boolean {
-  return /secret(name|\w*(\[\])?\.name)?$/i.test(path);
+  return /secret(name|\w{0,100}(\[\])?\.name)?$/i.test(path);
 }
 
 export const NEARLY_PREFIX = /^from[-_.]?vault[-_.:/](?=[\w.-]+$)/i;

@@ -17,7 +17,7 @@ import { type Index, Scope } from '../model/scope.ts';
 import { isLeftAlone, type Target } from '../model/target.ts';
 import { annotationsOf, workloadsIn } from '../model/workloads.ts';
 import { exceededLimit } from './limits.ts';
-import { isMention, isTestHook } from './mentions.ts';
+import { isTestHook, mentionsAt } from './mentions.ts';
 import { doubtsAboutOwner } from './owners.ts';
 import { definedIn, namesIn, namesSecret, type Place, placesIn, vaultPlacesIn } from './places.ts';
 import { isChartValue } from './releases.ts';
@@ -92,29 +92,32 @@ export function findUses(
     const fromVault = ownPlaces.flatMap(({ path, value }) =>
       VOLUME.test(path) ? namesIn(value) : [],
     );
-    const pods = workloadsIn(object, () => namespace).map(({ pod }) => pod);
-    const excesses = new Map(pods.map((pod) => [pod, exceededLimit(pod, fromVaultIn(pod))]));
+    const pods = workloadsIn(object, () => namespace).map(({ pod }) => {
+      const isFromVault = fromVaultIn(pod);
+      const named = new Set(namedSecrets(pod.spec));
+      return { pod, isFromVault, named, excess: exceededLimit(pod, isFromVault) };
+    });
     const context = { ...target, namespace, watchers: kindsThatTarget(object, namespace, scope) };
-    const uses = ownPlaces.flatMap((place) =>
-      secretsAt(place, namespace, fromVault).flatMap((secret): Use[] => {
+    const uses = ownPlaces.flatMap((place) => {
+      const isMention = mentionsAt(object, place);
+      return secretsAt(place, namespace, fromVault).flatMap((secret): Use[] => {
         const { path, steps, parents } = place;
         const use = { secret, namespace, user, path, origin: originOf(object, steps) };
-        const pod = pods.find((one) => parents.includes(one));
-        if (pod === undefined && isChartValue(object, steps, scope))
+        const found = pods.find(({ pod }) => parents.includes(pod));
+        if (found === undefined && isChartValue(object, steps, scope))
           return [{ ...use, obstacle: undefined, isChartValue: true }];
-        if (pod === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
-          return [
-            isMention(object, place, secret) ? asMention(use) : { ...use, obstacle: explain(path) },
-          ];
+        if (found === undefined || !(VARIABLE.test(path) || VOLUME.test(path))) {
+          return [isMention(secret) ? asMention(use) : { ...use, obstacle: explain(path) }];
         }
-        const reachesContainer = namedSecrets(pod.spec).includes(secret);
+        const { pod, isFromVault, named, excess } = found;
+        const reachesContainer = named.has(secret);
         if (!reachesContainer) return [];
-        const obstacle = obstacleInPod(pod, place, context);
+        const obstacle = obstacleInPod(pod, isFromVault, place, context);
         const volume = volumeAt(pod, place);
         const doubts = volume ? doubtsAboutOwner(fields(pod.spec), fields(volume)) : [];
-        return [{ ...use, pod, obstacle, excess: excesses.get(pod), doubts }];
-      }),
-    );
+        return [{ ...use, pod, obstacle, excess, doubts }];
+      });
+    });
     return uses.map((use) => (use.obstacle && isTestHook(object) ? asMention(use) : use));
   });
 }
@@ -156,18 +159,22 @@ interface Context extends Target {
 
 /** Returns a test for the names that mean a virtual Secret in this pod. */
 function fromVaultIn(pod: PodTemplate): (name?: string) => boolean {
-  const defined = placesIn(annotationsOf(pod)).flatMap(definedIn);
-  return (name = '') => text(name)?.startsWith(FROM_VAULT_PREFIX) || defined.includes(name);
+  const defined = new Set(placesIn(annotationsOf(pod)).flatMap(definedIn));
+  return (name = '') => text(name)?.startsWith(FROM_VAULT_PREFIX) || defined.has(name);
 }
 
 function volumeAt({ spec }: PodTemplate, { path, parents }: Place): Volume | undefined {
   return VOLUME.test(path) ? spec?.volumes?.find((one) => parents.includes(one)) : undefined;
 }
 
-function obstacleInPod(pod: PodTemplate, place: Place, context: Context): string | undefined {
+function obstacleInPod(
+  pod: PodTemplate,
+  isFromVault: (name?: string) => boolean,
+  place: Place,
+  context: Context,
+): string | undefined {
   const { path, value } = place;
   const { spec } = pod;
-  const isFromVault = fromVaultIn(pod);
   if (!isFromVault(value)) return 'the pod has no line for it in vault-as-secret';
   if (isLeftAlone(context)) return `pods in ${sanitize(context.namespace)} are not served`;
   const systems = [spec?.os?.name, spec?.nodeSelector?.['kubernetes.io/os']];

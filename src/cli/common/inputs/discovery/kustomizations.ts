@@ -10,7 +10,12 @@ import { type Fields, fields, isPresent } from '../../../../shared/base/json.ts'
 import { readTextSync } from '../../../../shared/base/user-text.ts';
 import { InputError } from '../../manifests/input-error.ts';
 import { parseManifest } from '../../manifests/manifests.ts';
-import { DocumentValues, isMerge, parseDocuments } from '../../manifests/yaml/kubectl-values.ts';
+import {
+  aliasLimit,
+  DocumentValues,
+  isMerge,
+  parseDocuments,
+} from '../../manifests/yaml/kubectl-values.ts';
 import { KUSTOMIZATION_FILES } from '../kustomize.ts';
 import { isFile, isFolder, isWithin, shown } from '../paths.ts';
 import { targetIn } from './tree.ts';
@@ -191,8 +196,9 @@ function documentsIn({ obstacles }: Kustomization, name: string, read: () => str
     }
     if (isAmbiguous)
       obstacles.push(`has a duplicate key, a merge, a tag or an unusual line break in ${name}`);
+    const limit = aliasLimit();
     return documents
-      .map((document) => new DocumentValues(document, name).toJson(document.contents))
+      .map((document) => new DocumentValues(document, name, limit).toJson(document.contents))
       .filter(isPresent)
       .map(fields);
   } catch (error) {

@@ -157,7 +157,7 @@ export function unknownAnnotation(
   if (FOREIGN_KEY.test(key)) return note(remark);
   const message = remark.replace(/(?<=is unknown: )use .*/, (list) => typoAdvice(key) ?? list);
   const nearest = SIMILAR_KEY.test(key) && /the nearest name is (\S+)$/.exec(message)?.[1];
-  const hasLines = /=.*[/{]/.test(text(annotations[key]) ?? '');
+  const hasLines = /=[^=\n]*[/{]/.test(text(annotations[key]) ?? '');
   const losesRequest = nearest && REQUESTS.includes(nearest) && !hasRequest;
   if (hasLines || losesRequest) return mistake('unknown-annotation', message);
   return nearest ? warning('unknown-annotation', message) : note(message);

@@ -70,7 +70,9 @@ function isCreatedLater(
   order: (typeof ORDERS)[number],
 ): boolean {
   const positionOf = ({ metadata }: KubeObject) => {
-    const hooks = (text(metadata?.annotations?.[order.hook]) ?? order.main).trim().split(/\s*,\s*/);
+    const hooks = (text(metadata?.annotations?.[order.hook]) ?? order.main)
+      .split(',')
+      .map((hook) => hook.trim());
     return {
       phase: order.phases.findIndex((phase) => hooks.includes(phase)),
       weight: Number(text(metadata?.annotations?.[order.weight])) || 0,

@@ -18,7 +18,7 @@ import { type Finding, mistake, warning } from '../finding.ts';
 import { configMapOf, linesOf, type PlannedPod, settingsOf, templatesOf } from './rule.ts';
 
 const HELM_EXPRESSION =
-  /\{\{(?:[^{}]*(?<![\w)])\.(?:Release|Values|Chart|Capabilities|Files)\.|-?\s*(?:include|tpl) )[^{}]*\}\}/;
+  /\{\{(?=[^{}]*(?<![\w)])\.(?:Release|Values|Chart|Capabilities|Files)\.|-?\s*(?:include|tpl) )[^{}]*\}\}/;
 export const PATH_IN_TEMPLATE = /\b(?:secret|pkiCert) +"[^"]*"/g;
 
 function helmExpressionIn(template: string): string | undefined {
@@ -60,7 +60,7 @@ export function helmEscapes(pod: PlannedPod): Finding[] {
 
 export function trailingComments(pod: PlannedPod): Finding[] {
   return linesOf(pod)
-    .filter(({ content }) => /\}\}[^{}]*\s#[^{}]*$/.test(content))
+    .filter(({ content }) => /\}\}(?=[^{}]*$)[^{}]*\s#/.test(content))
     .map(({ where, origin }) =>
       warning(
         'comment-in-value',

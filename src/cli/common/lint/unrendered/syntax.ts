@@ -27,7 +27,7 @@ const KNOWN = ALL_ANNOTATIONS.map(({ name }) => ANNOTATION_PREFIX + name);
 const REQUESTS = annotationsAskingFor('login', 'secrets', 'references');
 
 /** A value that an overlay or another values file replaces, such as CHANGEME, or a policy's pattern, such as `?*`. */
-const STAND_IN = /^\s*([A-Z_]*|[?*]+)\s*$/;
+const STAND_IN = /^([A-Z_]*|[?*]+)$/;
 
 /**
  * Returns at least a note for everything that requests secrets.
@@ -82,7 +82,7 @@ function annotationIn(node: Node, isServed: boolean): Finding[] {
   const written = typeof value === 'string' ? value : JSON.stringify(value);
   if (!KNOWN.includes(key)) return unknownKey(key, written, isServed);
 
-  const errors = STAND_IN.test(written)
+  const errors = STAND_IN.test(written.trim())
     ? []
     : [...invalidLines(node, name, written, where), ...invalidFormat(name, written, where)];
   if (errors.length > 0) return errors;

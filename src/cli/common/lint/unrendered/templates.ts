@@ -12,11 +12,14 @@ export interface Excerpt {
   readonly kind: string | undefined;
 }
 
-const FIELD = /^( *(?:- +)?)["']?([\w./-]+)["']? *:(?:\s+(.*))?$/;
+const FIELD = /^( *(?:- +)?)["']?([\w./-]+)["']? *:(?:\s+(?!\s)(.*))?$/;
 /** A line that begins with an action of Go, Jinja, Terraform or ERB. */
 const ACTION = /^\s*(\{[{%#]|[%$]\{|<%)/;
-const INLINE_ACTION = /\{\{.*?\}\}|\{%.*?%\}|[%$]\{.*?\}|<%.*?%>/g;
+/** The length is limited, because each action that isn't closed would search the rest of its line. */
+const INLINE_ACTION = /\{\{.{0,1000}?\}\}|\{%.{0,1000}?%\}|[%$]\{.{0,1000}?\}|<%.{0,1000}?%>/g;
 const COMMENT = /\{\{-?\s*\/\*.*?(\*\/|$)|\{#[-\s].*?(#\}|$)/gs;
+/** Each action in a block gets the block's indentation, so that must be limited. */
+const MAX_MARGIN = 200;
 
 /** Whether a text that isn't valid YAML is broken, whatever a tool puts in place of its actions. */
 export function isBeyondRepair(text: string): boolean {
@@ -40,7 +43,7 @@ export function isBeyondRepair(text: string): boolean {
 
 /** Whether a line outside a comment has one of our names. A template can build a field in ways that no excerpt shows. */
 export function seemsToRequest(text: string): boolean {
-  return /^[^#\n]*(pod\.boostport\.com\/|from-vault\.)/m.test(withoutComments(text));
+  return /^[^#\n\r\u2028\u2029]*(pod\.boostport\.com\/|from-vault\.)/m.test(withoutComments(text));
 }
 
 function withoutComments(template: string): string {
@@ -91,6 +94,8 @@ function restOfField(
   const rest = lines.slice(start, end);
   // An action such as `{{- if … }}` can have any indentation, which YAML wouldn't allow in a block.
   const content = rest.find((line) => line.trim() !== '' && !ACTION.test(line));
-  const margin = ' '.repeat(content === undefined ? column + 1 : indentOf(content));
+  const margin = ' '.repeat(
+    Math.min(content === undefined ? column + 1 : indentOf(content), MAX_MARGIN),
+  );
   return rest.map((line) => (ACTION.test(line) ? `${margin}{{ if }}` : line));
 }

@@ -102,13 +102,13 @@ class Editor {
   #matchFields(node: YAMLMap, before: Fields, wanted: Fields): Entry[] | undefined {
     const sourceKeys = node.items.map((pair) => this.#values.keyOf(pair));
     const isAmbiguous = (pair: Pair) => isMerge(pair) || !isScalar(pair.key);
-    if (node.items.some(isAmbiguous) || new Set(sourceKeys).size < sourceKeys.length)
-      return undefined;
+    const indexByKey = new Map(sourceKeys.map((key, index) => [key, index]));
+    if (node.items.some(isAmbiguous) || indexByKey.size < sourceKeys.length) return undefined;
     return [...new Set([...sourceKeys, ...Object.keys(wanted)])]
       .filter((key) => Object.hasOwn(wanted, key))
       .map((key) => ({
         key,
-        index: sourceKeys.indexOf(key),
+        index: indexByKey.get(key) ?? -1,
         before: before[key],
         wanted: wanted[key],
       }));
@@ -173,12 +173,17 @@ class Editor {
  * name.
  */
 function matchItems(before: readonly unknown[], wanted: readonly unknown[]): Entry[] {
-  const identity = (item: unknown) => fields(item)['name'] ?? item;
+  const identity = (item: unknown) => JSON.stringify(fields(item)['name'] ?? item);
+  // The first index comes last, so that the indices that have been passed are easy to remove.
+  const indices = Map.groupBy([...before.keys()].reverse(), (index) => identity(before[index]));
   let searchFrom = 0;
+  const find = (item: unknown) => {
+    const candidates = indices.get(identity(item)) ?? [];
+    while ((candidates.at(-1) ?? searchFrom) < searchFrom) candidates.pop();
+    return candidates.at(-1) ?? -1;
+  };
   return wanted.map((item, position) => {
-    const isSame = (old: unknown, index: number) =>
-      index >= searchFrom && isDeepStrictEqual(identity(old), identity(item));
-    const index = before.length === wanted.length ? position : before.findIndex(isSame);
+    const index = before.length === wanted.length ? position : find(item);
     searchFrom = Math.max(searchFrom, index + 1);
     return { index, before: before[index], wanted: item };
   });

@@ -2,13 +2,17 @@
  * Interprets YAML as kubectl does (sigs.k8s.io/yaml), which follows neither version of the standard. `0400` is octal
  * and `yes` is true, as in YAML 1.1, but `.`, `E3`, dates and times are strings.
  */
+
 import {
   type Alias,
+  CST,
   type Document,
   isAlias,
+  isCollection,
   isMap,
   isScalar,
   isSeq,
+  LineCounter,
   type Node,
   type Pair,
   parseAllDocuments,
@@ -16,6 +20,7 @@ import {
   visit,
   type YAMLError,
 } from 'yaml';
+import { ExpansionLimit } from '../../../../shared/base/expansion-limit.ts';
 import { InputError, StrictYamlError } from '../input-error.ts';
 
 /**
@@ -23,22 +28,47 @@ import { InputError, StrictYamlError } from '../input-error.ts';
  */
 export function parseDocuments(source: string): Document.Parsed[] {
   const options = { schema: 'failsafe', uniqueKeys: false, keepSourceTokens: true } as const;
-  return parseAllDocuments(source, { ...options, merge: false, resolveKnownTags: false });
+  const lineCounter = new LineCounter();
+  const documents = parseAllDocuments(source, {
+    ...options,
+    merge: false,
+    resolveKnownTags: false,
+    lineCounter,
+    // The library would read an error's line again for each of the errors in it. Only the first is reported.
+    prettyErrors: false,
+  });
+  for (const { errors } of documents) if (errors[0]) locate(errors[0], source, lineCounter);
+  return documents;
 }
 
-/**
- * Aliases that refer to other aliases can expand a few lines into billions of values, so their expansion is limited.
- */
-const MAX_ALIASED_VALUES = 1_000_000;
+/** Adds the position, and quotes the line. An error at the start of a line may be caused by the line before. */
+function locate(error: YAMLError, source: string, lines: LineCounter): void {
+  const position = lines.linePos(Math.max(0, error.pos[0]));
+  const startOf = (line: number) => lines.lineStarts[Math.max(0, line - 1)];
+  const isAtStart = /^ *$/.test(source.slice(startOf(position.line), error.pos[0]));
+  error.linePos = [position];
+  error.message += `\n${source.slice(startOf(position.line - Number(isAtStart)), startOf(position.line + 1))}`;
+}
+
+/** The limit on what the aliases of one file expand to. */
+export function aliasLimit(): ExpansionLimit {
+  return new ExpansionLimit(64);
+}
+
+/** What a value counts for that limit, beside its text. */
+const BYTES_PER_VALUE = 32;
 
 /** Converts the nodes of one document to JSON values. */
 export class DocumentValues {
   readonly #targets = new Map<Alias, Node>();
   readonly #file: string;
-  #remainingAliasedValues = MAX_ALIASED_VALUES;
+  readonly #limit: ExpansionLimit;
 
-  /** @throws InputError */
-  constructor(document: Document.Parsed, file: string) {
+  /**
+   * @param limit the documents of a file share it
+   * @throws InputError
+   */
+  constructor(document: Document.Parsed, file: string, limit = aliasLimit()) {
     const [error] = document.errors;
     if (error !== undefined) {
       const isStrict = STRICT_RULES.some(([cause]) => cause.test(error.message));
@@ -46,6 +76,7 @@ export class DocumentValues {
       throw isStrict ? new StrictYamlError(message) : new InputError(message);
     }
     this.#file = file;
+    this.#limit = limit;
     const anchors = new Map<string, Node>();
     visit(document, {
       Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
@@ -68,8 +99,8 @@ export class DocumentValues {
    * @throws InputError
    */
   toJson(node: unknown, isAliased = false): unknown {
-    if (isAliased && this.#remainingAliasedValues-- < 0)
-      throw new InputError(`${this.#file} has too many aliases`);
+    if (isAliased)
+      this.#countAliased(BYTES_PER_VALUE + (isScalar(node) ? (node.source?.length ?? 0) : 0));
     if (isAlias(node)) return this.toJson(this.targetOf(node), true);
     if (isSeq(node)) return node.items.map((item) => this.toJson(item, isAliased));
     if (isMap(node)) {
@@ -83,6 +114,8 @@ export class DocumentValues {
   /** JSON keys are always strings, so the key `on` becomes "true", and `0x10` becomes "16". */
   keyOf({ key }: Pair): string {
     const node = isAlias(key) ? this.targetOf(key) : key;
+    // `{{ a }}` in another tool's template has such a key. As JSON, it would double its backslashes with each brace.
+    if (isCollection(node)) return node.srcToken ? CST.stringify(node.srcToken) : '';
     const value = isScalar(node) ? scalarValue(node) : node;
     return typeof value === 'number' ? floatAsKey(value) : String(value);
   }
@@ -93,11 +126,25 @@ export class DocumentValues {
    */
   #pairs(pair: Pair, isAliased: boolean): [string, unknown][] {
     const value = this.toJson(pair.value, isAliased);
-    if (!isMerge(pair)) return [[this.keyOf(pair), value]];
-    return [value ?? []]
+    if (!isMerge(pair)) {
+      const key = this.keyOf(pair);
+      if (isAliased || isAlias(pair.key)) this.#countAliased(key.length);
+      return [[key, value]];
+    }
+    const merged = [value ?? []]
       .flat()
       .toReversed()
       .flatMap((one) => Object.entries(one ?? {}));
+    // A mapping that merges a mapping that merges another copies the fields each time.
+    if (isAliased) this.#countAliased(merged.length * BYTES_PER_VALUE);
+    return merged;
+  }
+
+  #countAliased(bytes: number): void {
+    if (this.#limit.allows(bytes)) return;
+    throw new InputError(
+      `${this.#file} has too many aliases: they expand to more than ${this.#limit.text}. Use fewer aliases, or split the file`,
+    );
   }
 }
 
