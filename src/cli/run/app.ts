@@ -19,7 +19,7 @@ export interface App extends VariableSources {
   readonly warnings: readonly string[];
 }
 
-/** These warnings of `check` don't apply on a laptop. */
+/** These findings of `check` don't apply on a laptop. */
 const ABOUT_THE_CLUSTER = [
   'needs-grant',
   'needs-role',
@@ -27,6 +27,8 @@ const ABOUT_THE_CLUSTER = [
   'unserved-namespace',
   'late-configmap',
   'unreadable-file',
+  'expiring-variable',
+  'mounted-template',
 ];
 const OUR_VOLUME = 'kubernetes-vault';
 
@@ -39,10 +41,11 @@ export function appsOf(
   all: readonly ManifestObject[],
   inNamespace: Pick<App, 'objects' | 'realSecrets'>,
 ): App[] {
-  const { workload, title, files, environment, findings, inputs, layout } = checked;
+  const { workload, title, files, environment, inputs, layout } = checked;
   const refusal = (problems: readonly string[]): InputError =>
     new InputError(problems.map((problem) => `${title}: ${problem}`).join('\n'));
-  if (inputs === undefined) throw refusal(findings.map(({ message }) => message));
+  if (inputs === undefined) throw refusal(checked.findings.map(({ message }) => message));
+  const findings = checked.findings.filter(({ name }) => name && !ABOUT_THE_CLUSTER.includes(name));
   const { namespace, pod } = workload;
   const { policy } = admit(workload, layout);
   const configMaps = configMapsIn(all, namespace);
@@ -55,9 +58,7 @@ export function appsOf(
     environment,
     podFields: policy.podFields,
     references: parseReferences(environment['SECRET_REFERENCES'] ?? ''),
-    warnings: findings
-      .filter(({ name }) => name && !ABOUT_THE_CLUSTER.includes(name))
-      .map(({ message }) => message),
+    warnings: findings.map(({ message }) => message),
   };
   const own = files.length === 0 ? planOwnContainer({ pod, configMaps }, shared) : undefined;
   const problems = [

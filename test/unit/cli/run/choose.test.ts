@@ -36,6 +36,11 @@ test('it keeps the warnings about values, but not those about the cluster', () =
   assert.match(warnings.join('\n'), /^.*comment.*$/);
 });
 
+test("an error that only matters in a cluster doesn't stop a command", () => {
+  assert.deepEqual(choose([webWith({ env: 'A = database/creds/web#password' })]).warnings, []);
+  assert.equal(chooseApp([web], { namespace: 'kube-system' }).title, 'Deployment kube-system/web');
+});
+
 test('other variables come from the input, or are unavailable', () => {
   const sources = [
     { secretKeyRef: { name: 'real', key: 'a' } },
