@@ -163,6 +163,9 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
       team.kubectl('get', 'deployments', '-l=app!=rolling', '-o=jsonpath={..generation}');
     const before = await generations();
     await team.put('api', { key: 'second' });
+    // This installation checks Vault only once an hour.
+    const [{ metadata } = assert.fail()] = await readyPods(namespace, 'app=rolling', 1);
+    await team.kubectl('annotate', 'pod', metadata.name, `${ANNOTATION.refreshAt}=now`);
     const follows = async () => (await keyOf(app('rolling', {})).catch(String)) === 'second';
     await eventually('the app has the new value', follows, 180_000);
     assert.equal(await generations(), before);
