@@ -189,8 +189,7 @@ test('without a leader, the record expires, and with one it does not', async () 
     world.skippedMs += 13 * HOUR * 1_000;
     await advanceSeconds(310);
   }
-  // Each write has two requests.
-  assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3 * 2);
+  assert.equal(world.requests.filter((name) => name === 'apply a ConfigMap').length, 3);
   world.killLeader();
   kv.put(API, 'second');
   for (const expected of ['first', 'second']) {
