@@ -4,8 +4,8 @@ import type { InKvTurn } from '../../context/pod-secrets.ts';
 
 /** A secret of 1 MB takes over 2 MB of memory while it arrives, and its size is unknown before that. */
 const FEW_READS = 4;
-/** Most pods have only small secrets, and would start slowly with a distant Vault. */
-const MANY_READS = 16;
+/** Most pods have only small secrets, and would start slowly with a distant Vault. With 12, large ones no longer fit. */
+const MANY_READS = 8;
 const MAX_SMALL_LENGTH = 64 * 1024;
 /** Otherwise, a Vault that hangs would make each read wait for the timeouts of all earlier ones. */
 const MAX_TURN_MS = 1_000;

@@ -28,8 +28,8 @@ async function startWithDelay(delayMs: number, first = 'one') {
   return { mostAtOnce: reads.mostAtOnce, isReady: pod.isReady };
 }
 
-test('a pod reads 16 small KV secrets at a time', async () => {
-  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 16, isReady: true });
+test('a pod reads eight small KV secrets at a time', async () => {
+  assert.deepEqual(await startWithDelay(100), { mostAtOnce: 8, isReady: true });
 });
 
 test('a pod that has a large KV secret reads four at a time', async () => {
