@@ -82,8 +82,13 @@ export class DocumentValues {
       Value: (_, node) => void (node.anchor && anchors.set(node.anchor, node)),
       Alias: (_, alias, parents) => {
         const target = anchors.get(alias.source);
-        if (target === undefined || parents.includes(target)) {
+        if (target === undefined) {
           throw new InputError(`${file} has the alias *${alias.source}, but no anchor before it`);
+        }
+        if (parents.includes(target)) {
+          throw new InputError(
+            `${file} has the alias *${alias.source} inside the value that it refers to`,
+          );
         }
         this.#targets.set(alias, target);
       },

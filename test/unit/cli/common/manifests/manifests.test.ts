@@ -148,8 +148,8 @@ test('after a mistake, nothing is printed that kubectl could apply', async () =>
     [policy, 'a:\n\tb: 1', /line 2: indent with spaces/],
     [policy, 'a: [\nb\n]', /line 2: close the bracket/],
     [policy, 'a: "b"#c', /line 1: put a space before the #/],
-    [policy, `${good}a: *missing`, /^error: the input .*missing/],
-    [policy, `${good}a: &loop [*loop]`, /^error: the input .*loop/],
+    [policy, `${good}a: *missing`, /^error: the input .*missing, but no anchor/],
+    [policy, `${good}a: &loop [*loop]`, /^error: the input .*loop inside the value/],
     [policy, `a0: &a0 x\n${laughs.join('\n')}`, /^error: the input has too many aliases/],
     [
       policy,
