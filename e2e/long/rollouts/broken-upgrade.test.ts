@@ -64,9 +64,12 @@ describe('a broken upgrade', { skip: !isOwnCluster() && 'runs Vault on the node'
     // Until the kubelet reports the failed pull, the Deployment's rollout looks like any other.
     const newPod = (await podsOf('shop', 'app=front')).find((pod) => !isReady(pod));
     await warningOf(newPod ?? assert.fail(), 'VaultSecretFailed', /9\.9\.9/);
-    const status = await reader.typed('kubernetes-vault status');
+    // The leader judges rollouts once a second, so the pod's Event can come first.
+    const status = await eventually('status offers no undo', async () => {
+      const shown = await reader.typed('kubernetes-vault status');
+      return !shown.includes('rollout undo') && shown;
+    });
     assert.match(status.replace(/\s+/g, ' '), UNUSABLE);
-    assert.doesNotMatch(status, /rollout undo/);
     assert.match(await failedHelmTest(), UNUSABLE);
     await stuckPodsAreCounted('init-image-unavailable');
   });
