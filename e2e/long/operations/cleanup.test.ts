@@ -14,6 +14,7 @@ import { diagnosed } from '../../support/diagnostics.ts';
 import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
+import { postgresVariables } from '../../support/postgres-variables.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import {
   environmentOf,
@@ -129,13 +130,7 @@ async function comeAndGo(admin: Reader, vault: OpenBao, postgres: Postgres) {
 
 async function install(admin: Reader, vault: OpenBao, postgres: Postgres): Promise<void> {
   await postgres.run(CREATE_SHOP);
-  admin.exports({
-    PGHOST: ADDRESSES.node,
-    PGPORT: String(postgres.port),
-    PGDATABASE: 'postgres',
-    PGUSER: postgres.admin.username,
-    PGPASSWORD: postgres.admin.password,
-  });
+  admin.exports(postgresVariables(postgres));
   await admin.types(guide('how-to/database', 'Connect Vault to the database'));
   admin.writes(
     'values.own.yaml',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { podAskingFor } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { eventsIn } from '../../support/events.ts';
@@ -22,15 +23,9 @@ const put = (name: string, value: string) =>
   installation.vault.request('POST', `secret/data/apps/shop/${name}`, { data: { value } });
 
 async function create(name: string, ours: Record<string, string>): Promise<PodSeen> {
-  const annotations = Object.fromEntries(
-    Object.entries(ours).map(([key, value]) => [`pod.boostport.com/vault-${key}`, value]),
-  );
-  await applyObjects({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace: 'shop', labels: { app: name }, annotations },
-    spec: { containers: [IDLE_APP] },
-  });
+  const pod = podAskingFor(ours, { containers: [IDLE_APP] });
+  const metadata = { ...pod.metadata, name, namespace: 'shop', labels: { app: name } };
+  await applyObjects({ ...pod, metadata });
   return await kubectlJson('get', 'pod', SHOP, name);
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
+import { podAskingFor } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { signalProgram } from '../../cluster/control.ts';
@@ -36,15 +37,11 @@ const APP = `const file = '/var/run/secrets/boostport.com/key';
   console.log(fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : process.env.KEY); ${IDLE_APP.command[2]}`;
 
 async function create(name: string, ours: Record<string, string>): Promise<PodSeen> {
-  const annotations = Object.fromEntries(
-    Object.entries(ours).map(([key, value]) => [`pod.boostport.com/vault-${key}`, value]),
-  );
-  await applyObjects({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace: 'shop', labels: { app: name }, annotations },
-    spec: { containers: [{ ...IDLE_APP, command: IDLE_APP.command.with(2, APP) }] },
+  const pod = podAskingFor(ours, {
+    containers: [{ ...IDLE_APP, command: IDLE_APP.command.with(2, APP) }],
   });
+  const metadata = { ...pod.metadata, name, namespace: 'shop', labels: { app: name } };
+  await applyObjects({ ...pod, metadata });
   return await kubectlJson('get', 'pod', SHOP, name);
 }
 

@@ -9,6 +9,7 @@ import { ScratchFolder } from '../../../test/support/real/scratch-folder.ts';
 import { ADDRESSES } from '../../cluster/layout.ts';
 import { applyObjects } from '../../support/kubectl.ts';
 import { isReady, podsOf } from '../../support/pods.ts';
+import { postgresVariables } from '../../support/postgres-variables.ts';
 import { passage, type Reader } from '../../support/reader.ts';
 import { environmentOf, guide, readyPod } from '../../support/shop.ts';
 import { busyboxShell, loadStandIn, withLibraries } from '../../support/stand-in-images.ts';
@@ -35,13 +36,7 @@ export async function loadPostgresImage(): Promise<void> {
 /** Connects Vault to the database, and gives it the name that the examples use. */
 export async function connectPostgres(admin: Reader, postgres: Postgres): Promise<void> {
   await postgres.run(`${CREATE_SHOP}\nCREATE DATABASE shop OWNER shop;`);
-  admin.exports({
-    PGHOST: ADDRESSES.node,
-    PGPORT: String(postgres.port),
-    PGDATABASE: 'shop',
-    PGUSER: postgres.admin.username,
-    PGPASSWORD: postgres.admin.password,
-  });
+  admin.exports(postgresVariables(postgres, 'shop'));
   await admin.types(guide('how-to/database', 'Connect Vault to the database'));
   const metadata = { name: 'db-postgresql', namespace: 'shop' };
   await applyObjects(

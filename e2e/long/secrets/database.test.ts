@@ -17,6 +17,7 @@ import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { logOf } from '../../support/pods.ts';
+import { postgresVariables } from '../../support/postgres-variables.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import {
   environmentOf,
@@ -59,13 +60,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     diagnosed(async () => {
       [vault, postgres] = await Promise.all([existingVault(reader), startPostgres(ADDRESSES.node)]);
       await postgres.run(`${CREATE_SHOP} SET ROLE admin; CREATE USER web IN ROLE shop;`);
-      reader.exports({
-        PGHOST: ADDRESSES.node,
-        PGPORT: String(postgres.port),
-        PGDATABASE: 'postgres',
-        PGUSER: postgres.admin.username,
-        PGPASSWORD: postgres.admin.password,
-      });
+      reader.exports(postgresVariables(postgres));
       await installBySetup(reader);
       await reader.typed(`${UPGRADE} --set injection.env.SECRETS_REFRESH=2s
         kubectl create namespace shop`);

@@ -20,6 +20,7 @@ import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl, kubectlWith } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, logOf, type PodSeen, podsOf } from '../../support/pods.ts';
+import { postgresVariables } from '../../support/postgres-variables.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import {
   environmentOf,
@@ -122,13 +123,7 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
     diagnosed(async () => {
       [vault, postgres] = await Promise.all([existingVault(admin), startPostgres(ADDRESSES.node)]);
       await postgres.run(CREATE_SHOP);
-      admin.exports({
-        PGHOST: ADDRESSES.node,
-        PGPORT: String(postgres.port),
-        PGDATABASE: 'postgres',
-        PGUSER: postgres.admin.username,
-        PGPASSWORD: postgres.admin.password,
-      });
+      admin.exports(postgresVariables(postgres));
       admin.writes('access.yaml', 'cluster: prod\n');
       await installBySetup(admin, '-f access.yaml');
       await admin.typed(
