@@ -1,4 +1,4 @@
-import { setupValues } from '../../src/cli/setup/values.ts';
+import { setupValues } from '../../src/cli/common/access/values.ts';
 import { NAMESPACE_ROLE_LIMITS } from '../../src/controller/delivery/namespace-roles.ts';
 import { CONTROLLER_NAMESPACE } from '../rig/names.ts';
 
@@ -8,13 +8,16 @@ export const LEASE_MOUNT = 'ssh';
 export const TOKEN_SECONDS = NAMESPACE_ROLE_LIMITS.token_period;
 export const HOME = { namespace: CONTROLLER_NAMESPACE, service: 'kubernetes-vault' };
 
-const { namespaceRoles, healing, tokens, watchNamespace } = setupValues({
-  cluster: { name: CLUSTER, id: CLUSTER, issuer: '', keys: [], policyApi: 'v1' },
-  vault: { address: '', addressForPods: '', ca: undefined },
-  kv: 'secret',
-  folder: 'apps',
-  namespace: HOME.namespace,
-});
+const { namespaceRoles, healing, tokens, watchNamespace } = setupValues(
+  {
+    cluster: { name: CLUSTER, id: CLUSTER, issuer: '', keys: [], policyApi: 'v1' },
+    vault: { address: '', addressForPods: '', ca: undefined },
+    kv: 'secret',
+    folder: 'apps',
+    namespace: HOME.namespace,
+  },
+  true,
+);
 
 export const NAMESPACE_ROLES = { ...namespaceRoles, enabled: undefined };
 

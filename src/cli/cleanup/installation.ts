@@ -4,7 +4,7 @@ import { sanitize } from '../../shared/base/sanitize.ts';
 import { allows } from '../../shared/vault/token.ts';
 import { clusterMark } from '../common/access/marks.ts';
 import { namesInVault } from '../common/access/plan.ts';
-import type { AdminSession } from './admin-session.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
 
 export interface Installation extends ReturnType<typeof namesInVault> {
   readonly name: string;

@@ -3,7 +3,7 @@ import { NAMESPACE_ROLE_LIMITS } from '../../controller/delivery/namespace-roles
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { NO_SUCH_TOKEN } from '../../shared/vault/token.ts';
-import type { AdminSession } from './admin-session.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { Installation } from './installation.ts';
 
 export interface Owned {

@@ -5,7 +5,7 @@
 import { type Clock, pause } from '../../shared/base/clock.ts';
 import type { Fields } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import type { AdminSession } from './admin-session.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
 
 export interface ExpiredLease {
   readonly id: string;

@@ -2,7 +2,7 @@
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
 import { ENTITIES_PER_REQUEST } from '../common/access/plan.ts';
-import type { AdminSession } from './admin-session.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
 import { namespacesWithPods, type Usage } from './cluster.ts';
 import type { Installation } from './installation.ts';
 import { type Alias, type Inventory, ignoreMissingToken } from './inventory.ts';

@@ -15,6 +15,7 @@ import {
   readVersion,
 } from '../../shared/kube/versions.ts';
 import { readClusterId } from '../common/access/cluster-id.ts';
+import { invocationOf } from '../common/access/invocation.ts';
 import { AccessFileError, loadOptions } from '../common/access/options/load-options.ts';
 import {
   type SetupCommand,
@@ -23,14 +24,13 @@ import {
 } from '../common/access/options/options.ts';
 import { optionWarnings } from '../common/access/options/rules.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
+import { policySizeWarnings } from '../common/access/policy-size.ts';
 import { findServer } from '../common/caller/server.ts';
-import { invocationOf } from './invocation.ts';
-import { clusterLimits } from './next-steps.ts';
-import { policySizeWarnings } from './policy-size.ts';
+import { clusterLimits } from '../common/configure/next-steps.ts';
+import { checkPodConnection, findVault } from '../common/configure/vault-connection.ts';
 import { removalScript } from './script/remove-script.ts';
 import { setupScript } from './script/script.ts';
 import { setupTerraform } from './terraform/terraform.ts';
-import { checkPodConnection, findVault } from './vault-connection.ts';
 
 interface SetupDeps {
   readonly variables: Environment;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type PolicyPlan, setupPolicies } from '../../../src/cli/common/access/policies.ts';
-import { policySizeWarnings } from '../../../src/cli/setup/policy-size.ts';
+import { policySizeWarnings } from '../../../src/cli/common/access/policy-size.ts';
 import { startOpenBaoPersistent } from '../../support/real/openbao.ts';
 
 const KNOWN = {

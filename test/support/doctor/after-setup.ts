@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
+import { setupValues } from '../../../src/cli/common/access/values.ts';
 import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
 import { VaultPace } from '../../../src/cli/doctor/vault/pace.ts';
 import type { RolesToExamine } from '../../../src/cli/doctor/vault/role-shapes.ts';
 import { examineVault } from '../../../src/cli/doctor/vault/vault.ts';
 import { examineKeepAlive } from '../../../src/cli/doctor/vault/vault-policy.ts';
-import { setupValues } from '../../../src/cli/setup/values.ts';
 import { systemClock as clock } from '../../../src/shared/base/clock.ts';
 import { settingsOf } from '../config/load.ts';
 import type { OpenBao } from '../real/openbao.ts';
@@ -32,7 +32,7 @@ export async function doctorComplaints(
   plan: SetupPlan,
   { roles, keys, which, rollouts = false }: World,
 ): Promise<string[]> {
-  const values = setupValues(plan);
+  const values = setupValues(plan, true);
   const { audience, ...login } = values.vault.auth.kubernetes;
   const { enabled: _, ...namespaceRoles } = { ...values.namespaceRoles, ...roles };
   const jwt = keys[0].token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });

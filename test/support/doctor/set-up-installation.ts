@@ -1,5 +1,5 @@
 /** An installation whose Vault the script of `setup` has prepared, so that the doctor has many requests to make. */
-import { setupValues } from '../../../src/cli/setup/values.ts';
+import { setupValues } from '../../../src/cli/common/access/values.ts';
 import type { ConfigChange } from '../installation/config.ts';
 import { type Installation, sharedInstallation } from '../installation/installation.ts';
 import { Administrator, kvOn, planFor } from '../setup.ts';
@@ -20,7 +20,7 @@ export async function setUpInstallation(namespaces: readonly string[]): Promise<
   const plan = { ...planFor(vault, cluster), kv: 'teams', grants };
   await kvOn(vault, plan.kv);
   await new Administrator(vault).setsUp(plan);
-  const values = setupValues(plan);
+  const values = setupValues(plan, true);
   const { audience, ...login } = values.vault.auth.kubernetes;
   const { enabled: _, ...namespaceRoles } = values.namespaceRoles;
   const jwt = cluster.token({ namespace: plan.namespace, name: 'kubernetes-vault', audience });

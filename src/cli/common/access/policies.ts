@@ -26,7 +26,14 @@ export interface KnownToVault {
 
 export type PolicyPlan = Pick<
   SetupPlan,
-  'kv' | 'folder' | 'namespace' | 'namespaces' | 'engines' | 'grants' | 'invocation'
+  | 'kv'
+  | 'folder'
+  | 'namespace'
+  | 'namespaces'
+  | 'engines'
+  | 'grants'
+  | 'databaseRoles'
+  | 'invocation'
 > & {
   readonly cluster: { readonly name: string };
   readonly vault?: SetupPlan['vault'];
@@ -51,10 +58,22 @@ path "auth/${pods}/role/${namespace}.*" { capabilities = ["read"] }
 path "auth/${pods}/role/${plan.namespace}/role-id" { capabilities = ["deny"] }
 path "auth/${pods}/role/${plan.namespace}.*" { capabilities = ["deny"] }`,
     [ownFolder]: `# A pod reads the folder that is named like its role.
-${folderRules.join('\n')}`,
+${[...folderRules, ...databaseRules(plan, known)].join('\n')}`,
     [controllers]: controllersPolicy(plan, known),
     ...Object.fromEntries(grantPolicies),
   };
+}
+
+/** A namespace's name has no dot. With a dash instead, `shop` could use the roles of `shop-eu`. */
+function databaseRules({ databaseRoles = [] }: PolicyPlan, known: KnownToVault): string[] {
+  if (databaseRoles.length === 0) return [];
+  const roles = `${rolePlaceholder(known.podsAccessor)}.*`;
+  return [
+    '# It also uses the database roles whose names begin with its own and a dot.',
+    ...databaseRoles.flatMap((mount) =>
+      ['creds', 'static-creds'].map((kind) => rule(`${mount}/${kind}/${roles}`, 'read')),
+    ),
+  ];
 }
 
 /** The namespaces that have a grant. */
@@ -126,7 +145,8 @@ function metadataRules(plan: PolicyPlan, known: KnownToVault): string[] {
 function leaseRules(plan: PolicyPlan, known: KnownToVault): string[] {
   const paths = (plan.grants ?? [])
     .flatMap(({ read, write }) => [...read, ...write])
-    .filter((path) => splitKvPath(plan, path) === undefined);
+    .filter((path) => splitKvPath(plan, path) === undefined)
+    .concat((plan.databaseRoles ?? []).map((mount) => `${mount}/creds/*`));
   if (paths.length === 0) return [];
   const lists = paths.flatMap((path) => [
     leaseListPath(path),

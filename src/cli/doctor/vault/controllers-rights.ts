@@ -10,11 +10,11 @@ import { allows, lookupSelf, readCapabilities } from '../../../shared/vault/toke
 import { hasPlaceholder } from '../../../shared/wire/namespace-folder.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
+import type { Rule } from '../../common/access/policy-parser.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
 import { type Engines, policyPathsOf } from './engines.ts';
 import { GAVE_UP, GaveUpError } from './pace.ts';
 import { covers, example } from './policy-matching.ts';
-import type { Rule } from './policy-parser.ts';
 import { grantsPrefix, type NamespaceRoleSettings, readPolicy } from './vault-settings.ts';
 
 /** `path` is written as in a policy: `+` is one segment, and a final `*` any rest. */

@@ -5,6 +5,7 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
+import { parsePolicy } from '../../common/access/policy-parser.ts';
 import { about, type Finding } from '../finding.ts';
 import {
   describeEngine,
@@ -22,7 +23,6 @@ import {
   permits,
   rulesFor,
 } from './policy-matching.ts';
-import { parsePolicy } from './policy-parser.ts';
 import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
 
 export interface SharedPolicy {

@@ -10,7 +10,7 @@ import {
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { COMMAND_MARK } from '../../common/access/marks.ts';
 import { namesInVault } from '../../common/access/plan.ts';
-import { parsePolicy, type Rule } from './policy-parser.ts';
+import { parsePolicy, type Rule } from '../../common/access/policy-parser.ts';
 
 export type NamespaceRoleSettings = NonNullable<ControllerSettings['namespaceRoles']> &
   Pick<KnownSetup, 'command'>;

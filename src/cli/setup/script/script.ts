@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import { quoted } from '../../../shared/base/shell-quote.ts';
 import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
+import { ALGORITHMS, IN_CLUSTER } from '../../common/access/issuer.ts';
 import {
   COMMAND_MARK,
   connectionVariables,
@@ -14,9 +15,8 @@ import {
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { setupPolicies, splitKvPath } from '../../common/access/policies.ts';
 import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
-import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
-import { deployAdvice } from '../next-steps.ts';
-import { overridingValues } from '../values.ts';
+import { overridingValues } from '../../common/access/values.ts';
+import { deployAdvice } from '../../common/configure/next-steps.ts';
 import { assemble, variables } from './assemble.ts';
 
 export function setupScript(plan: SetupPlan): string {
@@ -85,7 +85,10 @@ function wantedKeys({ cluster, copyKeys = false }: SetupPlan): string {
 /** Helm reads YAML 1.1, in which a name such as `no` needs quotes. */
 function wantedValues(plan: SetupPlan): string {
   const options = { lineWidth: 0, singleQuote: true, aliasDuplicateObjects: false };
-  const yaml = stringify(overridingValues(plan), { version: '1.1', ...options });
+  const yaml = stringify(
+    { ...overridingValues(plan, true), rollouts: undefined },
+    { version: '1.1', ...options },
+  );
   return `# The chart's values.\nwanted_values() {\n${withText('cat', yaml.trimEnd())}\n}`;
 }
 

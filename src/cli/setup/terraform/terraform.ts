@@ -3,13 +3,13 @@
  * existing configuration, so it configures no provider, and all its names begin with the same prefix.
  */
 
+import { ALGORITHMS, usesDiscovery } from '../../common/access/issuer.ts';
 import { mountMark, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { setupPolicies } from '../../common/access/policies.ts';
 import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
-import { ALGORITHMS, IN_CLUSTER } from '../issuer.ts';
-import { deployAdvice } from '../next-steps.ts';
-import { setupValues } from '../values.ts';
+import { setupValues } from '../../common/access/values.ts';
+import { deployAdvice } from '../../common/configure/next-steps.ts';
 import { vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
@@ -82,14 +82,6 @@ function endpoint(name: string, path: string, data: unknown, after: string, more
   );
 }
 
-/**
- * Terraform cannot try one way and fall back to the other. A wrong choice of discovery shows at once, because Vault
- * refuses an issuer that it cannot reach. A wrong choice of a copy would show only when the cluster rotates its keys.
- */
-function usesDiscovery({ cluster, copyKeys }: SetupPlan): boolean {
-  return !copyKeys && /^https?:\/\//.test(cluster.issuer) && !IN_CLUSTER.test(cluster.issuer);
-}
-
 function clusterKeys(plan: SetupPlan): string {
   const { name, issuer, keys } = plan.cluster;
   const [comment, source] = usesDiscovery(plan)
@@ -160,7 +152,7 @@ ${endpoint(roleName(plan, role), role.path, role.settings, `vault_policy.${polic
 function values(plan: SetupPlan): string[] {
   const name = terraformName(plan, 'values');
   const advice = deployAdvice(plan.cluster);
-  const all = { ...setupValues(plan, 'terraform'), rollouts: { enabled: hasVersions(plan) } };
+  const all = setupValues(plan, hasVersions(plan), 'terraform');
   return [
     ...(advice.length > 0
       ? [['Install the chart with these values.', ...advice].map((line) => `# ${line}`).join('\n')]

@@ -1,8 +1,8 @@
 /** The commands that the scripts print do what they say, however a script was started. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { invocationOf } from '../../../../src/cli/common/access/invocation.ts';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
-import { invocationOf } from '../../../../src/cli/setup/invocation.ts';
 import { setupScript } from '../../../../src/cli/setup/script/script.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';

@@ -115,7 +115,7 @@ test('1.34 is served through inject, even with the beta API, for which our polic
   assert.match(
     said,
     quoting(
-      'src/cli/setup/next-steps.ts',
+      'src/cli/common/configure/next-steps.ts',
       /v1\.34\.\d+ /,
       'cannot run our admission policies',
       /.*/s,
@@ -194,11 +194,15 @@ for (const helm of ['helm', 'older-helm'] as const) {
     const said = await user.setsUp();
     assert.match(
       said,
-      quoting('src/cli/setup/next-steps.ts', /v1\.35 /, 'serves the admission policies as v1beta1'),
+      quoting(
+        'src/cli/common/configure/next-steps.ts',
+        /v1\.35 /,
+        'serves the admission policies as v1beta1',
+      ),
     );
     assert.doesNotMatch(
       said,
-      quoting('src/cli/setup/next-steps.ts', /inject -f|/, 'need Kubernetes'),
+      quoting('src/cli/common/configure/next-steps.ts', /inject -f|/, 'need Kubernetes'),
     );
     assert.match(
       await user.types(INSTALL),
@@ -240,7 +244,11 @@ test('1.35 takes variables through inject, and v1beta1 from kustomize and helm t
   const user = await userOf(plane, 'kept', 'helm');
   assert.match(
     await user.setsUp(),
-    quoting('src/cli/setup/next-steps.ts', /v1\.35 /, 'cannot run our admission policies'),
+    quoting(
+      'src/cli/common/configure/next-steps.ts',
+      /v1\.35 /,
+      'cannot run our admission policies',
+    ),
   );
   await user.types(INSTALL);
   const injected = await user.injects(VARIABLES);

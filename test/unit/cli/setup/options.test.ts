@@ -4,13 +4,13 @@ import { parse } from 'yaml';
 import * as z from 'zod/mini';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../../../src/bin/command-line/subcommands.ts';
+import { invocationOf } from '../../../../src/cli/common/access/invocation.ts';
 import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import {
   ALL_OPTIONS,
   type SetupCommand,
 } from '../../../../src/cli/common/access/options/options.ts';
 import { single } from '../../../../src/cli/common/access/options/types.ts';
-import { invocationOf } from '../../../../src/cli/setup/invocation.ts';
 import { fileFormat } from '../../../../src/shared/config/schema/file-format.ts';
 import {
   durationOfAtLeast,

@@ -93,6 +93,13 @@ export const OPTIONS = {
     reference: "[Grants](#grants) of access to paths outside a namespace's own folder",
     key: { example: '[{ namespaces: [shop], read: [secret/shared/mail] }]' },
   }),
+  'database-roles': option({
+    type: types.mounts,
+    help: 'the database secrets engines in which each namespace can use the roles NAMESPACE.*',
+    reference:
+      'The mount paths of the database secrets engines in which each namespace can use [every role named `NAMESPACE.*`](../how-to/database-roles.md) without a grant',
+    key: { example: '[database]' },
+  }),
   engines: option({
     type: types.kvVersions,
     help: 'the version (1 or 2) of each additional KV engine that a grant uses, keyed by mount path. For Terraform, also list the `kv` mount if it is KV v1',

@@ -72,6 +72,7 @@ const asWritten = (text: string): string => text;
 export const label = name(readLabel, FORMS.label);
 export const clusters = single<readonly string[]>(list(label.schema, 'prod'));
 export const mount = name(readMount, FORMS.mount);
+export const mounts = single<readonly string[]>(list(mount.schema, 'database'));
 export const folder = name(readFolder, FORMS.folder);
 export const onOrOff = single(flag);
 

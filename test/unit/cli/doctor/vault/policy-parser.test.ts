@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { parsePolicy } from '../../../../../src/cli/doctor/vault/policy-parser.ts';
+import { parsePolicy } from '../../../../../src/cli/common/access/policy-parser.ts';
 
 const accessIn = (policy: string) =>
   parsePolicy(policy).map(({ path, capabilities }) => ({ path, capabilities }));

@@ -2,7 +2,7 @@
  * Raft limits a policy's size, and with any storage, so does `max_json_string_value_length` since Vault 1.20.3. A larger
  * policy only gets a warning, because both limits are settings of the server.
  */
-import { type PolicyPlan, setupPolicies } from '../common/access/policies.ts';
+import { type PolicyPlan, setupPolicies } from './policies.ts';
 
 /** Raft's default `max_entry_size`, less some room for the entry's other fields and its encryption. */
 const MAX_BYTES = 2 ** 20 - 1_024;

@@ -1,14 +1,14 @@
 /** Sends thousands of requests to Vault with an administrator's token, gets current answers, and reports the progress. */
-import { elements, type Fields, fields } from '../../shared/base/json.ts';
-import { patience } from '../../shared/base/patience.ts';
+import { elements, type Fields, fields } from '../../../shared/base/json.ts';
+import { patience } from '../../../shared/base/patience.ts';
 import {
   parseFields,
   type VaultClient,
   type VaultRequest,
-} from '../../shared/vault/client/vault-client.ts';
-import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import { forwardingClient } from '../../shared/vault/up-to-date.ts';
-import type { Caller } from '../common/caller/login.ts';
+} from '../../../shared/vault/client/vault-client.ts';
+import { vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { forwardingClient } from '../../../shared/vault/up-to-date.ts';
+import type { Caller } from './login.ts';
 
 /** Vault returns a list in one piece, and by default gives up on a request after 90 s. */
 const LIMITS = { deadlineMs: 95_000, maxAnswerMiB: 256 };

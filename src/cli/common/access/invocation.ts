@@ -1,12 +1,12 @@
 /** How `setup` was called. Vault remembers that, so that a later run with a forgotten flag takes nothing away. */
-import { quoted } from '../../shared/base/shell-quote.ts';
+import { quoted } from '../../../shared/base/shell-quote.ts';
 import {
   ALL_OPTIONS,
   type NamedOption,
   type SetupCommand,
   type SetupOptions,
-} from '../common/access/options/options.ts';
-import type { Invocation } from '../common/access/plan.ts';
+} from './options/options.ts';
+import type { Invocation } from './plan.ts';
 
 const GUARDED = ALL_OPTIONS.filter(({ flag }) => flag?.later === 'guarded');
 /** The command is part of a policy's text, so another order would be a change in Vault. There, the cluster comes first. */

@@ -4,14 +4,28 @@ import {
   CONTROLLERS_ROLE,
   namesInVault,
   type SetupPlan,
-} from '../common/access/plan.ts';
+} from './plan.ts';
 
 /**
- * The chart's values, except for `rollouts`, which depends on the version of the KV engine.
+ * The chart's values.
+ * @param hasVersions whether the KV engine has version 2, which rollouts need
  * @param managedBy what prepares Vault. The remedies in Events and in the doctor's report depend on it.
  */
-export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' = 'script') {
-  const { cluster, vault, kv, folder, namespaces, grants = [], registry } = plan;
+export function setupValues(
+  plan: SetupPlan,
+  hasVersions: boolean,
+  managedBy: 'script' | 'terraform' = 'script',
+) {
+  const {
+    cluster,
+    vault,
+    kv,
+    folder,
+    namespaces,
+    grants = [],
+    databaseRoles = [],
+    registry,
+  } = plan;
   const { accounts, pods, ownFolder } = namesInVault(cluster.name);
   const kvEngines = Object.keys(plan.engines ?? {});
   const login = { mount: accounts, role: CONTROLLERS_ROLE, audience: AUDIENCES.controllers };
@@ -45,6 +59,10 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
     healing: { enabled: true },
     tokens: { keepAlive: true },
     upgradeCheck: { enabled: true },
+    rollouts: {
+      enabled: hasVersions,
+      ...(databaseRoles.length > 0 && { leaseMounts: databaseRoles }),
+    },
   };
 }
 
@@ -52,8 +70,8 @@ export function setupValues(plan: SetupPlan, managedBy: 'script' | 'terraform' =
  * The same, for a file that may follow an outdated values.yaml on Helm's command line. It also clears that file's grants,
  * and any other way to log in or to find the CA, because the chart refuses a second one.
  */
-export function overridingValues(plan: SetupPlan): object {
-  const values = setupValues(plan);
+export function overridingValues(plan: SetupPlan, hasVersions: boolean): object {
+  const values = setupValues(plan, hasVersions);
   const { auth, ca } = values.vault;
   const noSecret = { existingSecret: '' };
   return {

@@ -1,14 +1,14 @@
 /** What `setup` says about the cluster's limits, and about the commands that follow it there. */
 
-import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts';
+import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
+import { withChoiceInCommand } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import {
   FIRST_MINOR,
   isTooOldFor,
   OLDER_CLUSTERS_GUIDE,
   type PolicyApi,
-} from '../../shared/kube/versions.ts';
-import type { SetupPlan } from '../common/access/plan.ts';
+} from '../../../shared/kube/versions.ts';
+import type { SetupPlan } from '../access/plan.ts';
 
 /** One sentence for each thing that works differently in this cluster than in a current one. */
 export function clusterLimits(version: string, policyApi: PolicyApi | undefined): string[] {

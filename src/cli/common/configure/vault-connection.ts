@@ -1,28 +1,28 @@
 /** Finds out how the controllers and the pods will connect to Vault, and tries it from this machine. */
 import { rootCertificates } from 'node:tls';
-import type { Clock } from '../../shared/base/clock.ts';
-import { messageOf } from '../../shared/base/errors.ts';
-import { certificateBundle } from '../../shared/base/pem.ts';
-import { sanitize } from '../../shared/base/sanitize.ts';
-import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
-import { routesOf } from '../../shared/vault/client/http-agents.ts';
-import { isUntrusted } from '../../shared/vault/client/http-round-trip.ts';
-import { createVaultClient } from '../../shared/vault/client/vault-client.ts';
+import type { Clock } from '../../../shared/base/clock.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { certificateBundle } from '../../../shared/base/pem.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
+import { routesOf } from '../../../shared/vault/client/http-agents.ts';
+import { isUntrusted } from '../../../shared/vault/client/http-round-trip.ts';
+import { createVaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
   type VaultError,
   vaultFailure,
-} from '../../shared/vault/client/vault-error.ts';
+} from '../../../shared/vault/client/vault-error.ts';
 import {
   parseMountPath,
   parseServerName,
   readVaultAddress,
   type VaultAddress,
-} from '../../shared/wire/vault-address.ts';
-import { SetupError, type SetupOptions } from '../common/access/options/options.ts';
-import { PUBLIC_CAS } from '../common/access/options/table.ts';
-import type { SetupPlan } from '../common/access/plan.ts';
-import type { Server } from '../common/caller/server.ts';
+} from '../../../shared/wire/vault-address.ts';
+import { SetupError, type SetupOptions } from '../access/options/options.ts';
+import { PUBLIC_CAS } from '../access/options/table.ts';
+import type { SetupPlan } from '../access/plan.ts';
+import type { Server } from '../caller/server.ts';
 
 const THIS_MACHINE = /^(?:(?:.+\.)?localhost\.?|127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\])$/;
 
