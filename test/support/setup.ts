@@ -1,13 +1,13 @@
 import { createPublicKey } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { parse } from 'yaml';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
-import { removalScript } from '../../src/cli/setup/script/remove-script.ts';
-import { setupScript } from '../../src/cli/setup/script/script.ts';
+import { removalScript, setupScript } from '../../src/cli/setup/script.ts';
 import { execute } from './execute.ts';
+import { builtProgram } from './installation/programs.ts';
 import type { OpenBao } from './real/openbao.ts';
 import { findBinary } from './real/process/binaries.ts';
 import { ScratchFolder } from './real/scratch-folder.ts';
@@ -31,7 +31,7 @@ export function planFor(vault: OpenBao, issuer: TokenIssuer, name = 'prod'): Set
   };
 }
 
-/** A Vault administrator with an empty folder, and the command line under one of its two names. */
+/** A Vault administrator with an empty folder, our command line, and Vault's under one of its two names. */
 export class Administrator {
   readonly folder = new ScratchFolder('administrator');
   readonly environment: NodeJS.ProcessEnv;
@@ -39,6 +39,8 @@ export class Administrator {
   constructor(vault: OpenBao, command: 'vault' | 'bao' = 'vault', more: NodeJS.ProcessEnv = {}) {
     mkdirSync(this.folder.file('bin'));
     symlinkSync(findBinary('openbao'), this.folder.file(`bin/${command}`));
+    const program = `#!/bin/sh\nexec '${process.execPath}' '${builtProgram('kubernetes-vault')}' "$@"\n`;
+    writeFileSync(this.folder.file('bin/kubernetes-vault'), program, { mode: 0o755 });
     this.environment = {
       PATH: `${this.folder.file('bin')}:/usr/bin:/bin`,
       HOME: this.folder.path,
@@ -71,7 +73,7 @@ export class Administrator {
   }
 
   /** A parsed file of values. */
-  values(file = 'values.yaml') {
+  values(file = 'values.setup.yaml') {
     return parse(readFileSync(this.folder.file(file), 'utf8'));
   }
 }

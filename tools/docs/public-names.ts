@@ -1,8 +1,10 @@
 import { globSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import type { Command } from 'commander';
+import { join } from 'node:path';
+import { Command } from 'commander';
 import { parseAllDocuments } from 'yaml';
+import { addScripts } from '../../src/bin/command-line/setup-flags.ts';
 import { ACCESS_FILE } from '../../src/cli/common/access/options/access-file.ts';
+import { SCRIPT_COMMANDS } from '../../src/cli/setup/script.ts';
 import { USAGE } from '../../src/pod/settings/usage.ts';
 import { fields } from '../../src/shared/base/json.ts';
 import { keyPath } from '../../src/shared/config/problem.ts';
@@ -29,7 +31,7 @@ export function publicNames(): Set<string> {
     'access-key': ACCESS_FILE.knownKeys().map(keyPath),
     schema: globSync('docs/*.schema.json', { cwd: ROOT }),
     flag: allCommands().flatMap(flagsOf),
-    'script-flag': globSync('src/cli/setup/script/*.sh', { cwd: ROOT }).flatMap(scriptFlags),
+    'script-flag': scriptFlags(),
     annotation: Object.values(ANNOTATION),
     variable: found(USAGE, /^ {2}([A-Z][A-Z_]+) {2,}/gm),
     metric: listedMetrics().map(({ name, type, labels }) => [name, type, ...labels].join(' ')),
@@ -69,9 +71,15 @@ function flagsOf(command: Command): string[] {
     .map((flag) => [...wordsOf(command), flag].join(' '));
 }
 
-/** The flags of a script that `setup` prints, from the branches of its `case`. */
-function scriptFlags(path: string): string[] {
-  return found(read(path), /^ +(--[a-z-]+)\)/gm).map((flag) => `${basename(path, '.sh')} ${flag}`);
+/** The flags of the scripts that `setup` prints. */
+function scriptFlags(): string[] {
+  const program = new Command();
+  addScripts(program, () => {});
+  return Object.entries(SCRIPT_COMMANDS).flatMap(([script, name]) =>
+    (program.commands.find((one) => one.name() === name)?.options ?? [])
+      .filter(({ hidden }) => !hidden)
+      .map(({ long }) => `${script} ${long}`),
+  );
 }
 
 /** The fields in calls such as `logger.info({ field: value }, 'message')`. */

@@ -7,6 +7,7 @@ import { type BindingPattern, type Node, parseSync, Visitor } from 'oxc-parser';
 import { ALL_OPTIONS } from '../../src/cli/common/access/options/options.ts';
 
 const SETUP = 'src/cli/setup';
+const CONFIGURE = 'src/cli/common/configure';
 const ACCESS = 'src/cli/common/access';
 /** The names and the types under which the options are passed around. */
 const HOLDER = /^(?:plan|options)$/;
@@ -38,12 +39,12 @@ function* problems(): Iterable<string> {
   const read = (glob: string, exclude: string[] = []) =>
     globSync(glob, { exclude }).map((file) => readFileSync(file, 'utf8'));
   // To check an option against the others is not to use it.
-  const used = read(`{${SETUP},${ACCESS}}/**/*.ts`, [`${ACCESS}/options/rules.ts`]).flatMap(
-    fieldsReadIn,
-  );
+  const used = read(`{${SETUP},${CONFIGURE},${ACCESS}}/**/*.ts`, [
+    `${ACCESS}/options/rules.ts`,
+  ]).flatMap(fieldsReadIn);
   for (const { name, field } of ALL_OPTIONS) {
     if (!used.includes(field)) {
-      yield `nothing reads the option ${name}: use plan.${field}, for example in ${SETUP}/values.ts`;
+      yield `nothing reads the option ${name}: use plan.${field}, for example in ${ACCESS}/values.ts`;
     }
   }
 }

@@ -3,12 +3,14 @@
  * splits the controller's own code, and slows its start.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { runApply } from '../../cli/apply/run-apply.ts';
 import { runCheck } from '../../cli/check/run-check.ts';
 import { manifestFiles, readManifest } from '../../cli/common/manifests/manifest-files.ts';
 import { runConvert } from '../../cli/convert/run-convert.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
 import { runApp } from '../../cli/run/run-app.ts';
+import { runScript } from '../../cli/setup/run-script.ts';
 import { runSetup } from '../../cli/setup/run-setup.ts';
 import { runUses } from '../../cli/uses/run-uses.ts';
 import { systemClock } from '../../shared/base/clock.ts';
@@ -67,6 +69,11 @@ export async function runSubcommand(
     connect: () => connect(clients, variables),
     currentNamespace: () => currentNamespace(variables),
   };
+  const shell = () => ({
+    args: process.argv.slice(2),
+    stdin: process.stdin,
+    directory: process.cwd(),
+  });
   switch (command.kind) {
     case 'completion':
       print(COMPLETION_SCRIPTS[command.shell]);
@@ -98,6 +105,10 @@ export async function runSubcommand(
       return await runCleanup(command.options, { ...deps, stdin: process.stdin });
     case 'setup':
       return await runSetup(command.options, deps);
+    case 'apply':
+      return await runApply(command.options, { ...deps, ...shell() });
+    case 'script':
+      return await runScript(command.options, { ...deps, ...shell() });
     case 'status':
       return await runStatus({ ...command.options, ...command.choice });
   }

@@ -13,12 +13,9 @@ const GROUPS = [
   },
   {
     heading: 'Commands for the platform team:',
-    names: ['setup', 'status', 'doctor', 'convert', 'cleanup', 'members'],
-    task: 'preview the changes that prepare Vault for the current cluster',
-    example: [
-      'kubernetes-vault setup --pod-vault-addr https://vault.vault:8200 > setup.sh',
-      'sh setup.sh --dry-run',
-    ],
+    names: ['apply', 'status', 'doctor', 'convert', 'cleanup', 'setup', 'members'],
+    task: 'preview the installation in the current cluster',
+    example: ['kubernetes-vault apply -f access.yaml --dry-run'],
   },
 ];
 

@@ -46,7 +46,7 @@ export function parseCommandLine(
   const { chosen, program } = parse(args, inputs.version, addSubcommands);
   const { kind } = chosen;
   if (kind === 'exit' || kind === 'completion' || kind === 'complete') return chosen;
-  if (kind === 'run-app' || kind === 'convert') return chosen;
+  if (kind === 'run-app' || kind === 'convert' || kind === 'script') return chosen;
   const { config, context, kubeconfig } = program.opts<ProgramFlags>();
   // Shells leave the tilde of --kubeconfig=~/file as it is.
   const path = kubeconfig?.replace(/^~(?=\/)/, (tilde) => inputs.environment['HOME'] ?? tilde);
@@ -54,6 +54,7 @@ export function parseCommandLine(
   const choice = { context, kubeconfig: path && resolve(path) };
   const cluster = context || kubeconfig ? { choice } : {};
   if (
+    kind === 'apply' ||
     kind === 'check' ||
     kind === 'inject' ||
     kind === 'setup' ||
@@ -175,7 +176,7 @@ export function defineProgram(
 
 const ABOUT = `
 Examples:
-  kubernetes-vault help setup
+  kubernetes-vault help apply
   kubernetes-vault --context prod status
   kubernetes-vault --config kubernetes-vault.yml --log-level info
 

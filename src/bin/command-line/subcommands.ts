@@ -1,11 +1,13 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
-import type { SetupCommand } from '../../cli/common/access/options/options.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
 import type { RunCommand } from '../../cli/run/run-app.ts';
+import type { ScriptCommand } from '../../cli/setup/run-script.ts';
+import type { SetupFlags } from '../../cli/setup/run-setup.ts';
 import { USUAL_SELECTOR } from '../../cli/status/port-forwards.ts';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
@@ -24,7 +26,7 @@ import {
 import type { CompletionRequest } from './complete.ts';
 import { addConvert } from './convert-flags.ts';
 import { addRun } from './run-flags.ts';
-import { addSetup } from './setup-flags.ts';
+import { addApply, addScripts, addSetup } from './setup-flags.ts';
 import type { StatusCommand } from './status.ts';
 import { addUses } from './uses-flags.ts';
 
@@ -34,7 +36,9 @@ const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 export type Subcommand =
-  | { readonly kind: 'setup'; readonly options: SetupCommand }
+  | { readonly kind: 'apply'; readonly options: ApplyCommand }
+  | { readonly kind: 'setup'; readonly options: SetupFlags }
+  | { readonly kind: 'script'; readonly options: ScriptCommand }
   | { readonly kind: 'check'; readonly options: CheckCommand }
   | { readonly kind: 'run-app'; readonly options: RunCommand }
   | { readonly kind: 'convert'; readonly options: ConvertCommand }
@@ -50,7 +54,9 @@ export type Subcommand =
 type Choose = (command: Subcommand) => void;
 
 export function addSubcommands(program: Command, choose: Choose): void {
+  addApply(program, (options) => choose({ kind: 'apply', options }));
   addSetup(program, (options) => choose({ kind: 'setup', options }));
+  addScripts(program, (options) => choose({ kind: 'script', options }));
   addCheck(program, (options) => choose({ kind: 'check', options }));
   addRun(program, (options) => choose({ kind: 'run-app', options }));
   addConvert(program, (options) => choose({ kind: 'convert', options }));

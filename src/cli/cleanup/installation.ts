@@ -1,10 +1,10 @@
 /** Finds the auth mounts that `setup` has created for a cluster, and checks that the caller may clean them up. */
-import { elements, fields, text } from '../../shared/base/json.ts';
+import { fields, text } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { allows } from '../../shared/vault/token.ts';
 import { clusterMark } from '../common/access/marks.ts';
 import { namesInVault } from '../common/access/plan.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
+import { missingPermissions } from '../common/caller/permissions.ts';
 
 export interface Installation extends ReturnType<typeof namesInVault> {
   readonly name: string;
@@ -65,10 +65,10 @@ export async function requirePermissions(
     'auth/token/revoke-accessor': isDryRun ? [] : ['update'],
     'identity/entity/batch-delete': isDryRun ? [] : ['update'],
   };
-  const held = await vault.write('sys/capabilities-self', { paths: Object.keys(required) });
-  const missing = Object.entries(required)
-    .filter(([path, all]) => !all.every((one) => allows(elements(held[path]).map(String), one)))
-    .map(([path, all]) => `\n  path "${path}" { capabilities = ["${all.join('", "')}"] }`);
+  const missing = await missingPermissions(
+    vault,
+    Object.entries(required).map(([path, all]) => [path, ...all]),
+  );
   if (missing.length > 0)
-    throw new Error(`your Vault token is missing these permissions:${missing.join('')}`);
+    throw new Error(`your Vault token is missing these permissions:\n${missing.join('\n')}`);
 }

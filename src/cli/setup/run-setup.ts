@@ -1,146 +1,37 @@
 /** Looks at the cluster and at Vault's address, and prints a script or a Terraform file. Changes nothing. */
-
-import type { Clock } from '../../shared/base/clock.ts';
-import { messageOf } from '../../shared/base/errors.ts';
-import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
-import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { isKubeError } from '../../shared/kube/api/kube-error.ts';
-import { choiceIn, ofCurrentContext } from '../../shared/kube/api/kubeconfig.ts';
-import { readSigningKeys } from '../../shared/kube/signing-keys.ts';
-import {
-  FIRST_MINOR,
-  findPolicyApi,
-  isTooOldFor,
-  OLDER_CLUSTERS_GUIDE,
-  readVersion,
-} from '../../shared/kube/versions.ts';
-import { readClusterId } from '../common/access/cluster-id.ts';
-import { invocationOf } from '../common/access/invocation.ts';
-import { AccessFileError, loadOptions } from '../common/access/options/load-options.ts';
-import {
-  type SetupCommand,
-  SetupError,
-  type SetupOptions,
-} from '../common/access/options/options.ts';
-import { optionWarnings } from '../common/access/options/rules.ts';
-import type { SetupPlan } from '../common/access/plan.ts';
-import { policySizeWarnings } from '../common/access/policy-size.ts';
-import { findServer } from '../common/caller/server.ts';
-import { clusterLimits } from '../common/configure/next-steps.ts';
-import { checkPodConnection, findVault } from '../common/configure/vault-connection.ts';
-import { removalScript } from './script/remove-script.ts';
-import { setupScript } from './script/script.ts';
+import { loadOptions } from '../common/access/options/load-options.ts';
+import { type SetupCommand, SetupError } from '../common/access/options/options.ts';
+import { installationObjections } from '../common/configure/destination.ts';
+import { reportFailure } from '../common/configure/failure.ts';
+import { loadPlan, type PlanDeps } from '../common/configure/load-plan.ts';
+import { type AsGiven, requireConsent } from '../common/configure/refusal.ts';
+import { removalScript, setupScript } from './script.ts';
 import { setupTerraform } from './terraform/terraform.ts';
 
-interface SetupDeps {
-  readonly variables: Environment;
-  readonly readFile: ReadFile;
-  readonly connect: () => KubeClient;
-  readonly clock: Clock;
+export type SetupFlags = SetupCommand & { readonly asGiven?: AsGiven | undefined };
+
+interface SetupDeps extends PlanDeps {
   readonly print: (text: string) => void;
-  readonly complain: (text: string) => void;
 }
 
 /** Returns the exit code. */
-export async function runSetup(command: SetupCommand, deps: SetupDeps): Promise<number> {
-  const { variables, readFile, clock, print, complain } = deps;
-  const say = (line: string) => complain(`kubernetes-vault: ${line}\n`);
+export async function runSetup(
+  { asGiven, ...flags }: SetupFlags,
+  deps: SetupDeps,
+): Promise<number> {
   try {
-    const options = loadOptions(command, readFile);
-    const server = findServer(variables, { needsToken: false });
-    if (server.warning) say(`warning: ${server.warning}`);
-    const vault = findVault(options, server, readFile);
-    const { version, ...cluster } = options.remove
-      ? await clusterToRemove(options, deps, say)
-      : await readCluster(deps.connect());
-    const name =
-      options.cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', cluster.id);
-    const choice = choiceIn(variables);
-    const invocation = invocationOf(command, options);
-    const plan = { ...options, invocation, cluster: { ...cluster, name, choice }, vault };
-    if (!options.remove) {
-      const tooLarge = policySizeWarnings(plan, options.output === 'terraform');
-      for (const warning of [...optionWarnings(options), ...tooLarge]) say(`warning: ${warning}`);
-      for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
-      const finding = await checkPodConnection(vault, variables, clock);
-      if (finding !== undefined) say(finding);
-    }
-    print(render(plan, options));
+    const options = loadOptions(flags, deps.readFile);
+    const isTerraform = options.output === 'terraform';
+    if (asGiven && !isTerraform)
+      throw new SetupError('--as-given needs --output terraform. Otherwise, pass it to the script');
+    const { plan } = await loadPlan(flags, options, deps);
+    if (isTerraform) {
+      // Terraform can't see the cluster, so it can't refuse this by itself.
+      requireConsent(installationObjections(plan), { asGiven, thisRun: 'the same command with' });
+      deps.print(setupTerraform(plan, { imports: options.import }));
+    } else deps.print(options.remove ? removalScript(plan) : setupScript(plan));
     return 0;
   } catch (error) {
-    // Editors and CI systems find FILE:LINE only at the start of a line.
-    if (error instanceof AccessFileError) complain(`${error.message}\n`);
-    else say(messageOf(error));
-    return error instanceof SetupError ? 2 : 1;
+    return reportFailure(error, deps.complain);
   }
-}
-
-function render(plan: SetupPlan, options: SetupOptions): string {
-  if (options.output === 'terraform') return setupTerraform(plan, { imports: options.import });
-  return options.remove ? removalScript(plan) : setupScript(plan);
-}
-
-type ClusterFacts = Omit<SetupPlan['cluster'], 'name'> & { readonly version: string };
-
-/** A removal needs only the UID, and the cluster may have been deleted first. */
-async function clusterToRemove(
-  { cluster }: SetupOptions,
-  { connect }: SetupDeps,
-  say: (line: string) => void,
-): Promise<ClusterFacts> {
-  const unknown = { id: '', issuer: '', keys: [], version: '', policyApi: undefined };
-  try {
-    return { ...unknown, id: await readClusterId(connect()) };
-  } catch (error) {
-    const problem = `cannot read the cluster (${messageOf(error)})`;
-    if (cluster === undefined) {
-      throw new Error(
-        `${problem}. If it is gone, pass --cluster NAME. To find the name, look for NAME-pods in: vault auth list`,
-      );
-    }
-    say(
-      `note: ${problem}. The script will remove the setup named ${cluster}, without checking which cluster it belongs to`,
-    );
-    return unknown;
-  }
-}
-
-async function readCluster(client: KubeClient): Promise<ClusterFacts> {
-  const version = await readVersion(client);
-  if (isTooOldFor('rollouts', version)) {
-    throw new SetupError(
-      `the cluster runs Kubernetes ${version}, and setup needs 1.${FIRST_MINOR.rollouts}: use named AppRoles and inject, as in ${OLDER_CLUSTERS_GUIDE}#before-133`,
-    );
-  }
-  const request = { name: "read the cluster's issuer", path: '/.well-known/openid-configuration' };
-  const [id, { issuer }, keys] = await Promise.all([
-    readClusterId(client),
-    client.json<{ issuer?: string }>(request).catch(explainNoKeys),
-    readSigningKeys(client).catch(explainNoKeys),
-  ]);
-  if (!issuer || keys.length === 0) {
-    throw new Error('the API server names no issuer or no keys');
-  }
-  return { id, issuer, keys, version, policyApi: await findPolicyApi(client) };
-}
-
-function explainNoKeys(error: unknown): never {
-  if (!isKubeError(error) || error.kind !== 'notFound') throw error;
-  throw new Error(
-    'the API server does not publish the keys of its service account tokens: its --service-account-issuer must be an https URL, and a proxy before it must pass /.well-known/ and /openid/ on',
-  );
-}
-
-/** What installers call every cluster. */
-const COMMON_NAMES = ['', 'default', 'kubernetes', 'cluster', 'cluster-local', 'local'];
-
-/** `prod` for the names that EKS, eksctl and GKE give such a cluster in a kubeconfig. */
-export function shortClusterName(inKubeconfig: string, id: string): string {
-  const name = inKubeconfig
-    .replace(/^arn:.*\/|^gke_.*_|\.[^.]+\.eksctl\.io$/, '')
-    .toLowerCase()
-    .replace(/[^a-z0-9]+/g, '-')
-    .slice(0, 63)
-    .replace(/^-|-$/g, '');
-  return COMMON_NAMES.includes(name) ? `cluster-${id.replace(/[^a-f0-9]/g, '').slice(0, 8)}` : name;
 }

@@ -4,7 +4,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
-import { setupScript } from '../../../src/cli/setup/script/script.ts';
+import { setupScript } from '../../../src/cli/setup/script.ts';
 import { setupTerraform } from '../../../src/cli/setup/terraform/terraform.ts';
 import { version } from '../../../src/shared/base/version.ts';
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';

@@ -51,6 +51,17 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
     readonly serverName?: string | undefined;
   };
   readonly invocation?: Invocation;
+  readonly installed?: Installed | undefined;
+}
+
+/** What the controllers that the cluster already runs are configured with, as far as that is known. */
+export interface Installed {
+  /** Where the controllers run. */
+  readonly namespace: string;
+  /** The prefix of their mounts. Undefined if they serve only named AppRoles. */
+  readonly cluster?: string | undefined;
+  readonly address?: string | undefined;
+  readonly vaultNamespace?: string | undefined;
 }
 
 /** The controllers' service account, whatever the release is called. */

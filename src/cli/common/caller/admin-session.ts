@@ -2,6 +2,7 @@
 import { elements, type Fields, fields } from '../../../shared/base/json.ts';
 import { patience } from '../../../shared/base/patience.ts';
 import {
+  type CallOptions,
   parseFields,
   type VaultClient,
   type VaultRequest,
@@ -21,13 +22,24 @@ interface List {
   readonly keyInfo: Fields;
 }
 
+interface SessionOptions {
+  readonly concurrency?: number;
+  /**
+   * Whether each answer is checked against a standby that lags, at the cost of a write and up to twice the requests.
+   * Without that, an answer reflects only this session's own changes.
+   */
+  readonly provesReads?: boolean;
+}
+
 export class AdminSession implements AsyncDisposable {
   readonly server: Caller['server'];
   readonly #caller: Caller;
   readonly #progress: (line: string) => void;
+  readonly #options: Required<SessionOptions>;
   #client: Promise<VaultClient & AsyncDisposable> | undefined;
 
-  constructor(caller: Caller, progress: (line: string) => void) {
+  constructor(caller: Caller, progress: (line: string) => void, options: SessionOptions = {}) {
+    this.#options = { concurrency: CONCURRENCY, provesReads: true, ...options };
     this.server = caller.server;
     this.#caller = caller;
     this.#progress = progress;
@@ -72,13 +84,13 @@ export class AdminSession implements AsyncDisposable {
     }
   }
 
-  async write(path: string, body: Fields): Promise<Fields> {
-    const answer = await this.#send({ name: path, method: 'POST', path, body });
+  async write(path: string, body: Fields, options?: CallOptions): Promise<Fields> {
+    const answer = await this.#send({ name: path, method: 'POST', path, body }, options);
     return answer === '' ? {} : fields(parseFields(path, answer).values['data']);
   }
 
-  async delete(path: string): Promise<void> {
-    await this.#send({ name: `delete ${path}`, method: 'DELETE', path });
+  async delete(path: string, options?: CallOptions): Promise<void> {
+    await this.#send({ name: `delete ${path}`, method: 'DELETE', path }, options);
   }
 
   /** Works on several items at once. After a failure, it starts no more, waits for the others, and throws. */
@@ -86,7 +98,7 @@ export class AdminSession implements AsyncDisposable {
     activity: string,
     items: readonly T[],
     work: (item: T) => Promise<unknown>,
-    concurrency = CONCURRENCY,
+    concurrency = this.#options.concurrency,
   ): Promise<void> {
     const { clock } = this.#caller;
     const remaining = items.values();
@@ -117,9 +129,11 @@ export class AdminSession implements AsyncDisposable {
     await client?.[Symbol.asyncDispose]();
   }
 
-  async #send(request: VaultRequest): Promise<string> {
+  async #send(request: VaultRequest, options?: CallOptions): Promise<string> {
+    if (!this.#options.provesReads)
+      return await patientClient(this.#caller).send({ ...request, upToDate: true }, options);
     this.#client ??= forwardingClient(patientClient(this.#caller), this.#caller.clock);
-    return await (await this.#client).send(request);
+    return await (await this.#client).send(request, options);
   }
 }
 

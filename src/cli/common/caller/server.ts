@@ -74,3 +74,7 @@ function normalized(written: string): string {
   const address = readVaultAddress(written);
   return 'message' in address ? written : new URL(address.text).href;
 }
+
+export function sameAddress(one: string, other: string): boolean {
+  return normalized(one) === normalized(other);
+}

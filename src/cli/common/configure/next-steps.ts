@@ -1,7 +1,7 @@
 /** What `setup` says about the cluster's limits, and about the commands that follow it there. */
 
 import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
-import { withChoiceInCommand } from '../../../shared/kube/api/kubeconfig-choice.ts';
+import { choiceFlags, withChoiceInCommand } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import {
   FIRST_MINOR,
   isTooOldFor,
@@ -40,5 +40,14 @@ export function deployAdvice(
   return [
     'Then deploy each app with:',
     `  ${withChoiceInCommand('kubernetes-vault inject -f app.yaml | kubectl apply -f -', choice)}`,
+  ];
+}
+
+/** The end of a run that leaves Helm to the user. */
+export function helmAdvice({ cluster, namespace }: SetupPlan, files: readonly string[]): string[] {
+  const values = files.map((file) => `-f ${file}`).join(' ');
+  return [
+    'Vault is ready. Install or upgrade the chart with:',
+    `  helm upgrade --install kubernetes-vault deploy/helm/kubernetes-vault -n ${namespace} --create-namespace --wait ${values}${choiceFlags(cluster.choice ?? {}, '--kube-context')}`,
   ];
 }

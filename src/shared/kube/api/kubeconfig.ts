@@ -70,6 +70,11 @@ export function ofCurrentContext(
 }
 
 /** Throws as `ofCurrentContext` does. */
+export function currentContextName(environment: NodeJS.ProcessEnv): string | undefined {
+  return text(currentContext(readConfigs(environment), environment));
+}
+
+/** Throws as `ofCurrentContext` does. */
 export function contextNames(environment: NodeJS.ProcessEnv): string[] {
   const contexts = readConfigs(environment).flatMap(({ values }) => elements(values['contexts']));
   return [...new Set(contexts.flatMap((context) => text(fields(context)['name']) ?? []))].sort();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { setupScript } from '../../../../src/cli/setup/script/script.ts';
+import { setupScript } from '../../../../src/cli/setup/script.ts';
 import { contentsOf, logIn } from '../../../support/cleanup.ts';
 import { commandsIn, sectionOf } from '../../../support/docs/markdown.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';

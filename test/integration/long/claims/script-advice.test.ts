@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { invocationOf } from '../../../../src/cli/common/access/invocation.ts';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
-import { setupScript } from '../../../../src/cli/setup/script/script.ts';
+import { setupScript } from '../../../../src/cli/setup/script.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';

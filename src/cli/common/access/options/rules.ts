@@ -13,6 +13,9 @@ export interface Contradiction extends Flaw {
   readonly path: ConfigPath;
 }
 
+/** What decides how a granted path is read. */
+type PathOptions = Pick<SetupOptions, 'kv' | 'folder' | 'namespaces' | 'engines' | 'grants'>;
+
 /** Only grants may add more names and paths than this, as long as all fit into `MAX_KILOBYTES`. */
 const MAX_ENTRIES = 2_000;
 /** Names and paths are copied into the controllers' ConfigMap and policy. Kubernetes and Vault's Raft storage take 1 MiB. */
@@ -158,7 +161,11 @@ export function namespaceFlaw(
   };
 }
 
-function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write'): Flaw | undefined {
+export function pathFlaw(
+  options: PathOptions,
+  path: string,
+  access: 'read' | 'write',
+): Flaw | undefined {
   const { kv, engines = {} } = options;
   const covered = [kv, ...Object.keys(engines)].find(
     (mount) => mount === path || (path.endsWith('/*') && isBelow(mount, path.slice(0, -2))),
@@ -188,7 +195,7 @@ function pathFlaw(options: SetupOptions, path: string, access: 'read' | 'write')
   };
 }
 
-function isInListedFolder({ kv, folder, namespaces = [] }: SetupOptions, path: string): boolean {
+function isInListedFolder({ kv, folder, namespaces = [] }: PathOptions, path: string): boolean {
   return namespaces.some((name) => isBelow(path, `${kv}/${namespaceFolder(folder, name)}`));
 }
 
@@ -196,7 +203,7 @@ function isInListedFolder({ kv, folder, namespaces = [] }: SetupOptions, path: s
 const FULL_NAME = /^data\/(?=(?:data|metadata)\/)/;
 
 /** Rewrites such paths into the form of all others, which is that of `vault kv get`. */
-export function withShortPaths(options: SetupOptions): SetupOptions {
+export function withShortPaths<Options extends PathOptions>(options: Options): Options {
   const shorten = (path: string) => {
     const inKv = splitKvPath(options, path);
     if (inKv === undefined || options.engines?.[inKv.mount] === 1) return path;

@@ -1,0 +1,108 @@
+/** Runs the user's Helm, on the cluster that this run has read. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { codeOf } from '../../shared/base/errors.ts';
+import type { Environment } from '../../shared/base/user-text.ts';
+import { choiceIn, currentContextName } from '../../shared/kube/api/kubeconfig.ts';
+import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
+import { linesOf } from '../common/configure/change.ts';
+import { Refusal } from '../common/configure/refusal.ts';
+
+export interface HelmResult {
+  readonly output: string;
+  /** Helm's message as indented lines, if it has failed. */
+  readonly failure: readonly string[] | undefined;
+}
+
+/** These could send Helm to another cluster than the kubeconfig's, or make its errors quote the manifests. */
+const IGNORED_VARIABLES = /^HELM_(?:KUBE|DEBUG)/;
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+export class Helm implements Disposable {
+  readonly #folder = mkdtempSync(join(tmpdir(), 'kubernetes-vault-apply-'));
+  readonly #variables: Environment;
+  readonly #directory: string;
+  readonly #namespace: string;
+  readonly #cluster: readonly string[];
+  readonly #running = new Set<ChildProcess>();
+
+  constructor(variables: Environment, directory: string, namespace: string) {
+    this.#variables = variables;
+    this.#directory = directory;
+    this.#namespace = namespace;
+    // Another terminal may switch the current context while the question waits.
+    const [context, { kubeconfig }] = [currentContextName(variables), choiceIn(variables)];
+    this.#cluster = [
+      ...(kubeconfig ? [`--kubeconfig=${kubeconfig}`] : []),
+      ...(context ? [`--kube-context=${context}`] : []),
+    ];
+    for (const signal of SIGNALS) process.on(signal, this.#onSignal);
+  }
+
+  [Symbol.dispose](): void {
+    rmSync(this.#folder, { recursive: true, force: true });
+    for (const signal of SIGNALS) process.off(signal, this.#onSignal);
+  }
+
+  /** Saves files for Helm, and returns their directory. */
+  save(name: string, files: Readonly<Record<string, string>>): string {
+    for (const [file, content] of Object.entries(files)) {
+      const path = join(this.#folder, name, file);
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, content);
+    }
+    return join(this.#folder, name);
+  }
+
+  /** The same command, for the user to run. */
+  advice(words: string): string {
+    return `  helm ${words} -n ${this.#namespace}${choiceFlags(choiceIn(this.#variables), '--kube-context')}`;
+  }
+
+  /** @throws Refusal if Helm is not installed */
+  async run(...args: readonly string[]): Promise<HelmResult> {
+    const env = Object.fromEntries(
+      Object.entries(this.#variables).filter(([name]) => !IGNORED_VARIABLES.test(name)),
+    );
+    const all = [...args, `--namespace=${this.#namespace}`, ...this.#cluster];
+    const helm = spawn('helm', all, {
+      env,
+      cwd: this.#directory,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    this.#running.add(helm);
+    try {
+      const [[code, signal], output, errors] = await Promise.all([
+        once(helm, 'close'),
+        text(helm.stdout),
+        text(helm.stderr),
+      ]);
+      const message = errors.trim() || `Helm ended with ${signal ?? `exit code ${code}`}`;
+      return {
+        output,
+        failure: code === 0 ? undefined : linesOf(message).map((line) => `  ${line}`),
+      };
+    } catch (error) {
+      if (codeOf(error) !== 'ENOENT') throw error;
+      throw new Refusal(
+        'Found no helm on the PATH. Install Helm 3.15 or later, or pass --skip-helm to stop after the values.',
+      );
+    } finally {
+      this.#running.delete(helm);
+    }
+  }
+
+  /** Helm needs a moment to record that its operation was canceled. Otherwise, the release would stay locked. */
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
+    const ended = [...this.#running].map((helm) => once(helm, 'close'));
+    for (const helm of this.#running) helm.kill('SIGTERM');
+    void Promise.allSettled(ended).then(() => {
+      this[Symbol.dispose]();
+      process.kill(process.pid, signal);
+    });
+  };
+}

@@ -1,0 +1,84 @@
+/** What the release's pods say, which Helm's messages leave out. A failure to read it must not hide Helm's own. */
+import { text } from 'node:stream/consumers';
+import { shortened } from '../../shared/base/bounded.ts';
+import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
+import { collectionAt, listAll } from '../../shared/kube/collections.ts';
+import type { Query } from '../../shared/kube/list-watch.ts';
+import type { KubeEvent, Pod } from '../../shared/wire/kubernetes.ts';
+
+const LONGEST = 400;
+
+function list<T>(
+  client: KubeClient,
+  namespace: string,
+  kind: string,
+  selectors: Query,
+): Promise<T[]> {
+  return listAll(
+    collectionAt<T>(client, `/api/v1/namespaces/${namespace}/${kind}`),
+    selectors,
+  ).catch(() => []);
+}
+
+function logOf(client: KubeClient, pod: Pod, query: Query = {}): Promise<string | undefined> {
+  const path = `/api/v1/namespaces/${pod.metadata?.namespace}/pods/${pod.metadata?.name}/log`;
+  const container = pod.spec?.containers?.[0]?.name ?? '';
+  const request = {
+    name: "read a pod's log",
+    path,
+    query: { container, ...query },
+    accept: '*/*',
+    deadlineMs: 10_000,
+  };
+  return text(client.stream(request)).catch(() => undefined);
+}
+
+/** Why the first of our pods that isn't ready waits, or why there is no pod. */
+export async function waitingFor(client: KubeClient, namespace: string): Promise<string[]> {
+  const labelSelector =
+    'app in (kubernetes-vault, kubernetes-vault-upgrade-check),app.kubernetes.io/name!=kubernetes-vault-doctor';
+  const pods = await list<Pod>(client, namespace, 'pods', { labelSelector });
+  const isTrue = (pod: Pod, type: string) =>
+    pod.status?.conditions?.some((one) => one.type === type && one.status === 'True');
+  const pod = pods.find((one) => !isTrue(one, 'Ready') && !one.metadata?.deletionTimestamp);
+  if (pod === undefined) {
+    const events = await list<KubeEvent>(client, namespace, 'events', {
+      fieldSelector: 'reason=FailedCreate',
+    });
+    return events.slice(-1).map(({ message = '' }) => shortened(message, LONGEST));
+  }
+  const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;
+  const unscheduled = pod.status?.conditions?.find(
+    ({ type, status }) => type === 'PodScheduled' && status === 'False',
+  );
+  const hasRun = pod.status?.phase === 'Running';
+  const log = hasRun ? await logOf(client, pod, { tailLines: '100' }) : undefined;
+  const logged = log?.split('\n').findLast((line) => /"level":"(?:warn|error)"/.test(line));
+  const why =
+    logged ?? unscheduled?.message ?? waiting?.message ?? waiting?.reason ?? pod.status?.phase;
+  return [shortened(`the pod ${pod.metadata?.name} is not ready: ${why}`, LONGEST)];
+}
+
+/** Helm deletes the pods of the upgrade check, but their Events remain. */
+export async function failedPulls(client: KubeClient, namespace: string): Promise<string[]> {
+  const events = await list<KubeEvent>(client, namespace, 'events', {
+    fieldSelector: 'type=Warning',
+  });
+  const messages = events
+    .filter(({ involvedObject }) => involvedObject?.name?.includes('-pull-'))
+    .toSorted((a, b) => `${a.lastTimestamp}`.localeCompare(`${b.lastTimestamp}`))
+    .map(({ message = '' }) => shortened(message, LONGEST));
+  const cause =
+    messages.findLast((message) => message.startsWith('Failed to pull')) ?? messages.at(-1);
+  return cause === undefined ? [] : [cause];
+}
+
+export async function doctorsLog(
+  client: KubeClient,
+  namespace: string,
+  release: string,
+): Promise<string | undefined> {
+  const labelSelector = `app.kubernetes.io/name=kubernetes-vault-doctor,app.kubernetes.io/instance=${release}`;
+  const [pod] = await list<Pod>(client, namespace, 'pods', { labelSelector });
+  return pod && (await logOf(client, pod));
+}

@@ -1,0 +1,83 @@
+/** What an upgrade of the release would lose. Only the keys of values are ever shown, because a value may be a secret. */
+import { isDeepStrictEqual } from 'node:util';
+import { type Fields, isObject } from '../../shared/base/json.ts';
+import type { Objection } from '../common/configure/refusal.ts';
+import type { Situation } from '../common/configure/situation.ts';
+import { valueAt } from '../common/configure/values-files.ts';
+import { type Revision, versionOf } from './release.ts';
+
+type Key = readonly string[];
+
+/** Helm merges mappings, and replaces every other value as a whole. */
+function keysIn(values: Fields, parent: Key = []): Key[] {
+  return Object.entries(values).flatMap(([name, value]) =>
+    isObject(value) ? keysIn(value, [...parent, name]) : [[...parent, name]],
+  );
+}
+
+function changed(values: Fields, next: Fields): Key[] {
+  return keysIn(values).filter(
+    (key) => !isDeepStrictEqual(valueAt(values, key), valueAt(next, key)),
+  );
+}
+
+export function changedKeys(before: Fields, after: Fields): string[] {
+  return [
+    ...new Set([...changed(before, after), ...changed(after, before)].map((key) => key.join('.'))),
+  ];
+}
+
+/** The access file decides these alone, even by saying nothing. Changes of the connection have their own checks. */
+const OF_ACCESS_FILE =
+  /^(?:namespaceRoles\.(?:grants|folder|mount|policy|loginMount)|injection\.kvEngines|vault\.(?:addr|auth\.kubernetes\.mount))$/;
+/** The access file decides these if it has them. */
+const IF_GENERATED =
+  /^(?:global\.imageRegistry|vault\.(?:ca\.pem|tlsServerName)|config\.vault\.namespace)$/;
+
+/**
+ * A value that no file in this directory explains was given with --set, or in another directory.
+ * @param next the values that the upgrade would have
+ */
+export function droppedValues(
+  { plan, files }: Situation,
+  current: Revision,
+  next: Fields,
+): Objection[] {
+  const isExplained = (key: Key) => {
+    const name = key.join('.');
+    const [had, will] = [valueAt(current.values, key), valueAt(next, key)];
+    return (
+      OF_ACCESS_FILE.test(name) ||
+      (IF_GENERATED.test(name) && will !== undefined) ||
+      (name === 'namespaceRoles.namespaces' && plan.namespaces !== undefined) ||
+      valueAt(files.own?.values, key) !== undefined ||
+      isDeepStrictEqual(had, valueAt(files.generated?.values, key)) ||
+      (will !== undefined && valueAt(files.legacy?.values, key) !== undefined)
+    );
+  };
+  const dropped = changed(current.values, next).filter((key) => !isExplained(key));
+  if (dropped.length === 0) return [];
+  const lines = [
+    'This run would drop or replace these values of the Helm release, which values.own.yaml in this directory does not have:',
+    ...dropped.map((key) => `  ${key.join('.')}`),
+    'They were given with --set, or in another directory. To keep them, add them to values.own.yaml.',
+  ];
+  return [{ risk: 'values', lines }];
+}
+
+/** A colleague with an older CLI who adds a grant would otherwise downgrade the controllers. */
+export function downgrade(current: Revision, version: string): Objection[] {
+  const installed = versionOf(current) ?? '';
+  if (!current.hasWorked || !isNewer(installed, version)) return [];
+  const lines = [
+    `The cluster runs kubernetes-vault ${installed}, and this command would downgrade it to its own version, ${version}.`,
+    `Install the CLI in version ${installed} (docs/how-to/install-cli.md).`,
+  ];
+  return [{ risk: 'version', lines }];
+}
+
+/** A release is newer than its own pre-releases, such as 2.0.0-rc.1. */
+function isNewer(one: string, other: string): boolean {
+  const sortable = (version: string) => version.replace(/\+.*/, '').replace(/^([\d.]+)$/, '$1-zz');
+  return sortable(one).localeCompare(sortable(other), 'en', { numeric: true }) > 0;
+}

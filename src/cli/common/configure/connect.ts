@@ -1,0 +1,75 @@
+/** Logs in to the Vault that a plan is for, whichever Vault the shell's variables name. */
+import { messageOf } from '../../../shared/base/errors.ts';
+import { quoted } from '../../../shared/base/shell-quote.ts';
+import type { Environment } from '../../../shared/base/user-text.ts';
+import type { SetupPlan } from '../access/plan.ts';
+import { AdminSession } from '../caller/admin-session.ts';
+import { logInAsCaller, type VaultDeps } from '../caller/login.ts';
+import { findServer, sameAddress } from '../caller/server.ts';
+import { linesOf } from './change.ts';
+import { Refusal } from './refusal.ts';
+
+export interface Administrator extends Disposable {
+  readonly session: AdminSession;
+  /** How the user's shell calls the same Vault, for the commands in advice. */
+  readonly vaultCli: string;
+}
+
+/** With Vault 50 ms away, 16 requests at once read 300 grants in two seconds. */
+const CONCURRENCY = 16;
+
+/** @throws Refusal */
+export async function connectAsAdministrator(
+  { address, namespace = '' }: SetupPlan['vault'],
+  deps: VaultDeps,
+): Promise<Administrator> {
+  const { program } = findServer(deps.variables, { needsToken: true });
+  const { VAULT_NAMESPACE: _, BAO_NAMESPACE: __, ...rest } = deps.variables;
+  const variables = {
+    ...rest,
+    // Which of the two is set decides which token helper is asked.
+    ...(rest['BAO_ADDR'] && { BAO_ADDR: address }),
+    ...((rest['VAULT_ADDR'] || !rest['BAO_ADDR']) && { VAULT_ADDR: address }),
+    ...(namespace && { VAULT_NAMESPACE: namespace }),
+  };
+  const caller = await logInAsCaller({ ...deps, variables }).catch((error: unknown) => {
+    throw new Refusal(
+      `Cannot use Vault at ${address}:`,
+      ...linesOf(messageOf(error)).map((line) => `  ${line}`),
+    );
+  });
+  const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
+  return {
+    session: new AdminSession(caller, progress, { concurrency: CONCURRENCY, provesReads: false }),
+    vaultCli: inUsersShell(program, deps.variables, address, namespace),
+    [Symbol.dispose]: () => caller[Symbol.dispose](),
+  };
+}
+
+/** Each of these would override the address or the namespace, or change the form of Vault's answers. */
+const OVERRIDES = ['AGENT_ADDR', 'FORMAT', 'WRAP_TTL'].flatMap((name) => [
+  `VAULT_${name}`,
+  `BAO_${name}`,
+]);
+
+function inUsersShell(
+  program: string,
+  shell: Environment,
+  address: string,
+  namespace: string,
+): string {
+  const { VAULT_ADDR, BAO_ADDR, VAULT_NAMESPACE, BAO_NAMESPACE } = shell;
+  const isSameAddress = sameAddress(BAO_ADDR || VAULT_ADDR || '', address);
+  const isSameNamespace = (BAO_NAMESPACE || VAULT_NAMESPACE || '') === namespace;
+  const unset = [
+    ...OVERRIDES,
+    ...(isSameAddress ? [] : ['BAO_ADDR']),
+    ...(isSameNamespace ? [] : ['BAO_NAMESPACE']),
+  ];
+  const changes = [
+    ...unset.filter((name) => shell[name] !== undefined).map((name) => `-u ${name}`),
+    ...(isSameAddress ? [] : [`VAULT_ADDR=${quoted(address)}`]),
+    ...(isSameNamespace ? [] : [`VAULT_NAMESPACE=${quoted(namespace)}`]),
+  ];
+  return changes.length === 0 ? program : `env ${changes.join(' ')} ${program}`;
+}

@@ -1,0 +1,113 @@
+/** Notices a run that is aimed at the wrong Vault or cluster, as after a change of VAULT_ADDR or of the context. */
+import { text } from '../../../shared/base/json.ts';
+import { clusterMark } from '../access/marks.ts';
+import type { SetupPlan } from '../access/plan.ts';
+import { sameAddress } from '../caller/server.ts';
+import type { Objection } from './refusal.ts';
+import type { Situation } from './situation.ts';
+import { lastValues, valueAt } from './values-files.ts';
+import { otherClusters } from './vault-state.ts';
+
+const CHECK_VAULT = 'Check VAULT_ADDR and VAULT_NAMESPACE, and the context of your kubeconfig.';
+const CHECK_CLUSTER = 'If you meant another cluster, change the context of your kubeconfig.';
+
+interface Connection {
+  readonly address?: string | undefined;
+  readonly vaultNamespace?: string | undefined;
+}
+
+/** What can be told without a token for Vault. */
+export function installationObjections(plan: SetupPlan): Objection[] {
+  return [...otherVault(plan, [installedHere(plan)]), ...otherName(plan)];
+}
+
+export function destinationObjections(situation: Situation): Objection[] {
+  const { plan, files } = situation;
+  const connectionIn = (values: unknown): Connection => ({
+    address: text(valueAt(values, 'vault.addr')),
+    vaultNamespace: text(valueAt(values, 'config.vault.namespace')),
+  });
+  // An installation can differ from the last values on purpose, as by an override in a HelmRelease.
+  const last = lastValues(situation);
+  const earlier = [installedHere(plan), last && connectionIn(last)];
+  const moved = otherVault(plan, earlier, connectionIn(files.own?.values));
+  const renamed = otherName(plan);
+  return [
+    ...(moved.length > 0 ? moved : emptyVault(situation)),
+    ...(renamed.length > 0 ? renamed : secondName(situation)),
+  ];
+}
+
+function installedHere({ installed, namespace }: SetupPlan): SetupPlan['installed'] {
+  return installed?.namespace === namespace ? installed : undefined;
+}
+
+/** @param own what the user's own values set, which this run doesn't change */
+function otherVault(
+  { vault }: SetupPlan,
+  earlier: readonly (Connection | undefined)[],
+  own: Connection = {},
+): Objection[] {
+  const known = earlier.flatMap((one) => (one?.address ? [{ ...one, address: one.address }] : []));
+  const isSame = ({ address, vaultNamespace }: (typeof known)[number]) =>
+    (own.address !== undefined || sameAddress(address, vault.addressForPods)) &&
+    (own.vaultNamespace !== undefined || vaultNamespace === vault.namespace);
+  if (known[0] === undefined || known.some(isSame)) return [];
+  const describe = ({ address, vaultNamespace }: Connection) =>
+    `${address}${vaultNamespace ? `, in the Vault namespace ${vaultNamespace}` : ''}`;
+  const lines = [
+    "This run would point the cluster's pods at another Vault.",
+    `  now:   ${describe(known[0])}`,
+    `  after: ${describe({ address: vault.addressForPods, vaultNamespace: vault.namespace })}`,
+    CHECK_VAULT,
+  ];
+  return [{ risk: 'vault', lines }];
+}
+
+/** With `pod-vault-addr`, the values stay the same whichever Vault the run configures. */
+function emptyVault({ plan, names, vault }: Situation): Objection[] {
+  const hasTraces =
+    vault.mounts.has(names.accounts) ||
+    vault.mounts.has(names.pods) ||
+    vault.policyNames.has(names.controllers);
+  if (hasTraces || installedHere(plan)?.cluster !== plan.cluster.name) return [];
+  const lines = [
+    `The installed controllers use auth/${names.accounts}, which the Vault at ${plan.vault.address} doesn't have. This run would set up that Vault from scratch.`,
+    CHECK_VAULT,
+  ];
+  return [{ risk: 'vault', lines }];
+}
+
+function otherName({ installed, cluster, namespace }: SetupPlan): Objection[] {
+  if (installed?.cluster === undefined) return [];
+  if (installed.namespace !== namespace) {
+    const lines = [
+      `The cluster already has kubernetes-vault in the namespace ${installed.namespace}, and this run would install a second one in ${namespace}.`,
+      `${CHECK_CLUSTER} Otherwise, write this in the access file: namespace: ${installed.namespace}`,
+    ];
+    return [{ risk: 'name', lines }];
+  }
+  return installed.cluster === cluster.name ? [] : [renaming(installed.cluster, cluster.name)];
+}
+
+/** Vault knows the cluster by its UID, even if the installation couldn't be read. */
+function secondName({ plan, names, vault }: Situation): Objection[] {
+  if (vault.mounts.has(names.pods)) return [];
+  return otherClusters(vault.mounts, plan)
+    .filter((other) => {
+      const description = `${vault.mounts.get(`${other}-pods`)?.description},`;
+      return (
+        description.startsWith(clusterMark(plan.cluster)) &&
+        description.includes(`, controllers in ${plan.namespace},`)
+      );
+    })
+    .map((other) => renaming(other, plan.cluster.name));
+}
+
+function renaming(before: string, after: string): Objection {
+  const lines = [
+    `The cluster in your kubeconfig is already set up as ${before}. This run would switch its pods to the name and folders of ${after}.`,
+    `${CHECK_CLUSTER} Otherwise, write this in the access file: cluster: ${before}`,
+  ];
+  return { risk: 'name', lines };
+}

@@ -1,0 +1,119 @@
+/** Reads, plans and refuses. Whatever stops a run here does so before its first change. */
+import { namesInVault, type SetupPlan } from '../access/plan.ts';
+import type { AdminSession } from '../caller/admin-session.ts';
+import type { Change, Step } from './change.ts';
+import { destinationObjections } from './destination.ts';
+import { type Engines, engineOf, hasVersions, withEngines } from './engines.ts';
+import { folderWarnings, refuseFolderInUse, refuseNewOverlap } from './folders.ts';
+import { planKeys } from './keys.ts';
+import {
+  describeMounts,
+  disableLockout,
+  enableMount,
+  mountObjections,
+  mountsToRetune,
+} from './mounts.ts';
+import { omissionObjections } from './omissions.ts';
+import { planPolicies, refuseUnmarkedPolicies } from './policies.ts';
+import { requireConsent } from './refusal.ts';
+import { planRoles, refuseUnlistedRoles } from './roles.ts';
+import type { Run, Situation } from './situation.ts';
+import { planValues, refuseOtherClustersValues, type ValuesPlan } from './values.ts';
+import { readValuesFiles, requireWritable } from './values-files.ts';
+import { ignoreDenial, readVault, requirePermissions } from './vault-state.ts';
+
+export interface Planned {
+  readonly situation: Situation;
+  readonly steps: readonly Step[];
+  readonly values: ValuesPlan;
+  /** For the end of a run that has made the changes. */
+  readonly notes: readonly string[];
+  /** For the end of any run. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * @param directory where the values files are
+ * @throws Stop
+ */
+export async function planChanges(
+  session: AdminSession,
+  given: SetupPlan,
+  run: Run,
+  directory: string,
+): Promise<Planned> {
+  const isDryRun = run.dryRun ?? false;
+  const names = namesInVault(given.cluster.name);
+  const files = readValuesFiles(directory);
+  const vault = await readVault(session, given, isDryRun);
+  // In the wrong Vault or cluster, the advice of all later checks would mislead.
+  const first = { plan: given, names, vault, files, run };
+  const objections = [...destinationObjections(first), ...mountObjections(first)];
+  refuseUnmarkedPolicies(first);
+  if (objections.length === 0) refuseOtherClustersValues(first);
+  requireConsent([...objections, ...omissionObjections(first)], run);
+  refuseOtherClustersValues(first);
+
+  const situation = { ...first, plan: withEngines(given, vault.engines, run.vaultCli) };
+  refuseNewOverlap(situation);
+  await refuseFolderInUse(situation, (folder) => listFolder(session, vault.engines, folder));
+  refuseUnlistedRoles(situation);
+  const planned = stepsFor(situation);
+
+  const tuned = mountsToRetune(situation).map(
+    (one) => [`sys/auth/${one}/tune`, 'update', 'sudo'] as const,
+  );
+  await requirePermissions(session, isDryRun, tuned);
+  for (const change of isDryRun ? [] : planned.values.changes) {
+    if ('file' in change) requireWritable(directory, change.file, change.kind === 'delete-file');
+  }
+  return planned;
+}
+
+function stepsFor(situation: Situation): Planned {
+  const { plan, names, vault } = situation;
+  const values = planValues(situation);
+  const roles = planRoles(situation);
+  const policies = planPolicies(situation);
+  const { change: keys, notes: notesOnKeys } = planKeys(situation);
+  const login = `auth/${names.accounts}/role/role-id`;
+  const createsLogin = (change: Change) =>
+    'path' in change && change.path === login && !vault.roles.has(login);
+  const steps = [
+    // Discovery can fail, so only what the attempt needs comes before it.
+    enableMount(situation, names.accounts, 'jwt'),
+    roles.changes.filter(createsLogin),
+    keys?.kind === 'discover-keys' ? [keys] : [],
+    enableMount(situation, names.pods, 'approle'),
+    describeMounts(situation),
+    disableLockout(situation),
+    // The roles come before the policies, so that a shorter list of namespaces is in force before a new folder is.
+    roles.changes.filter((change) => !createsLogin(change)),
+    policies.changes,
+    keys?.kind === 'write' ? [keys] : [],
+    ...values.changes.map((change) => [change]),
+  ];
+  const noteOnVersion = `${plan.kv}/ is a KV engine of version 1. Rollouts need version 2, and stay off.`;
+  return {
+    situation,
+    steps: steps.filter((step) => step.length > 0),
+    values,
+    notes: [
+      ...(hasVersions(vault.engines, plan) ? [] : [noteOnVersion]),
+      ...roles.notes,
+      ...notesOnKeys,
+    ],
+    warnings: [...values.warnings, ...folderWarnings(situation, policies.folderPolicy)],
+  };
+}
+
+/** Returns undefined if the token may not list the folder. */
+async function listFolder(
+  session: AdminSession,
+  engines: Engines,
+  folder: string,
+): Promise<string[] | undefined> {
+  const { mount = '', kvVersion } = engineOf(engines, folder) ?? {};
+  const path = kvVersion === 2 ? `${mount}/metadata${folder.slice(mount.length)}` : folder;
+  return (await session.list(path).catch(ignoreDenial))?.keys;
+}

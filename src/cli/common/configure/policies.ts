@@ -1,0 +1,125 @@
+/** The policies. The rules above a policy's marker are rewritten, and those below it are kept. */
+import { EARLIER_MARK, POLICY_MARKER } from '../access/marks.ts';
+import type { namesInVault } from '../access/plan.ts';
+import { grantedNamespaces, setupPolicies } from '../access/policies.ts';
+import { type Change, difference, linesOf } from './change.ts';
+import { hasVersions } from './engines.ts';
+import { refuseTakenName } from './mounts.ts';
+import { refuseLostRules, rulesLeftBehind } from './own-rules.ts';
+import { hasMarker, pathOf, rulesAboveMarker, rulesIn, textBelowMarker } from './policy-text.ts';
+import { Refusal, Stop } from './refusal.ts';
+import type { Situation } from './situation.ts';
+import { type AuthMounts, policyPath } from './vault-state.ts';
+
+const PLACEHOLDERS = { accountsAccessor: '<accounts-accessor>', podsAccessor: '<pods-accessor>' };
+
+/** A mount that doesn't exist yet has no accessor, so its placeholder stays until the policy is written. */
+export function withAccessors(
+  text: string,
+  mounts: AuthMounts,
+  { accounts, pods }: ReturnType<typeof namesInVault>,
+): string {
+  return text
+    .replaceAll(PLACEHOLDERS.accountsAccessor, (same) => mounts.get(accounts)?.accessor ?? same)
+    .replaceAll(PLACEHOLDERS.podsAccessor, (same) => mounts.get(pods)?.accessor ?? same);
+}
+
+/** The policies of the namespaces that no grant names any more. */
+export function formerGrants({ plan, names, vault }: Situation): string[] {
+  const wanted = new Set(grantedNamespaces(plan).map((name) => names.grantsPrefix + name));
+  return [...vault.policies.keys()].filter(
+    (name) => name.startsWith(names.grantsPrefix) && !wanted.has(name),
+  );
+}
+
+export function refuseUnmarkedPolicies({ names, vault }: Situation): void {
+  const shared = [names.ownRoleId, names.ownFolder, names.controllers];
+  for (const [name, text] of vault.policies) {
+    if (hasMarker(text) || !(shared.includes(name) || name.startsWith(names.grantsPrefix)))
+      continue;
+    if (!vault.mounts.has(names.accounts) && !vault.mounts.has(names.pods))
+      refuseTakenName(`The policy ${name}`);
+    throw new Stop(
+      `The policy ${name} doesn't have the comment that marks the policies of kubernetes-vault, so nothing was changed. If it is someone else's, rename it.`,
+      'Otherwise, put this comment back on a line of its own, below the generated rules and above yours:',
+      POLICY_MARKER,
+    );
+  }
+}
+
+/** Also returns the text that the policy for the folders has after the run. */
+export function planPolicies(situation: Situation): { changes: Change[]; folderPolicy: string } {
+  const { plan, names, vault, run } = situation;
+  const isVersion2 = hasVersions(vault.engines, plan);
+  const generated = setupPolicies(plan, {
+    ...PLACEHOLDERS,
+    dataPrefix: isVersion2 ? `${plan.kv}/data` : plan.kv,
+    onMetadata: isVersion2 ? 'read' : 'deny',
+  });
+  const changes: Change[] = [];
+  for (const name of formerGrants(situation)) {
+    const stored = vault.policies.get(name);
+    if (textBelowMarker(stored).trim() !== '') {
+      generated[name] = '# This namespace has no grant any more.';
+      continue;
+    }
+    refuseLostRules(situation, name, '');
+    const details = difference(linesOf(stored), []);
+    changes.push({
+      kind: 'delete',
+      path: policyPath(name),
+      summary: `delete the policy ${name}`,
+      details,
+    });
+  }
+
+  let folderPolicy = vault.policies.get(names.ownFolder) ?? '';
+  const leftBehind: string[] = [];
+  for (const [name, template] of Object.entries(generated)) {
+    const stored = vault.policies.get(name);
+    const rules = withAccessors(template, vault.mounts, names);
+    let text = `${rules}\n${POLICY_MARKER}\n${textBelowMarker(stored)}`.trimEnd();
+    if (text === stored) continue;
+    refuseLostRules(situation, name, text);
+    leftBehind.push(...rulesLeftBehind(situation, name, rules));
+    if (name === names.ownFolder) {
+      text = [text, ...rulesOfEarlierFolder(situation, text)].join('\n');
+      folderPolicy = text;
+    }
+    // The first text of the other policies is the same for every cluster.
+    const isWorthShowing =
+      run.dryRun || stored !== undefined || name.startsWith(names.grantsPrefix);
+    const details = isWorthShowing ? difference(linesOf(stored), linesOf(text)) : [];
+    const summary = `write the policy ${name}`;
+    changes.push({ kind: 'write-policy', name, text: `${text}\n`, summary, details });
+  }
+  // One flag confirms them all, so the message has them all.
+  if (leftBehind.length > 0 && !run.rulesChecked) refuseMovedPaths(leftBehind, run.thisRun);
+  return { changes, folderPolicy };
+}
+
+function refuseMovedPaths(lines: readonly string[], thisRun: string): never {
+  throw new Refusal(
+    ...lines,
+    ...(lines.some((line) => line.includes('-accessor>'))
+      ? ['Your rules can have the same placeholder for the new accessor, which is filled in later.']
+      : []),
+    `Below the marker, add the rules that the new paths need. Then run: ${thisRun} --rules-checked`,
+  );
+}
+
+/** After a change of the folder, running pods still read the old one, so its rules move below the marker. */
+function rulesOfEarlierFolder({ plan: { kv }, names, vault }: Situation, text: string): string[] {
+  const accessor = vault.mounts.get(names.pods)?.accessor;
+  if (accessor === undefined) return [];
+  // A path that differs only by the data/ of KV version 2 is the same folder.
+  const folderOf = (rule: string) => `/${pathOf(rule)}`.replace(`/${kv}/data/`, `/${kv}/`);
+  const folders = new Set(rulesIn(text).map(folderOf));
+  const isForDatabaseRoles = (rule: string) => pathOf(rule).endsWith('}}.*');
+  return rulesAboveMarker(vault.policies.get(names.ownFolder))
+    .filter(
+      (rule) =>
+        rule.includes(accessor) && !isForDatabaseRoles(rule) && !folders.has(folderOf(rule)),
+    )
+    .flatMap((rule) => [`${EARLIER_MARK}. Delete this rule when no pod reads it any more.`, rule]);
+}

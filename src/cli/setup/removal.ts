@@ -1,0 +1,158 @@
+/** Plans the removal of a cluster's auth mounts, policies and entities. It touches no secret. */
+import { elements, fields } from '../../shared/base/json.ts';
+import { clusterMark, SETUP_MARK } from '../common/access/marks.ts';
+import { ENTITIES_PER_REQUEST, namesInVault, type SetupPlan } from '../common/access/plan.ts';
+import { setupRoles } from '../common/access/roles.ts';
+import type { AdminSession } from '../common/caller/admin-session.ts';
+import type { Permission } from '../common/caller/permissions.ts';
+import type { Change, Step } from '../common/configure/change.ts';
+import { hasMarker } from '../common/configure/policy-text.ts';
+import { Refusal } from '../common/configure/refusal.ts';
+import type { Run } from '../common/configure/situation.ts';
+import {
+  policyPath,
+  readAuthMounts,
+  readPolicies,
+  refuseTerraform,
+  requirePermissions,
+} from '../common/configure/vault-state.ts';
+
+export interface Removal {
+  readonly steps: readonly Step[];
+  /** Advice on the policies that stay, because they may be someone else's. */
+  readonly leftovers: readonly string[];
+  /** Set while pods have tokens. A dry run shows its list first. */
+  readonly refusal: Refusal | undefined;
+}
+
+/** @throws Stop */
+export async function planRemoval(
+  session: AdminSession,
+  plan: SetupPlan,
+  run: Run & { readonly clusterIsGone?: boolean | undefined },
+): Promise<Removal> {
+  const isDryRun = run.dryRun ?? false;
+  const names = namesInVault(plan.cluster.name);
+  const logins = setupRoles(plan).flatMap(({ kind, path }) => (kind === 'login' ? path : []));
+  const leases = `sys/leases/lookup/auth/${names.pods}/login`;
+  await requirePermissions(session, isDryRun, permissionsFor(names, logins, leases));
+  const all = await readAuthMounts(session);
+  refuseTerraform(
+    all,
+    names,
+    'Remove the resources there. See docs/reference/terraform.md for what to check first.',
+  );
+  const mounts = [names.pods, names.accounts].flatMap((mount) => {
+    const found = all.get(mount);
+    return found ? { mount, ...found } : [];
+  });
+  // A cluster that is gone is known only by its name.
+  const mark = run.clusterIsGone || plan.cluster.id === '' ? SETUP_MARK : clusterMark(plan.cluster);
+  const foreign = mounts.findLast(({ description }) => !description.startsWith(mark));
+  if (foreign) {
+    throw new Refusal(
+      `setup has not created auth/${foreign.mount} for this cluster. Its description is:`,
+      `  ${foreign.description}`,
+      `Check --cluster and your kubeconfig. If that cluster no longer exists, run: ${run.thisRun} --cluster-is-gone`,
+    );
+  }
+
+  const shared = [names.ownRoleId, names.ownFolder, names.controllers];
+  const policies = (await session.list('sys/policies/acl')).keys.filter(
+    (name) => shared.includes(name) || name.startsWith(names.grantsPrefix),
+  );
+  await requirePermissions(
+    session,
+    isDryRun,
+    policies.map((name) => [policyPath(name), 'read', 'delete']),
+  );
+  const texts = [...(await readPolicies(session, policies))];
+  const unmarked = texts.filter(([, text]) => !hasMarker(text));
+  const deletion = (path: string, what: string): Change => ({
+    kind: 'delete',
+    path,
+    summary: `delete ${what}`,
+  });
+  const steps: Step[] = [
+    // The logins go first, or a new login would create an entity again.
+    all.has(names.accounts) ? logins.map((path) => deletion(path, path)) : [],
+    ...(await entitySteps(
+      session,
+      mounts.map(({ accessor }) => accessor),
+    )),
+    // A policy goes with all the rules that the user has added to it.
+    texts
+      .filter(([, text]) => hasMarker(text))
+      .map(([name]) => deletion(policyPath(name), `the policy ${name}`)),
+    // A mount goes with all its roles.
+    ...mounts.map(
+      ({ mount }): Step => [{ kind: 'disable', mount, summary: `disable auth/${mount}` }],
+    ),
+  ];
+  const leftovers = [
+    "These policies are kept, because they don't have the comment that marks the policies of kubernetes-vault. Unless they are someone else's, run:",
+    ...unmarked.map(([name]) => `  ${run.vaultCli} policy delete ${name}`),
+  ];
+  const tokens = (await session.list(leases)).keys.length;
+  return {
+    steps,
+    leftovers: unmarked.length > 0 ? leftovers : [],
+    refusal: tokens > 0 ? tokensRemain(names.pods, tokens, run) : undefined,
+  };
+}
+
+function permissionsFor(
+  names: ReturnType<typeof namesInVault>,
+  logins: readonly string[],
+  leases: string,
+): Permission[] {
+  return [
+    ['sys/auth', 'read'],
+    ['sys/policies/acl/', 'list'],
+    [`${leases}/`, 'list', 'sudo'],
+    [`sys/auth/${names.accounts}`, 'delete', 'sudo'],
+    [`sys/auth/${names.pods}`, 'delete', 'sudo'],
+    ...logins.map((path): Permission => [path, 'delete']),
+    ['identity/entity/id/', 'list'],
+    ['identity/entity/batch-delete', 'update'],
+    ['identity/entity-alias/id/*', 'delete'],
+  ];
+}
+
+/** The entities would outlive the mounts. One that also has a login of another mount only loses its alias. */
+async function entitySteps(session: AdminSession, accessors: readonly string[]): Promise<Step[]> {
+  const { keyInfo } = await session.list('identity/entity/id');
+  const entities: string[] = [];
+  const aliases: Change[] = [];
+  for (const [entity, info] of Object.entries(keyInfo)) {
+    const all = elements(fields(info)['aliases']).map(fields);
+    const own = all.filter((alias) => accessors.includes(String(alias['mount_accessor'])));
+    if (own.length > 0 && own.length === all.length) {
+      entities.push(entity);
+      continue;
+    }
+    for (const id of own.map((alias) => String(alias['id']))) {
+      const summary = `delete the alias ${id}, and keep its entity`;
+      aliases.push({ kind: 'delete', path: `identity/entity-alias/id/${id}`, summary });
+    }
+  }
+  // One batch at a time, so that other clusters' logins get their turn at Vault's identity store.
+  const batches = Map.groupBy(entities, (_, index) => Math.floor(index / ENTITIES_PER_REQUEST));
+  const deletions = [...batches.values()].map((ids): Step => {
+    const summary = `delete the entities of these logins: ${ids.length}`;
+    return [
+      { kind: 'write', path: 'identity/entity/batch-delete', body: { entity_ids: ids }, summary },
+    ];
+  });
+  return [...deletions, aliases];
+}
+
+function tokensRemain(pods: string, count: number, { vaultCli }: Run): Refusal {
+  return new Refusal(
+    `Some pods still have tokens of auth/${pods}: ${count}.`,
+    'Removing the mount would end them, together with their database users and other leases. Stop those pods first.',
+    'Vault revokes a token even if it fails to drop its users (docs/reference/revocation.md#if-a-revocation-fails).',
+    'The token of a pod that is gone expires within a day. To end all of them now:',
+    `  ${vaultCli} lease revoke -prefix -sync auth/${pods}/login`,
+  );
+}
