@@ -1,16 +1,15 @@
 /** The Terraform file of `setup`, applied by the real OpenTofu and Terraform to a real Vault. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { afterEach, test } from 'node:test';
 import { parse } from 'yaml';
-import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/cli/common/access/marks.ts';
+import { POLICY_MARKER, TERRAFORM_SUFFIX } from '../../src/cli/common/access/marks.ts';
 import type { SetupPlan } from '../../src/cli/common/access/plan.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
-import { blocksIn, sectionOf } from '../support/docs/markdown.ts';
 import { formerCheckout } from '../support/former/former-dist.ts';
 import { shared } from '../support/installation/shared.ts';
 import { quoting } from '../support/quoting.ts';
@@ -19,15 +18,14 @@ import { Administrator, kvOn, planFor } from '../support/setup.ts';
 import { restoreSetup } from '../support/stored.ts';
 import { Tofu } from '../support/tofu.ts';
 import { NAMESPACE_ROLE, tokenIssuer } from '../support/vault/service-accounts.ts';
+import { fromGuide, NO_CHANGES, tokenWith } from './vault.ts';
 
 interface Answer {
   readonly data: Record<string, string>;
   readonly auth: { readonly client_token: string };
 }
 
-const GUIDE = readFileSync(join(import.meta.dirname, '../../docs/reference/terraform.md'), 'utf8');
 const DENIED = { status: 403 };
-const NO_CHANGES = 'plan -detailed-exitcode';
 const MAIL = 'secret/data/shared/mail';
 const ACCESS = {
   folder: 'teams/{namespace}/prod',
@@ -42,13 +40,21 @@ const ACCESS = {
 const cluster = tokenIssuer();
 const vault = await shared(startWithSecrets());
 
+// A plan would refuse the folder of an earlier test's cluster.
+afterEach(async () => {
+  const { data } = await vault.request<Answer>('GET', 'sys/auth');
+  for (const mount of Object.keys(data).filter((path) => path !== 'token/')) {
+    await vault.request('DELETE', `sys/auth/${mount}`);
+  }
+});
+
 async function startWithSecrets(): Promise<OpenBao> {
   const server = await startOpenBao();
   await kvOn(server);
   await kvOn(server, 'old/kv', 1);
   for (const type of ['database', 'pki'])
     await server.request('POST', `sys/mounts/${type}`, { type });
-  for (const path of ['shared/mail', 'teams/shop/prod/db', 'apps/shop/db']) {
+  for (const path of ['shared/mail', 'teams/shop/prod/db']) {
     await server.request('POST', `secret/data/${path}`, { data: { password: 'hunter2' } });
   }
   return server;
@@ -60,19 +66,9 @@ function planOf(name: string, more: Partial<SetupPlan> = {}): SetupPlan {
 
 const post = (path: string, body = {}) => vault.request<Answer>('POST', path, body);
 
-/** The first block of a section of the guide, for another cluster than `prod`. */
-function fromGuide(section: string, language: string, name: string): string {
-  const [text = ''] = blocksIn(sectionOf(GUIDE, section), language);
-  return text.replaceAll(/prod(?=[-_])/g, name);
-}
-
 /** The variables for a token that has only the guide's policy. */
-async function leastRights(name: string, headers = {}): Promise<NodeJS.ProcessEnv> {
-  const policy = fromGuide('The token', 'hcl', name);
-  await vault.request('POST', `sys/policies/acl/for-${name}`, { policy }, headers);
-  const body = { policies: [`for-${name}`] };
-  const { auth } = await vault.request<Answer>('POST', 'auth/token/create', body, headers);
-  return { VAULT_TOKEN: auth.client_token };
+function leastRights(name: string, headers = {}): Promise<NodeJS.ProcessEnv> {
+  return tokenWith(vault, fromGuide('The token', 'hcl', name), headers);
 }
 
 /** Creates a namespace's role as the controllers do. */
@@ -266,7 +262,9 @@ test('the imports take over the script’s installation, and a running pod notic
   await tofu.run(NO_CHANGES);
 });
 
-test('the imports take over a stored setup from before layouts and grants', async () => {
+test('the imports take over a stored setup from before layouts and grants', async (t) => {
+  await post('secret/data/apps/shop/db', { data: { password: 'hunter2' } });
+  t.after(() => vault.request('DELETE', 'secret/metadata/apps/shop/db'));
   await restoreSetup(vault, cluster, 'before-grants');
   await createRole('former', 'shop');
   const pod = await podOf('former', 'shop');
@@ -289,6 +287,7 @@ test('Terraform applies the file, also over that of the last release, and a runn
   const values = parse(await fresh.run('output -raw kubernetes_vault_fresh_values'));
   assert.equal(values.namespaceRoles.managedBy, 'terraform');
 
+  // The folder overlaps that of `fresh`, which the last release allowed.
   using upgraded = await Tofu.initialized(vault, 'terraform');
   const checkout = await formerCheckout(upgraded.folder.path);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), join(checkout, 'node_modules'));
@@ -373,25 +372,13 @@ test('the layout of a mount without roles changes as the file’s comment says',
   using tofu = await Tofu.initialized(vault);
   await tofu.apply(setupTerraform(planOf('empty')));
   const file = setupTerraform(planOf('empty', ACCESS));
+  await assert.rejects(tofu.apply(file), /no secrets found/);
+  await new Administrator(vault).types(String(/(?<=check with: )vault auth tune .*/.exec(file)));
+  const ofAnother = { ...planOf('empty').cluster, id: 'another-uid' };
   await assert.rejects(
-    tofu.apply(file),
-    quoting('src/cli/setup/terraform/checks.ts', 'no secrets found'),
+    tofu.apply(setupTerraform(planOf('empty', { ...ACCESS, cluster: ofAnother }))),
+    quoting('src/cli/setup/terraform/checks.ts', 'belongs to another cluster'),
   );
-  await new Administrator(vault).types(String(/(?<=then: )vault auth tune .*/.exec(file)));
-  assert.match(await tofu.apply(file), / 0 destroyed/);
-});
-
-test('the file of another cluster is refused, until the administrator says that it was rebuilt', async () => {
-  using tofu = await Tofu.initialized(vault);
-  const plan = planOf('twin');
-  await tofu.apply(setupTerraform(plan));
-  const file = setupTerraform({ ...plan, cluster: { ...plan.cluster, id: 'another-uid' } });
-  const output = await tofu.apply(file).catch(String);
-  assert.match(
-    output,
-    quoting('src/cli/setup/terraform/checks.ts', /auth\/twin-pods /, 'belongs to another cluster'),
-  );
-  await new Administrator(vault).types(String(/vault auth tune \S+ \S+/.exec(output)));
   assert.match(await tofu.apply(file), / 0 destroyed/);
 });
 
@@ -454,7 +441,7 @@ test('an engine that is missing or of another kind stops the plan, and version 1
       / 1/,
     ),
   );
-  await tofu.apply(setupTerraform({ ...wrong, engines: ACCESS.engines }));
+  await tofu.apply(setupTerraform({ ...wrong, engines: ACCESS.engines, namespaces: ['shop'] }));
   await post('old/kv/apps/shop/db', { a: 'b' });
   await createRole('old', 'shop');
   await (await podOf('old', 'shop')).read('old/kv/apps/shop/db');
@@ -508,7 +495,7 @@ test('a file for a Vault namespace is applied only there', async (t) => {
   await post('sys/namespaces/team');
   await kvOn(vault, 'secret', 2, inTeam);
   const file = setupTerraform(
-    planOf('nested', { vault: { ...planOf('').vault, namespace: 'team' } }),
+    planOf('nested', { namespaces: ['*'], vault: { ...planOf('').vault, namespace: 'team' } }),
   );
   using tofu = await Tofu.initialized(vault);
   await assert.rejects(
@@ -542,22 +529,4 @@ module "inner" {
     quoting('src/cli/setup/terraform/checks.ts', 'of the new layout', /: prod\. /),
   );
   assert.deepEqual(await stateOf(vault, 'inner'), before);
-});
-
-test('a plan warns of the clusters whose folders overlap this one’s', async () => {
-  const folders = {
-    above: 'x',
-    below: 'x/y/z',
-    any: 'x/{namespace}/z',
-    beside: 'x/yz',
-    equal: 'x/y',
-  };
-  for (const [name, folder] of Object.entries(folders)) {
-    const description = mountMark(planOf(name, { folder }));
-    await post(`sys/auth/${name}-pods`, { type: 'approle', description });
-  }
-  using tofu = await Tofu.initialized(vault);
-  tofu.use(setupTerraform(planOf('overlap', { folder: 'x/y' })));
-  const [, warning = ''] = (await tofu.run('plan')).split('Warning: Check block');
-  assert.deepEqual(warning.match(/\w+(?=\s+\(secret)/g), ['above', 'any', 'below', 'equal']);
 });

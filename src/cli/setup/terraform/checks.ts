@@ -1,13 +1,21 @@
 /** The data sources with which the Terraform file stops before it changes a Vault that it does not fit. None reads a secret. */
-import { clusterMark } from '../../common/access/marks.ts';
+import { clusterMark, SETUP_MARK } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
 import { splitKvPath } from '../../common/access/policies.ts';
 import { terraformName } from './names.ts';
-import { block, Expression, quoted } from './syntax.ts';
+import { block, Expression, quoted, withRemedy } from './syntax.ts';
 
 export interface Check {
   readonly address: string;
   readonly text: string;
+}
+
+/** What `setup` knows of the cluster's installation, and which changes to it the user has accepted. */
+export interface Installation {
+  /** Whether the cluster already has controllers that log in at the mounts of this file. */
+  readonly isInstalled?: boolean | undefined;
+  /** The values of `--as-given`. */
+  readonly asGiven?: readonly string[] | undefined;
 }
 
 interface Condition {
@@ -28,9 +36,10 @@ function check(
   const blocks = conditions.map(({ holds, otherwise }) =>
     block('postcondition', { condition: new Expression(holds), error_message: otherwise }),
   );
+  const lifecycle = blocks.length > 0 ? block('lifecycle', ...blocks) : '';
   return {
     address: `data.${type}.${name}`,
-    text: block(`data "${type}" "${name}"`, settings, block('lifecycle', ...blocks)),
+    text: block(`data "${type}" "${name}"`, settings, lifecycle),
   };
 }
 
@@ -49,6 +58,20 @@ export function checkPath(
   return check('vault_generic_secret', name, settings, conditions);
 }
 
+/**
+ * Lists the names at any path, despite the name of the data source.
+ * @param remedy what to do if the list is empty or denied, on which the provider fails
+ */
+export function listPath(
+  name: string,
+  settings: { count: Expression; path: string | Expression },
+  conditions: readonly Condition[],
+  remedy: string,
+): Check {
+  const { address, text } = check('vault_kv_secrets_list', name, settings, conditions);
+  return { address, text: withRemedy(remedy, text) };
+}
+
 /** Like `DATA`, for use in another block. */
 export function dataOf({ address }: Pick<Check, 'address'>): string {
   return `jsondecode(nonsensitive(${address}.data_json))`;
@@ -59,16 +82,51 @@ export function descriptionIn(data: string, mount: string): string {
   return `try(${data}[${quoted(`${mount}/`)}].description, "")`;
 }
 
-export function vaultChecks(plan: SetupPlan): Check[] {
-  const mounts = sameCluster(plan);
+/** The data of sys/auth before any change, as code. */
+export function authMounts(plan: SetupPlan): string {
+  return dataOf({ address: `data.vault_generic_secret.${terraformName(plan, 'mounts')}` });
+}
+
+/** Code for the descriptions of the cluster's two mounts. An interrupted apply may have written only one of them. */
+function ownDescriptions(plan: SetupPlan, mounts: string): string {
+  const { accounts, pods } = namesInVault(plan.cluster.name);
+  return `[${descriptionIn(mounts, accounts)}, ${descriptionIn(mounts, pods)}]`;
+}
+
+/** Code that tells a first installation or a move from an installation that already has its folder. */
+export function isNewFolder(plan: SetupPlan): string {
+  return `local.${terraformName(plan, 'is_new_folder')}`;
+}
+
+/** Defines what `isNewFolder` refers to. */
+export function newFolderLocal(plan: SetupPlan): string {
+  const hasFolder = `strcontains(text, ${quoted(folderMark(plan))})`;
+  const isNew = `!anytrue([for text in ${ownDescriptions(plan, authMounts(plan))} : ${hasFolder}])`;
+  return block('locals', { [terraformName(plan, 'is_new_folder')]: new Expression(isNew) });
+}
+
+function folderMark({ kv, folder }: SetupPlan): string {
+  return `, folder ${kv}/${folder}, `;
+}
+
+export function vaultChecks(
+  plan: SetupPlan,
+  { isInstalled = false, asGiven = [] }: Installation,
+): Check[] {
+  const { namespaces = ['*'] } = plan;
   return [
     ...(plan.vault.namespace ? [providerNamespace(plan, plan.vault.namespace)] : []),
     checkPath(terraformName(plan, 'engines'), 'sys/mounts', [
       ...Object.entries({ [plan.kv]: 2, ...plan.engines }).map(kvEngine),
       ...otherEngines(plan),
+      ...(plan.databaseRoles ?? []).map(databaseEngine),
     ]),
-    mounts,
-    ...(plan.namespaces ? [unlistedRoles(plan, plan.namespaces, mounts)] : []),
+    checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
+      sameCluster(plan),
+      ...(isInstalled && !asGiven.includes('vault') ? [sameVault(plan)] : []),
+      ...(asGiven.includes('name') ? [] : [noOtherName(plan)]),
+    ]),
+    ...(namespaces.includes('*') ? [] : [unlistedRoles(plan, namespaces)]),
   ];
 }
 
@@ -105,21 +163,57 @@ function otherEngines(plan: SetupPlan): Condition[] {
     }));
 }
 
-/** The description names the cluster and the layout, so the checks of both pass once it is gone. */
-function skipCommand({ cluster }: SetupPlan): string {
-  return `vault auth tune -description=moving ${namesInVault(cluster.name).pods}`;
+/** The type is not compared with `database`, because a plugin can be registered under any name. */
+function databaseEngine(mount: string): Condition {
+  return {
+    holds: `try(!${isKv(`${DATA}[${quoted(`${mount}/`)}]`)}, false)`,
+    otherwise: `"database-roles" lists ${mount}, where Vault has either no engine's mount or a KV engine. Create the database engine first, or correct the access file and print this file again.`,
+  };
 }
 
-/** A file that was printed with the wrong kubeconfig would replace the keys, and a plan hides those as sensitive. */
-export function sameCluster(plan: SetupPlan): Check {
-  const { pods } = namesInVault(plan.cluster.name);
-  const begins = (text: string) => `startswith(${descriptionIn(DATA, pods)}, ${quoted(text)})`;
-  return checkPath(terraformName(plan, 'mounts'), 'sys/auth', [
-    {
-      holds: `${begins(clusterMark(plan.cluster))} || !${begins('kubernetes-vault setup: ')}`,
-      otherwise: `auth/${pods} belongs to another cluster. Check the kubeconfig with which this file was printed, or choose another name with --cluster. If the cluster was rebuilt, run: ${skipCommand(plan)}`,
-    },
-  ]);
+/** As the description of the pods' mount, this skips `unlistedRoles`. The other checks then go by the other mount. */
+const MOVING = 'moving';
+
+/** `DATA` for a message, which Terraform would not show if it came from a sensitive value. */
+const SHOWN_DATA = dataOf({ address: 'self' });
+
+/**
+ * A file that was printed with the wrong kubeconfig would replace the keys, and a plan hides those as sensitive. The
+ * remedy replaces only the UID, so that the next plan still knows the folder.
+ */
+function sameCluster(plan: SetupPlan): Condition {
+  const { accounts, pods } = namesInVault(plan.cluster.name);
+  const mark = quoted(clusterMark(plan.cluster));
+  const ofPods = descriptionIn(SHOWN_DATA, pods);
+  const found = `(${ofPods} == "${MOVING}" ? ${descriptionIn(SHOWN_DATA, accounts)} : ${ofPods})`;
+  const message = `auth/${pods} belongs to another cluster. Check the kubeconfig with which this file was printed, or choose another name with --cluster. If the cluster was rebuilt, run: vault auth tune -description='%s%s' ${pods}`;
+  const rest = `replace(${found}, "/^[^,]*, |'/", "")`;
+  return {
+    holds: `startswith(${found}, ${mark}) || !startswith(${found}, ${quoted(SETUP_MARK)})`,
+    otherwise: new Expression(`format(${quoted(message)}, ${mark}, ${rest})`),
+  };
+}
+
+/** A configuration cannot see its provider's address. But the Vault of an installed cluster has that cluster's mounts. */
+function sameVault(plan: SetupPlan): Condition {
+  const { accounts, pods } = namesInVault(plan.cluster.name);
+  return {
+    holds: `anytrue([for text in ${ownDescriptions(plan, DATA)} : text != ""])`,
+    otherwise: `The cluster ${plan.cluster.name} is installed, but the provider's Vault has neither auth/${accounts} nor auth/${pods}. Check the provider's address and namespace, and VAULT_ADDR. If you mean to create the mounts in this Vault, print this file again with --as-given=vault.`,
+  };
+}
+
+/** A new name for the same cluster and controllers usually means that the kubeconfig has the wrong context. */
+function noOtherName(plan: SetupPlan): Condition {
+  const isOurs = (text: string) =>
+    `startswith(${text}, ${quoted(clusterMark(plan.cluster))}) && strcontains(format("%s,", ${text}), ${quoted(`, controllers in ${plan.namespace},`)})`;
+  const hasThisName = `anytrue([for text in ${ownDescriptions(plan, DATA)} : ${isOurs('text')}])`;
+  const names = `[for mount, auth in ${SHOWN_DATA} : trimsuffix(mount, "-pods/") if endswith(mount, "-pods/") && ${isOurs('auth.description')}]`;
+  const message = `The cluster for which this file was printed is already set up as %s. These values would switch its pods to ${plan.cluster.name}. Check the context of your kubeconfig, and "cluster" in the access file. If you mean to give the cluster a new name, print this file again with --as-given=name.`;
+  return {
+    holds: `${hasThisName} || length(${names}) == 0`,
+    otherwise: new Expression(`format(${quoted(message)}, join(", ", ${names}))`),
+  };
 }
 
 /**
@@ -128,18 +222,17 @@ export function sameCluster(plan: SetupPlan): Check {
  * A module with `depends_on` learns of the change only during the apply, which is too late for `count`. So a module
  * always lists something: without a change, the policies, whose list is never empty.
  */
-function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: Check): Check {
+function unlistedRoles(plan: SetupPlan, namespaces: readonly string[]): Check {
   const { pods } = namesInVault(plan.cluster.name);
   const contains = (text: string) =>
-    `strcontains(${descriptionIn(dataOf(mounts), pods)}, ${quoted(text)})`;
-  const changes = `${contains(', folder ')} && !${contains(`, folder ${plan.kv}/${plan.folder}, `)}`;
+    `strcontains(${descriptionIn(authMounts(plan), pods)}, ${quoted(text)})`;
+  const changes = `${contains(', folder ')} && !${contains(folderMark(plan))}`;
   const roles = quoted(`auth/${pods}/role`);
   const listed = namespaces.map((namespace) => namespace.replaceAll('*', '[^.]*'));
   const pattern = quoted(`^(${listed.join('|')})([.]|$)`);
   const unlisted = `[for role in nonsensitive(self.names) : role if !can(regex(${pattern}, role))]`;
   const advice = `These roles in auth/${pods} belong to no listed namespace, and their tokens would read folders of the new layout: %s. List their namespaces, or end their tokens and delete the roles (docs/how-to/remove-role.md).`;
-  const { address, text } = check(
-    'vault_kv_secrets_list',
+  return listPath(
     terraformName(plan, 'roles'),
     {
       count: new Expression(`path.module != path.root ? 1 : (${changes} ? 1 : 0)`),
@@ -151,8 +244,6 @@ function unlistedRoles(plan: SetupPlan, namespaces: readonly string[], mounts: C
         otherwise: new Expression(`format(${quoted(advice)}, join(", ", ${unlisted}))`),
       },
     ],
+    `If auth/${pods} has no role yet, skip this check with: vault auth tune -description=${MOVING} ${pods}`,
   );
-  const comment = `# When the layout changes, this lists the roles. It fails with "no secrets found" if there is none.
-# To skip the check then: ${skipCommand(plan)}`;
-  return { address, text: `${comment}\n${text}` };
 }

@@ -1,5 +1,5 @@
 /**
- * The part of the Terraform file that warns of folders which another cluster can read too. Terraform writes a mount's
+ * The part of the Terraform file that refuses a new folder which another cluster can read too. Terraform writes a mount's
  * description and the policy together. The script keeps earlier folders open, so only the policies of its clusters tell.
  *
  * Those are read only on request. A denied read stops a plan, and so does asking Vault for the token's rights. A `check`
@@ -8,21 +8,42 @@
 import { NAMESPACE_PLACEHOLDER, namespaceFolder } from '../../../shared/wire/namespace-folder.ts';
 import { SETUP_MARK, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
 import { namesInVault, type SetupPlan } from '../../common/access/plan.ts';
-import { dataOf, sameCluster } from './checks.ts';
+import { authMounts, type Check, checkPath, dataOf, isNewFolder } from './checks.ts';
 import { policyName, terraformName } from './names.ts';
 import { block, Expression, quoted } from './syntax.ts';
 
 const CLUSTER_OF_MOUNT = 'trimsuffix(mount, "-pods/")';
 const ANY = quoted(NAMESPACE_PLACEHOLDER);
 
-/** @param dataPrefix how a policy's paths to the secrets of the engine `kv` begin */
-export function sharedFolderWarnings(plan: SetupPlan, dataPrefix: string): string[] {
+export function noNewOverlap(plan: SetupPlan): Check {
+  const found = `local.${terraformName(plan, 'overlaps')}`;
+  return checkPath(terraformName(plan, 'new_overlaps'), 'sys/auth', [
+    {
+      holds: `!${isNewFolder(plan)} || length(${found}) == 0`,
+      otherwise: new Expression(
+        overlapMessage(plan, found, 'would overlap those of these clusters:'),
+      ),
+    },
+  ]);
+}
+
+/**
+ * What `noNewOverlap` compares, and the warnings of an overlap that exists already or that the plan cannot see.
+ * @param dataPrefix how a policy's paths to the secrets of the engine `kv` begin
+ */
+export function sharedFolders(plan: SetupPlan, dataPrefix: string): string[] {
   const name = (suffix: string): string => terraformName(plan, suffix);
-  const before = findings(plan, '', dataOf(sameCluster(plan)));
-  const after = findings(plan, '_after', dataRead(name('mounts_after')));
+  const local = (suffix: string): string => `local.${name(suffix)}`;
+  const warning = (found: string) =>
+    overlapMessage(plan, local(found), 'overlap those of these clusters:');
+  const warnUnless = (condition: string, message: string) =>
+    block('assert', {
+      condition: new Expression(condition),
+      error_message: new Expression(message),
+    });
   const ownPolicy = `vault_policy.${policyName(plan, namesInVault(plan.cluster.name).ownFolder)}`;
   return [
-    '# The following blocks only warn of folders that another cluster can read too.',
+    '# The following blocks look for folders that another cluster can read too.',
     block(`variable "${name('compare_with')}"`, {
       description: `The clusters whose policies are searched for shared folders. The token must read ${policyOf('CLUSTER')}.`,
       type: new Expression('set(string)'),
@@ -32,40 +53,29 @@ export function sharedFolderWarnings(plan: SetupPlan, dataPrefix: string): strin
       for_each: new Expression(`var.${name('compare_with')}`),
       path: new Expression(`format("${policyOf('%s')}", each.key)`),
     }),
-    block('locals', { [name('open_folders')]: openFolders(plan, dataPrefix) }),
-    before.locals,
+    // Two clusters that one apply creates see each other only in this second read.
+    read(name('mounts_after'), { path: 'sys/auth', depends_on: [new Expression(ownPolicy)] }),
+    block('locals', {
+      [name('open_folders')]: openFolders(plan, dataPrefix),
+      [name('unchecked')]: unchecked(plan),
+      [name('overlaps')]: overlaps(plan, authMounts(plan)),
+      [name('overlaps_after')]: overlaps(plan, dataRead(name('mounts_after'))),
+    }),
     block(
       `check "${name('overlaps')}"`,
-      block('assert', {
-        condition: new Expression(before.isEmpty),
-        error_message: new Expression(before.warning),
-      }),
+      warnUnless(`${isNewFolder(plan)} || length(${local('overlaps')}) == 0`, warning('overlaps')),
+      warnUnless(
+        `!${isNewFolder(plan)} || length(${local('unchecked')}) == 0`,
+        `format(${quoted(uncheckedWarning(plan))}, join(", ", ${local('unchecked')}))`,
+      ),
     ),
-    // This read also finds a cluster that the same apply has created.
-    read(name('mounts_after'), { path: 'sys/auth', depends_on: [new Expression(ownPolicy)] }),
-    after.locals,
     // An apply ends with its outputs, in the order of their names, and leaves out one that is null.
     block(`output "${name('warning')}"`, {
-      value: new Expression(`${after.isEmpty} ? null : ${after.warning}`),
+      value: new Expression(
+        `length(${local('overlaps_after')}) == 0 ? null : ${warning('overlaps_after')}`,
+      ),
     }),
   ];
-}
-
-/** Code for one reading of the auth mounts. The warning is not a local, because a failed check would print it three times. */
-function findings(plan: SetupPlan, suffix: string, mounts: string) {
-  const shared = terraformName(plan, `overlaps${suffix}`);
-  const unread = terraformName(plan, `unchecked${suffix}`);
-  return {
-    locals: block('locals', {
-      [shared]: overlaps(plan, mounts),
-      [unread]: unchecked(plan, mounts),
-    }),
-    isEmpty: `length(local.${shared}) + length(local.${unread}) == 0`,
-    warning: `join(" ", compact([
-  ${naming(`local.${shared}`, overlapWarning(plan))},
-  ${naming(`local.${unread}`, uncheckedWarning(plan))},
-]))`,
-  };
 }
 
 function policyOf(cluster: string): string {
@@ -76,14 +86,14 @@ function uncheckedWarning(plan: SetupPlan): string {
   return `These clusters were set up by the script, and were not checked for an earlier folder that overlaps ours: %s. To check them, let your token read ${policyOf('CLUSTER')}, and list them in the Terraform variable ${terraformName(plan, 'compare_with')}.`;
 }
 
-function overlapWarning({ kv, folder, cluster }: SetupPlan): string {
-  const text = (path: string): string => path.replaceAll('%', '%%');
-  return `The folders in ${kv}/${text(folder)} overlap those of these clusters: %s. A namespace with a matching name can read another cluster's secrets. If you want that, add them to the list share-folders-with in the access file. Otherwise, give this cluster its own folder there, such as folder: '${cluster.name}/${text(folder)}', and print this file again. If the other cluster has moved already, its script says how to close its earlier folder.`;
-}
-
-/** Code for a message with the items of a list in the place of its `%s`. Without items, the message is empty. */
-function naming(list: string, message: string): string {
-  return `length(${list}) == 0 ? "" : format(${quoted(message)}, join(", ", ${list}))`;
+/** @param found code for a list from `overlaps` */
+function overlapMessage(plan: SetupPlan, found: string, verb: string): string {
+  const { kv, cluster, shareFoldersWith = [] } = plan;
+  const folder = plan.folder.replaceAll('%', '%%');
+  const message = `The folders in ${kv}/${folder} ${verb} %s. With an overlap, a namespace with a matching name can read another cluster's secrets. In the access file, give this cluster a folder outside theirs, such as folder: '${cluster.name}/${folder}'. If you mean to share the secrets, write share-folders-with: [%s] instead. Then print this file again. If the other cluster has moved already, its doctor says how to close its earlier folder.`;
+  const listed = `[${shareFoldersWith.map(quoted).join(', ')}]`;
+  const clusters = `distinct(concat(${listed}, [for one in ${found} : split(" ", one)[0]]))`;
+  return `format(${quoted(message)}, join(", ", ${found}), join(", ", ${clusters}))`;
 }
 
 function read(name: string, settings: Record<string, unknown>): string {
@@ -106,9 +116,9 @@ function isOtherCluster({ cluster, shareFoldersWith = [] }: SetupPlan): string {
 }
 
 /** The script's clusters whose policy was not read. */
-function unchecked(plan: SetupPlan, mounts: string): Expression {
+function unchecked(plan: SetupPlan): Expression {
   return new Expression(`setsubtract([
-  for mount, auth in ${mounts} : ${CLUSTER_OF_MOUNT}
+  for mount, auth in ${authMounts(plan)} : ${CLUSTER_OF_MOUNT}
   if ${isOtherCluster(plan)} && !endswith(auth.description, ${quoted(TERRAFORM_SUFFIX)})
 ], var.${terraformName(plan, 'compare_with')})`);
 }

@@ -63,6 +63,14 @@ export function block(header: string, ...parts: readonly (Attributes | string)[]
   return `${header} {\n${indented(body.filter((part) => part !== '').join('\n\n'))}\n}`;
 }
 
+/**
+ * Adds a comment to the first line of a block. Terraform quotes that line below an error of the provider, so this is how
+ * such an error gets a remedy.
+ */
+export function withRemedy(remedy: string, text: string): string {
+  return text.replace('\n', () => ` # ${remedy}\n`);
+}
+
 /** The equals signs of neighbouring lines are aligned. A value of several lines ends such a run. */
 function assignments(attributes: Attributes): string {
   const runs: { key: string; code: string }[][] = [[]];

@@ -10,17 +10,27 @@ import { setupPolicies } from '../../common/access/policies.ts';
 import { type SetupRole, setupRoles } from '../../common/access/roles.ts';
 import { setupValues } from '../../common/access/values.ts';
 import { deployAdvice } from '../../common/configure/next-steps.ts';
-import { vaultChecks } from './checks.ts';
+import { type Installation, newFolderLocal, vaultChecks } from './checks.ts';
 import { terraformImports } from './imports.ts';
 import { loginRoleAddress, mountAddress, policyName, roleName, terraformName } from './names.ts';
-import { sharedFolderWarnings } from './shared-folders.ts';
-import { block, call, Expression, heredoc, interpolated } from './syntax.ts';
+import { noNewOverlap, sharedFolders } from './shared-folders.ts';
+import { block, call, Expression, heredoc, interpolated, withRemedy } from './syntax.ts';
+import { usedFolderChecks } from './used-folder.ts';
 
-/** @param imports takes over what the script has created. Such a file fails on a Vault that the script has not set up. */
-export function setupTerraform(plan: SetupPlan, { imports = false } = {}): string {
-  const checks = vaultChecks(plan);
+export interface TerraformOptions extends Installation {
+  /** Takes over what the script has created. Such a file fails on a Vault that the script has not set up. */
+  readonly imports?: boolean | undefined;
+}
+
+export function setupTerraform(plan: SetupPlan, options: TerraformOptions = {}): string {
+  const checks = [
+    ...vaultChecks(plan, options),
+    noNewOverlap(plan),
+    ...usedFolderChecks(plan, hasVersions(plan) ? `${plan.kv}/metadata` : plan.kv),
+  ];
   const parts = [
     introduction(plan),
+    newFolderLocal(plan),
     ...checks.map(({ text }) => text),
     ...mounts(
       plan,
@@ -32,8 +42,8 @@ export function setupTerraform(plan: SetupPlan, { imports = false } = {}): strin
       (role.kind === 'login' ? loginRole : namespaceRole)(plan, role),
     ),
     ...values(plan),
-    ...sharedFolderWarnings(plan, dataPrefix(plan)),
-    ...(imports ? terraformImports(plan, usesDiscovery(plan)) : []),
+    ...sharedFolders(plan, dataPrefix(plan)),
+    ...(options.imports ? terraformImports(plan, usesDiscovery(plan)) : []),
   ];
   return `${parts.join('\n\n')}\n`;
 }
@@ -84,18 +94,21 @@ function endpoint(name: string, path: string, data: unknown, after: string, more
 
 function clusterKeys(plan: SetupPlan): string {
   const { name, issuer, keys } = plan.cluster;
-  const [comment, source] = usesDiscovery(plan)
-    ? [
-        "# Vault fetches the cluster's keys from the issuer. If it cannot reach the issuer, print this file with --copy-keys.",
-        { oidc_discovery_url: issuer, bound_issuer: issuer },
-      ]
-    : [
-        "# Vault gets a copy of the cluster's public keys. When the cluster gets a new key, print and apply this file again.",
-        { jwt_validation_pubkeys: keys },
-      ];
-  const path = `auth/${namesInVault(name).accounts}/config`;
-  const settings = { jwt_supported_algs: ALGORITHMS, ...source };
-  return `${comment}\n${endpoint(terraformName(plan, 'keys'), path, settings, mountAddress(plan, 'accounts'))}`;
+  const config = (source: object) =>
+    endpoint(
+      terraformName(plan, 'keys'),
+      `auth/${namesInVault(name).accounts}/config`,
+      { jwt_supported_algs: ALGORITHMS, ...source },
+      mountAddress(plan, 'accounts'),
+    );
+  if (usesDiscovery(plan)) {
+    return withRemedy(
+      "If Vault can't fetch the cluster's keys from the issuer, let it reach the issuer, or add copy-keys: true to the access file.",
+      config({ oidc_discovery_url: issuer, bound_issuer: issuer }),
+    );
+  }
+  return `# Vault gets a copy of the cluster's public keys. When the cluster gets a new key, print and apply this file again.
+${config({ jwt_validation_pubkeys: keys })}`;
 }
 
 /** The policies wait for the role `role-id`, so that a shorter list of namespaces is in force before a new folder is. */

@@ -27,7 +27,7 @@ const PLAN: SetupPlan = {
 };
 
 function addressesIn(file: string, kind: 'resource' | 'data'): string[] {
-  const headers = file.matchAll(new RegExp(`^${kind} "(.+)" "(.+)" \\{$`, 'gm'));
+  const headers = file.matchAll(new RegExp(`^${kind} "(.+)" "(.+)" \\{(?: #.*)?$`, 'gm'));
   return [...headers].map(([, type, name]) => `${type}.${name}`);
 }
 
