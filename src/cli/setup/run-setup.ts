@@ -24,11 +24,13 @@ export async function runSetup(
     const isTerraform = options.output === 'terraform';
     if (asGiven && !isTerraform)
       throw new SetupError('--as-given needs --output terraform. Otherwise, pass it to the script');
+    if (asGiven === true) throw new SetupError('write --as-given=vault or --as-given=name');
     const { plan } = await loadPlan(flags, options, deps);
     if (isTerraform) {
       // Terraform can't see the cluster, so it can't refuse this by itself.
       requireConsent(installationObjections(plan), { asGiven, thisRun: 'the same command with' });
-      deps.print(setupTerraform(plan, { imports: options.import }));
+      const isInstalled = plan.installed?.cluster === plan.cluster.name;
+      deps.print(setupTerraform(plan, { imports: options.import, isInstalled, asGiven }));
     } else deps.print(options.remove ? removalScript(plan) : setupScript(plan));
     return 0;
   } catch (error) {

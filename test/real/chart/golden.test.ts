@@ -4,7 +4,7 @@ import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
-import { setupScript } from '../../../src/cli/setup/script.ts';
+import { valuesText } from '../../../src/cli/common/access/values.ts';
 import { setupTerraform } from '../../../src/cli/setup/terraform/terraform.ts';
 import { version } from '../../../src/shared/base/version.ts';
 import { CHART, helmSucceeds } from '../../support/chart/helm.ts';
@@ -60,12 +60,6 @@ function assertGolden(name: string, content: object): void {
   assert.equal(text, readFileSync(file, 'utf8'));
 }
 
-function scriptValues(plan: SetupPlan): string {
-  const [, values] =
-    /^wanted_values\(\) \{\ncat <<'END'\n(.*?)^END$/ms.exec(setupScript(plan)) ?? [];
-  return values ?? assert.fail('the script has no values');
-}
-
 function terraformValues(plan: SetupPlan): string {
   const [values] =
     /yamlencode\(.*?^ {2}\}\)$/ms.exec(setupTerraform(plan, { imports: false })) ?? [];
@@ -84,9 +78,8 @@ async function rendered(
   );
 }
 
-/** The script adds `rollouts` as it runs, if the KV engine has versions. */
 function afterSetup(plan: SetupPlan, ...args: readonly string[]): Promise<KubeObject[]> {
-  return rendered(CHART, scriptValues(plan), '--set=rollouts.enabled=true', ...args);
+  return rendered(CHART, valuesText(plan, true), ...args);
 }
 
 function expressionsOf({ spec }: KubeObject): string[] {
@@ -148,7 +141,7 @@ for (const [name, plan] of Object.entries({
 })) {
   test(`${name}: the values, the objects and the rights match the golden file (else run make generate)`, async () => {
     const objects = await afterSetup(plan);
-    const values = { script: scriptValues(plan), terraform: terraformValues(plan) };
+    const values = { script: valuesText(plan, true), terraform: terraformValues(plan) };
     assertGolden(name, { values, rights: rightsIn(objects), objects: contentOf(objects) });
   });
 }

@@ -1,3 +1,4 @@
+import { stringify } from 'yaml';
 import {
   AUDIENCES,
   CONTROLLERS_ACCOUNT,
@@ -66,11 +67,17 @@ export function setupValues(
   };
 }
 
+/** The text of values.setup.yaml. Helm reads YAML 1.1, in which a name such as `no` needs quotes. */
+export function valuesText(plan: SetupPlan, hasVersions: boolean): string {
+  const style = { lineWidth: 0, singleQuote: true, aliasDuplicateObjects: false };
+  return stringify(overridingValues(plan, hasVersions), { version: '1.1', ...style });
+}
+
 /**
- * The same, for a file that may follow an outdated values.yaml on Helm's command line. It also clears that file's grants,
+ * The values for a file that may follow an outdated values.yaml on Helm's command line. It also clears that file's grants,
  * and any other way to log in or to find the CA, because the chart refuses a second one.
  */
-export function overridingValues(plan: SetupPlan, hasVersions: boolean): object {
+function overridingValues(plan: SetupPlan, hasVersions: boolean): object {
   const values = setupValues(plan, hasVersions);
   const { auth, ca } = values.vault;
   const noSecret = { existingSecret: '' };

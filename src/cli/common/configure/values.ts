@@ -1,8 +1,7 @@
 /** Plans the files with the chart's values. */
 import { isDeepStrictEqual } from 'node:util';
-import { stringify } from 'yaml';
 import { text } from '../../../shared/base/json.ts';
-import { overridingValues } from '../access/values.ts';
+import { valuesText } from '../access/values.ts';
 import { type Change, difference, linesOf } from './change.ts';
 import { hasVersions } from './engines.ts';
 import { isUneditedCopy, reviewEditedValues } from './legacy-values.ts';
@@ -33,14 +32,7 @@ export function refuseOtherClustersValues({ plan, names, files }: Situation): vo
 
 export function planValues({ plan, vault, files, run }: Situation): ValuesPlan {
   const { legacy, generated, own } = FILE_NAMES;
-  // Helm reads YAML 1.1, in which a name such as `no` needs quotes.
-  const style = {
-    version: '1.1',
-    lineWidth: 0,
-    singleQuote: true,
-    aliasDuplicateObjects: false,
-  } as const;
-  const yaml = stringify(overridingValues(plan, hasVersions(vault.engines, plan)), style);
+  const yaml = valuesText(plan, hasVersions(vault.engines, plan));
   const content = `# kubernetes-vault rewrites this file. Put your own values into ${own}.\n${yaml}`;
   const edited =
     files.legacy && !isUneditedCopy(files.legacy.text, yaml) ? files.legacy : undefined;

@@ -34,6 +34,8 @@ values:
       keepAlive: true
     upgradeCheck:
       enabled: true
+    rollouts:
+      enabled: true
   terraform: |-
     yamlencode({
         vault = {

@@ -54,6 +54,8 @@ values:
       keepAlive: true
     upgradeCheck:
       enabled: true
+    rollouts:
+      enabled: true
   terraform: |-
     yamlencode({
         global = {
