@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import type { Clock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { fieldsIn } from '../../shared/base/json.ts';
+import { escapeControls } from '../../shared/base/sanitize.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { List, Pod } from '../../shared/wire/kubernetes.ts';
@@ -200,6 +201,7 @@ function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> 
   });
 }
 
+/** kubectl repeats the names of the kubeconfig as they are. */
 function lastLine(output: string): string {
-  return output.trim().split('\n').at(-1) ?? '';
+  return escapeControls(output.trim().split('\n').at(-1) ?? '');
 }

@@ -41,7 +41,7 @@ function encodings(secret: Secret): string[] {
  * Escapes characters that could break a line, move the cursor or reorder text: Cc, Cf (bidi), Zl,
  * Zp, lone surrogates.
  */
-function escapeControls(text: string): string {
+export function escapeControls(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}]/gu, (character) => {
     const code = character.codePointAt(0) ?? 0;
     return code <= 0xff ? `\\x${code.toString(16).padStart(2, '0')}` : `\\u{${code.toString(16)}}`;

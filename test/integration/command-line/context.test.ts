@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { choiceFlags } from '../../../src/shared/kube/api/kubeconfig-choice.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { tokenIssuer } from '../../support/vault/service-accounts.ts';
 
@@ -125,4 +126,31 @@ test('a pipe is refused as the kubeconfig, because a second reader would find it
   const { code, printed } = await run('inject', '--policy=/missing', '--kubeconfig=~/pipe');
   assert.match(printed, /is a pipe/);
   assert.equal(code, 2);
+});
+
+test('control characters in the names of a kubeconfig are escaped', async () => {
+  const name = "a\x1b[2J'\u202e";
+  const contexts = [{ name, context: { cluster: name } }];
+  const clusters = [{ name, cluster: { server: `${url}/prod` } }];
+  const odd = ['--kubeconfig', folder.write(`odd${name}`, JSON.stringify({ contexts, clusters }))];
+  const config = folder.write(
+    'odd.yml',
+    `vault: { addr: '${url}', token: t }
+kubernetes: { watchNamespace: shop, serviceNamespace: kv, service: kv }
+authorization: { rules: [] }`,
+  );
+  chmodSync(folder.write('kubectl', '#!/bin/sh\necho "$@" >&2; exit 1'), 0o755);
+  for (const args of [
+    ['cleanup', ...odd, '--context', 'b\x1b'],
+    ['cleanup', '--kubeconfig', `/missing${name}`],
+    ['status', '--kubeconfig', folder.write(`broken${name}`, 'a: ['), '--context', 'b'],
+    ['status', ...odd, '--context', name],
+    ['doctor', '--config', config, ...odd, '--context', name],
+  ]) {
+    const { printed } = await run(...args);
+    assert.match(printed, /\\x1b/);
+    assert.doesNotMatch(printed.replaceAll('\n', ''), /\p{C}/u);
+  }
+  const words = execFileSync('bash', ['-c', `printf '%s\\n'${choiceFlags({ context: name })}`]);
+  assert.equal(String(words), `--context\n${name}\n`);
 });

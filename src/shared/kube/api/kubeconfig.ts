@@ -6,6 +6,7 @@ import { parse, YAMLError } from 'yaml';
 import { messageOf } from '../../base/errors.ts';
 import { elements, type Fields, fields, text } from '../../base/json.ts';
 import { parseProxy, proxyVariable, type WebProxy } from '../../base/proxy.ts';
+import { escapeControls } from '../../base/sanitize.ts';
 import { Secret } from '../../base/secret.ts';
 import { rootsOf } from '../../base/trust.ts';
 import { encodingProblem, parseBoolean, readTextSync } from '../../base/user-text.ts';
@@ -145,7 +146,7 @@ function readConfig(path: string): KubeconfigEntry {
         ? `line ${error.linePos?.[0].line} is not valid YAML (${error.code})`
         : messageOf(error);
     throw new KubeconfigError(
-      `cannot read the kubeconfig '${path}': ${reason}`,
+      escapeControls(`cannot read the kubeconfig '${path}': ${reason}`),
       'correct that file',
     );
   }
@@ -168,7 +169,7 @@ function currentEntries(environment: NodeJS.ProcessEnv): {
   const configs = readConfigs(environment);
   if (configs.length === 0) {
     throw new Error(
-      `there is no kubeconfig: '${pathsOf(environment).join("' or '")}' does not exist`,
+      `there is no kubeconfig: '${pathsOf(environment).map(escapeControls).join("' or '")}' does not exist`,
     );
   }
   const context = named(configs, 'context', currentContext(configs, environment))?.values ?? {};
