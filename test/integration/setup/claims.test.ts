@@ -313,20 +313,27 @@ test('the controllers can neither read a role_id nor delete a role', async () =>
   await assert.rejects(vault.requestAs(controller, 'DELETE', `${ROLES}/shop`), DENIED);
 });
 
-function follow(heading: string, guide = 'explanation/logins') {
-  const page = readFileSync(new URL(`../../../docs/${guide}.md`, import.meta.url), 'utf8');
+function follow(heading: string) {
+  const page = readFileSync(
+    new URL('../../../docs/explanation/logins.md', import.meta.url),
+    'utf8',
+  );
   return administrator.types(commandsIn(sectionOf(page, heading)));
 }
 
-test('with the guide’s rule for other engines, shop gets shop.orders, and not shop-eu.orders', async () => {
-  await follow('Let namespaces use the engine', 'how-to/database-roles');
-  const paths = ['database/creds/shop.orders', 'database/creds/shop-eu.orders', secretOf('shop')];
+test('with database-roles, shop gets shop.web, and not the roles of other namespaces', async () => {
+  await vault.request('DELETE', 'sys/policies/acl/prod-grants.shop');
+  await vault.request('POST', 'sys/mounts/database', { type: 'database' });
+  await administrator.setsUp({ ...planFor(vault, cluster), databaseRoles: ['database'] });
   const { client_token: token } = await podOf('shop');
-  const { data } = await write(token, 'sys/capabilities-self', { paths });
-  assert.deepEqual(
-    paths.map((path) => data[path]),
-    [['read'], ['deny'], ['read']],
-  );
+  for (const kind of ['creds', 'static-creds']) {
+    // Only a request that the policy allows reaches the engine, which then reports the missing role.
+    await assert.rejects(read(token, `database/${kind}/shop.web`), /unknown role/);
+    for (const role of ['shop-eu.web', 'billing.web', 'shop', 'shopping.web'])
+      await assert.rejects(read(token, `database/${kind}/${role}`), DENIED);
+  }
+  await assert.rejects(read(token, 'database/roles/shop.web'), DENIED);
+  await read(token, secretOf('shop'));
 });
 
 test('the guide’s role for one app has its own policy, and not the namespace’s', async () => {

@@ -32,6 +32,7 @@ export function contradictions(options: SetupOptions): Contradiction[] {
     ...registryProblems(options),
     ...folderProblems(options),
     ...engineProblems(options),
+    ...databaseProblems(options),
     ...(options.grants ?? []).flatMap((grant, index) => [
       ...grantProblems(options, grant, ['grants', index]),
     ]),
@@ -113,6 +114,25 @@ function* engineProblems({ kv, engines = {} }: SetupOptions): Iterable<Contradic
         remedy: 'write the mounts as `vault secrets list` shows them, also in `kv`',
       };
     } else earlier.push(mount);
+  }
+}
+
+/** In a KV engine, the rules for `creds/NAMESPACE.*` would open stored secrets. Only Vault knows the unlisted engines. */
+function* databaseProblems(options: SetupOptions): Iterable<Contradiction> {
+  const { kv, engines = {}, databaseRoles = [] } = options;
+  const remedy =
+    'write the mount of a database secrets engine as `vault secrets list` shows it, such as `database`';
+  for (const [index, mount] of databaseRoles.entries()) {
+    const path = ['database-roles', index];
+    const kvEngine = [kv, ...Object.keys(engines)].find(
+      (one) => one === mount || isBelow(mount, one) || isBelow(one, mount),
+    );
+    if (isVaultsOwn(mount)) {
+      yield { path, message: `"${mount}" is a path of Vault itself`, remedy };
+    } else if (kvEngine !== undefined) {
+      const relation = kvEngine === mount ? 'is a KV engine' : `overlaps the KV engine ${kvEngine}`;
+      yield { path, message: `"${mount}" ${relation}`, remedy };
+    }
   }
 }
 

@@ -164,6 +164,12 @@ const MISTAKES: readonly [text: string, says: RegExp][] = [
   ['engines: { old: 3 }', /write `old: 2`/],
   ['engines: { "a;b": 1 }', /is not the mount/],
   ['engines: { sys: 1 }', /is not the mount/],
+  ['database-roles: [database, secret]', /database-roles\[1\]: "secret" is a KV engine/],
+  ['database-roles: [secret/data]', /overlaps the KV engine secret/],
+  ['engines: { old: 1 }\ndatabase-roles: [old]', /"old" is a KV engine/],
+  ['database-roles: [sys]', /is a path of Vault itself/],
+  ['database-roles: [auth/approle]', /is a path of Vault itself/],
+  ['database-roles: [identity/]', /is a path of Vault itself/],
   [`namespaces: ${many(2_001, 'n')}`, /more than 2000/],
   [`grants:${'\n- { namespaces: [a], read: [a/b] }'.repeat(20_000)}`, /more than 50000 values/],
   [
