@@ -113,7 +113,7 @@ class Storm {
 
   #followAdvice(): void {
     const web = this.#web;
-    const conditions = this.#world.followed().flatMap(conditionsOf);
+    const conditions = this.#world.followed().flatMap((workload) => conditionsOf(workload));
     const advice = conditions.map(({ remedy }) => remedy).join('\n');
     // The deletion that follows a change of the template is no advice by itself.
     const [, pod] = /kubectl(?<!template has changed.*) delete pod (\S+)/.exec(advice) ?? [];

@@ -99,7 +99,7 @@ for (const [reason, { spec, cause, remedy, follow }] of Object.entries(CASES)) {
     await advanceSeconds(reason === 'no-new-pod' ? 700 : 60);
     const condition = world
       .followed()
-      .flatMap(conditionsOf)
+      .flatMap((workload) => conditionsOf(workload))
       .find((one) => one.reason === reason);
     assert.match(String(condition?.remedy ?? world.conditions().join()), remedy);
     await follow(running);

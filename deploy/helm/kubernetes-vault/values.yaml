@@ -1,5 +1,5 @@
 # All values of the chart with their defaults. docs/reference/chart.md has examples for common tasks.
-# You must set vault.addr, watchNamespace, and one auth method in vault.auth. `kubernetes-vault setup` generates these
+# You must set vault.addr, watchNamespace, and one auth method in vault.auth. `kubernetes-vault apply` generates these
 # values.
 
 # Values that a parent chart shares with its subcharts.
@@ -121,7 +121,7 @@ vault:
 watchNamespace: ''
 
 # Gives every namespace its own AppRole and folder in Vault, so that apps only have to specify their secrets. Requires the
-# auth mounts and policies that `kubernetes-vault setup` creates. See docs/explanation/logins.md.
+# auth mounts and policies that `kubernetes-vault apply` creates. See docs/explanation/logins.md.
 namespaceRoles:
   # Let the controllers create a namespace's role when the first pod needs it.
   enabled: false
@@ -134,11 +134,12 @@ namespaceRoles:
   # The path to which that policy gives read access, in the form used by `vault kv get`. Each namespace can read under
   # FOLDER/NAMESPACE/. You can also use a placeholder, as in secret/teams/{namespace}/prod.
   folder: secret/apps
-  # The grants that `setup` has created in Vault, such as [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts track
-  # the granted secrets, and the doctor checks the grants. Setting this value doesn't grant any access. See
-  # docs/how-to/access.md.
+  # The grants of the access file, such as [{namespaces: [shop], read: [secret/shared/mail]}]. Rollouts track the granted
+  # secrets, and the doctor checks the grants. Setting this value doesn't grant any access: edit the file, and run
+  # `kubernetes-vault apply -f access.yaml`. See docs/how-to/access.md.
   grants: []
-  # How the output of `setup` is applied to Vault: script or terraform. Messages suggest remedies for that method.
+  # What configures Vault: terraform, or script for `apply` and the script of `setup`. Messages suggest remedies for that
+  # method.
   managedBy: script
   # The JWT auth mount at which a pod authenticates with its service account, to read its namespace's role_id.
   loginMount: accounts
@@ -166,8 +167,8 @@ rollouts:
   # Paths that rollouts can track for a namespace, in addition to its folder and grants. Example: [{namespaces: [shop],
   # prefixes: [secret/shop]}].
   paths: []
-  # Secrets engines, such as [database], in which rollouts track each namespace's leases from MOUNT/creds/NAMESPACE.*. See
-  # docs/how-to/database-roles.md.
+  # Secrets engines, such as [database], in which rollouts track each namespace's leases from MOUNT/creds/NAMESPACE.*. The
+  # access file's key database-roles sets this value. See docs/how-to/database-roles.md.
   leaseMounts: []
 
 # Replaces four kinds of pods: those created before the admission policy took effect, those that are stuck with an earlier
@@ -214,7 +215,7 @@ injection:
   # (namespaceRoles.folder), without creating a Kubernetes Secret. See docs/how-to/charts.md.
   fromVault: false
   # Mounts of further KV secrets engines, such as [legacy]. The policies never take a path in these for credentials that
-  # expire, even if it resembles one, as legacy/creds/db does. `setup` lists the engines of the access file.
+  # expire, even if it resembles one, as legacy/creds/db does. `apply` lists the KV engines that the grants use.
   kvEngines: []
   # Also create the policy that handles the Vault Agent Injector's annotations in namespaces with the label
   # pod.boostport.com/vault-agent-annotations=enabled. See docs/how-to/from-agent-injector.md.

@@ -27,7 +27,7 @@ guard: true
 nameOverride: ''
 # Values that a parent chart shares with its subcharts.
 global:
-  # The registry that you specified for `setup`. A pushed chart defaults to the registry that it was pushed to.
+  # The registry from your access file. A pushed chart defaults to the registry that it was pushed to.
   imageRegistry: ''
   # Pull secrets, in addition to imagePullSecrets: [registry] or [{name: registry}].
   imagePullSecrets: []

@@ -29,7 +29,7 @@ grants:
 `;
 const MAIL = 'MAIL = secret/shared/mail#password';
 const MAIL_FILE = { secrets: 'mail = secret/shared/mail#password' };
-const QUICK_UPGRADE = `${UPGRADE} --set rollouts.interval=5s --set injection.env.SECRETS_REFRESH=2s`;
+const QUICK_VALUES = 'rollouts: { interval: 5s }\ninjection: { env: { SECRETS_REFRESH: 2s } }\n';
 
 const reader = new Reader();
 afterEach(reportIfFailed);
@@ -46,7 +46,8 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
       }
       reader.writes('access.yaml', ACCESS);
       assert.match(await installBySetup(reader, '-f access.yaml'), /\D0 failed/);
-      await reader.typed(QUICK_UPGRADE);
+      reader.writes('values.own.yaml', QUICK_VALUES);
+      await reader.typed(UPGRADE);
     }),
   );
   after(async () => {
@@ -88,18 +89,17 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
     for (const pod of waiting)
       advice = await eventWith('reports', 'VaultSecretFailed', /namespaces: /, pod);
     const [grant] = /- \{namespaces: .*?\}/.exec(advice) ?? [];
-    const [command = ''] = /kubernetes-vault setup .* sh setup\.sh/.exec(advice) ?? [];
+    const [command = ''] = /kubernetes-vault apply -f access\.yaml/.exec(advice) ?? [];
     assert.equal(grant, '- {namespaces: [reports], read: [secret/shared/mail]}', advice);
 
     reader.writes('access.yaml', `${ACCESS}  ${grant}\n`);
-    await reader.typed(command.replace(' > ', ' --registry "$REGISTRY" > '));
+    await reader.typed(`${command} --registry "$REGISTRY" --yes`);
     const started = await readyPods('reports', 'app in (web, files)', 2);
     assert.deepEqual(started.map(uidOf), waiting.map(uidOf));
     assert.equal((await environmentOf(await onlyPod('reports', 'web'))).MAIL, 'second');
   });
 
-  test('with the new values, the third namespace follows the shared secret too', async () => {
-    await reader.typed(QUICK_UPGRADE);
+  test('after that one command, the third namespace follows the shared secret too', async () => {
     await put('shared/mail', 'third');
     await rollsOutTo('reports', 'third');
   });
@@ -111,16 +111,16 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
   });
 
   test('a running pod loses a grant that is taken away, and recovers by itself when it is back', async () => {
-    const setup = 'kubernetes-vault setup -f access.yaml --registry "$REGISTRY" > setup.sh';
+    const apply = 'kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes --skip-helm';
     await deploy('billing', 'files', MAIL_FILE);
     const pod = await onlyPod('billing', 'files');
     reader.writes('access.yaml', ACCESS.replace('[shop, billing]', '[shop]'));
-    await reader.typed(`${setup}; sh setup.sh`);
+    await reader.typed(apply);
     await eventWith('billing', 'VaultSecretStale', /grant/, pod);
     const [grant] = /- \{namespaces: .*?\}/.exec(await initLogOf(pod)) ?? [];
     assert.equal(grant, '- {namespaces: [billing], read: [secret/shared/mail]}');
 
-    await reader.typed(`echo '  ${grant}' >> access.yaml; ${setup}; sh setup.sh`);
+    await reader.typed(`echo '  ${grant}' >> access.yaml; ${apply}`);
     await eventWith('billing', 'VaultSecretCurrent', /./, pod);
   });
 });

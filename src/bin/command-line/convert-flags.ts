@@ -17,7 +17,7 @@ export function addConvert(program: Command, choose: (options: ConvertCommand) =
     .option('-R, --recursive', 'read directories recursively')
     .option(
       '--access-file <file>',
-      'the access file of setup, with your layout and grants (default: the folders under secret/apps)',
+      'the access file, with your layout and grants (default: the folders under secret/apps)',
     )
     .option(
       '-n, --namespace <name>',

@@ -92,7 +92,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       stale: grouped(running.stale),
       writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
-        rollouts: groupWorkloads(workloads, filter),
+        rollouts: groupWorkloads(workloads, filter, setup),
         revisions: listRevisions(workloads, filter, deps.obsoletePods.found()),
         rotations: listRotations(workloads, filter, now),
       }),

@@ -36,7 +36,7 @@ export async function findInstallation(
   if (found[0] === undefined) {
     const what = wanted === undefined ? 'any auth mounts' : `the auth mounts of ${wanted}`;
     throw new Error(
-      `setup has not created ${what} in this Vault for the cluster in your kubeconfig, whose UID is ${sanitize(id)}. Check --context, ${vault.server.nameOf('ADDR')} and ${vault.server.nameOf('NAMESPACE')}. To see each mount's cluster, run: ${vault.server.program} auth list`,
+      `kubernetes-vault has not created ${what} in this Vault for the cluster in your kubeconfig, whose UID is ${sanitize(id)}. Check --context, ${vault.server.nameOf('ADDR')} and ${vault.server.nameOf('NAMESPACE')}. To see each mount's cluster, run: ${vault.server.program} auth list`,
     );
   }
   if (found.length === 1) return found[0];

@@ -1,6 +1,7 @@
 /** Puts into words what `cleanup` has found or removed. */
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import type { Owned, Role } from './inventory.ts';
 import type { ExpiredLease } from './leases.ts';
 
@@ -60,7 +61,7 @@ export function unfinishedDeletionAdvice(namespaces: readonly string[]): string 
 }
 
 export function unusedGrantsNote(namespaces: readonly string[]): string {
-  return `These namespaces don't exist, and setup once prepared their roles for a grant in the access file: ${namespaces.join(', ')}. The roles are unused, and are kept for the namespaces' first pods. If a namespace will never be created, follow ${REMOVAL_GUIDE}`;
+  return `These namespaces don't exist, and their roles were created for a grant in the access file: ${namespaces.join(', ')}. The roles are unused, and are kept for the namespaces' first pods. If a namespace will never be created, follow ${REMOVAL_GUIDE}`;
 }
 
 /**
@@ -83,5 +84,5 @@ export function keptRolesAdvice(kept: readonly Owned[], granted: readonly string
 }
 
 export function removedGrantsAdvice(namespaces: readonly string[]): string {
-  return `the access file may still have a grant for these namespaces: ${namespaces.join(', ')}. Remove the grant, or create the role again before the namespace gets a pod: docs/how-to/remove-role.md#create-the-role-again`;
+  return `the access file may still have a grant for these namespaces: ${namespaces.join(', ')}. Remove the grant unless the namespace will have pods again. In either case, run ${APPLY_COMMAND}. For Terraform, see docs/how-to/remove-role.md#create-the-role-again`;
 }

@@ -14,6 +14,7 @@ import { SEARCH_LIMITS } from '../../shared/kube/unserved-reference.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import type { Ineligible, MissingCause } from './eligibility.ts';
 
 export type PolicyStates = Pick<PolicyProbe, 'stateFor'>;
@@ -125,6 +126,6 @@ export const MISSING_CAUSES_OF_REFERENCE: Readonly<Record<MissingCause, Wording>
   ],
   'no-role': [
     MISSING_CAUSES['no-role'][0],
-    forPlatform`${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with ${runnable('kubernetes-vault setup')} (a name from-vault.NAME also requires injection.fromVault in the chart)`,
+    forPlatform`${MISSING_CAUSES['no-role'][1]}, or set up namespace roles with ${runnable(APPLY_COMMAND)}`,
   ],
 };

@@ -106,7 +106,7 @@ export class Reconciler implements Disposable {
     this.#term = term;
     this.#poller = new VersionPoller(deps, schedule);
     this.#ramps = new Ramps(deps.settings.rollouts.maxConcurrent);
-    this.#events = new EventReporter(deps);
+    this.#events = new EventReporter(deps, deps.settings.namespaceRoles);
     this.#recorder = new Recorder(deps);
     this.#realSecrets = realSecrets;
     realSecrets.beginTerm();

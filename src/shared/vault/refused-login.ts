@@ -1,6 +1,7 @@
 import { fieldsIn, text } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
 import type { Secret } from '../base/secret.ts';
+import { APPLY_COMMAND } from '../wire/setup-remedy.ts';
 import { FinalVaultError, type VaultError } from './client/vault-error.ts';
 
 export interface KubernetesCredentials {
@@ -77,7 +78,7 @@ const CAUSES: readonly [words: RegExp, advice: (it: LoginFacts) => string][] = [
   [
     /error validating claims.*"\/kubernetes\.io\/namespace"/,
     (it) =>
-      `${it.role} does not allow the namespace ${it.namespace}: add it to its bound_claims, or to namespaces in access.yaml if setup made the role`,
+      `${it.role} does not allow the namespace ${it.namespace}: add it to its bound_claims, or, for a namespace role, to namespaces in access.yaml, and run ${APPLY_COMMAND}`,
   ],
   [
     /error validating claims/,

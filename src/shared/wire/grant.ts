@@ -10,8 +10,6 @@ export interface MissingGrant {
   /** Paths as in the access file, so without the `data/` of KV version 2. */
   readonly read: readonly string[];
   readonly write: readonly string[];
-  /** Whether a path may be in a KV engine other than that of the namespaces' folders, which the file must list. */
-  readonly mayNeedEngine: boolean;
 }
 
 /** Whether the access file accepts this path. It has no wildcard, so a pod cannot suggest a whole folder. */
@@ -39,11 +37,7 @@ export function isConfigured(missing: MissingGrant, grants: readonly ConfiguredG
 }
 
 /** Returns the grant as an item of the list `grants`, such as `- {namespaces: [shop], read: [secret/shared/mail]}`. */
-export function formatGrant({
-  namespace,
-  read,
-  write,
-}: Omit<MissingGrant, 'mayNeedEngine'>): string {
+export function formatGrant({ namespace, read, write }: MissingGrant): string {
   const lists = Object.entries({ namespaces: [namespace], read, write })
     .filter(([, items]) => items.length > 0)
     .map(([key, items]) => `${key}: [${items.map(quoteIfNeeded).join(', ')}]`);
@@ -62,8 +56,7 @@ const MAX_PATHS_LENGTH = 360;
 /** Appends the grant, if there is one, to the text of an error. Released controllers look for these very words. */
 export function withGrant(text: string, grant: MissingGrant | undefined): string {
   if (grant === undefined) return text;
-  const first = grant.mayNeedEngine ? 'list each further KV engine under engines, and ' : '';
-  return `${shortened(text, MAX_TEXT_LENGTH)}; to allow it, ${first}add this line under grants in access.yaml: ${formatGrant(grant)}`;
+  return `${shortened(text, MAX_TEXT_LENGTH)}; to allow it, add this line under grants in access.yaml: ${formatGrant(grant)}`;
 }
 
 /**
@@ -82,22 +75,20 @@ export function mergeGrants(grants: readonly MissingGrant[]): MissingGrant | und
       });
   const [read, write] = [pathsTo('read'), pathsTo('write')];
   if (grants[0] === undefined || read.length + write.length === 0) return undefined;
-  const mayNeedEngine = grants.some((grant) => grant.mayNeedEngine);
-  return { namespace: grants[0].namespace, read, write, mayNeedEngine };
+  return { namespace: grants[0].namespace, read, write };
 }
 
 /** Reads a grant that a pod has sent, without any name that contains one of the secrets. */
 export function parseGrant(json: unknown, secrets: readonly Secret[]): MissingGrant | undefined {
   const isClean = (name: unknown): name is string =>
     typeof name === 'string' && sanitize(name, secrets) === name;
-  const { namespace, read, write, mayNeedEngine } = fields(json);
+  const { namespace, read, write } = fields(json);
   if (!isClean(namespace) || !/^[a-z0-9-]{1,63}$/.test(namespace)) return undefined;
   return mergeGrants([
     {
       namespace,
       read: elements(read).filter(isClean),
       write: elements(write).filter(isClean),
-      mayNeedEngine: mayNeedEngine === true,
     },
   ]);
 }

@@ -171,7 +171,7 @@ const WORDINGS = {
   'denied-wildcard': wildcardPath,
   /** No write to Vault can add this field, because an engine generates the secret, or the path names a version. */
   'unknown-field': lacksField(forApp`specify a field that the secret contains`),
-  /** The controllers advise the grant, because only they know how `setup` is run. */
+  /** The controllers advise the grant, because only they know how the installation is managed. */
   'no-grant': (it) =>
     pathIs(`outside the pod's folder${it.folder && `, ${it.folder}`}`, undefined)(it),
   'folder-denied': pathIs(

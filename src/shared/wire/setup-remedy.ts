@@ -1,31 +1,41 @@
-/** The remedy for anything that `setup` makes in Vault, as Events, logs and the doctor give it. */
+/** The remedy for anything that the access file determines, as Events, logs and the doctor give it. */
 
 import { type Advice, advise, runnable } from '../base/advice.ts';
 import type { ConfiguredGrant } from './grant.ts';
 
+/** For a message from a program that can't know how the installation is managed, such as a pod. */
+export const APPLY_COMMAND = 'kubernetes-vault apply -f access.yaml';
+
 /** What is known about how an installation was set up. The configuration's `namespaceRoles` fits this. */
 export interface KnownSetup {
   readonly managedBy?: 'script' | 'terraform';
+  readonly folder?: string;
   readonly grants?: readonly ConfiguredGrant[];
-  /** The command that Vault remembers. Only the doctor reads it. */
+  /** The command that Vault remembers. It says `setup`, also after `apply`. Only the doctor reads it. */
   readonly command?: string | undefined;
 }
 
 /**
- * Returns a phrase that begins with "run", and has a whole command line.
- * @param needsFile whether the remedy changes the access file. `setup` reads no file unless it is given one.
+ * Returns a phrase that begins with "run", and has all steps that update Vault and the chart's values.
+ * @param needsFile whether the remedy changes the access file, which the remembered command may not read
+ * @param addedFlags each after a space
  */
 export function setUpAgain(
   { managedBy, grants = [], command }: KnownSetup = {},
-  { needsFile = grants.length > 0 } = {},
+  { needsFile = grants.length > 0, addedFlags = '' } = {},
 ): Advice {
-  const file = needsFile && !command?.includes(' -f ') ? ' -f access.yaml' : '';
-  const setup = (command ?? 'kubernetes-vault setup') + file;
+  const remembered = command?.replace(/^kubernetes-vault setup/, '');
+  const lacksFile = remembered === undefined || (needsFile && !remembered.includes(' -f '));
+  const flags = (remembered ?? '') + (lacksFile ? ' -f access.yaml' : '') + addedFlags;
+  if (managedBy !== 'terraform') return advise`run ${runnable(`kubernetes-vault apply${flags}`)}`;
+  // If a failure left the file empty, Terraform's next run would destroy everything.
+  const print = `kubernetes-vault setup${flags} --output terraform > printed && mv printed kubernetes-vault.tf`;
+  // Unlike `apply`, Terraform doesn't notice a forgotten flag.
   const caveat = command === undefined ? " (add the flags of setup's last run)" : '';
-  if (managedBy === undefined) return advise`run ${runnable(setup)}${caveat} and apply its output`;
-  if (managedBy === 'script')
-    return advise`run ${runnable(`${setup} > setup.sh && sh setup.sh`)}${caveat}`;
-  // If a failure left the file empty, the next apply would destroy everything.
-  const print = `${setup} --output terraform > printed && mv printed kubernetes-vault.tf`;
-  return advise`run ${runnable(print)}${caveat}, then apply that file`;
+  return advise`run ${runnable(print)}${caveat}, then apply that file, and upgrade the chart with the values that it outputs`;
+}
+
+/** The remedy for the rules with which each namespace uses the roles `NAMESPACE.*` of a database engine. */
+export function allowDatabaseRoles(mount: string, setup: KnownSetup): Advice {
+  return advise`list ${mount} under database-roles in access.yaml, and ${setUpAgain(setup, { needsFile: true })}`;
 }

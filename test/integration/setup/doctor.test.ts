@@ -71,7 +71,7 @@ const FAULTS: Readonly<
 > = {
   'a new key of the cluster': [
     { keys: [cluster, rotated] },
-    /^failed namespace-roles\.keys: the cluster has rotated its keys.* → run kubernetes-vault setup/,
+    /^failed namespace-roles\.keys: the cluster has rotated its keys.* → run kubernetes-vault apply/,
   ],
   'a key that the cluster has retired': [
     () =>
@@ -209,11 +209,11 @@ test('the doctor finds the policy of 1.0.0-alpha.5, and the guide leads from the
   const before = await complaints();
   assertFinds(
     before,
-    /^warning namespace-roles\.excess: .* Vault 1\.21 or later → run kubernetes-vault setup/,
+    /^warning namespace-roles\.excess: .* Vault 1\.21 or later → run kubernetes-vault apply/,
   );
   assertFinds(
     before,
-    /^skipped namespace-roles\.shape: the token has no permission to read .* run kubernetes-vault setup/,
+    /^skipped namespace-roles\.shape: the token has no permission to read .* run kubernetes-vault apply/,
   );
 
   await administrator.setsUp(plan);
@@ -255,7 +255,7 @@ test('when a rotation has locked out the controllers too, the doctor says so', a
   const found = await complaints({ keys: [rotated] });
   assertFinds(
     found,
-    /^failed vault\.token: .* has rotated its keys.* → run kubernetes-vault setup/,
+    /^failed vault\.token: .* has rotated its keys.* → run kubernetes-vault apply/,
   );
 });
 

@@ -13,7 +13,7 @@
 {{- $_ := merge (dict) (default dict $values.podAnnotations) $memory (dict "pod.boostport.com/vault-requests-cpu" "100m") | set $values "podAnnotations" -}}
 {{- end -}}
 {{- if not (or $registry .Values.image) -}}
-{{- fail "global.imageRegistry: is required; set it to the registry that you gave to setup, or set image" -}}
+{{- fail "global.imageRegistry: is required; set it to the registry from your access file, or set image" -}}
 {{- end -}}
 apiVersion: v1
 kind: ServiceAccount

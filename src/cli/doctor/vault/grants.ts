@@ -116,7 +116,7 @@ async function examineRole(
   if (surplus.length === 0) return [it.ok('it has its grants, and no others'), ...ofDeadRules];
   const sources = names.filter((name) => name.startsWith(prefix)).map((name) => sanitize(name));
   const reason = `it has ${firstOf(surplus.map(describeRule))}, which namespaceRoles.grants does not give it`;
-  const remedy = advise`if the grant is new, upgrade the chart with the values from setup. Otherwise, ${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
+  const remedy = advise`${setUpAgain(roles)}, and remove what was added by hand to the role or to its policy ${firstOf(sources)}`;
   return [it.warning(reason, remedy), ...ofDeadRules];
 }
 
@@ -170,7 +170,7 @@ function remedyForMissing(
     return kvVersion === undefined ? [] : [`${sanitize(mount.slice(0, -1))}: ${kvVersion}`];
   });
   const settings =
-    versions.length === 0
+    versions.length === 0 || roles.managedBy !== 'terraform'
       ? ''
       : `. The access file needs engines: {${[...new Set(versions)].join(', ')}}`;
   // A token keeps the policies that its role had at the login.

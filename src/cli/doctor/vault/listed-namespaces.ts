@@ -29,7 +29,7 @@ export function exampleNamespace(glob: string): string {
 /** @param login the role at which pods log in to fetch their role_id */
 export function checkBoundClaims(login: Fields, roles: NamespaceRoleSettings): Finding {
   const claim = fields(login['bound_claims'])[NAMESPACE_CLAIM];
-  const remedy = advise`specify the same namespaces for setup and in namespaceRoles.namespaces, and ${setUpAgain(roles)}`;
+  const remedy = advise`${setUpAgain(roles)}, and don't override namespaceRoles.namespaces in your own values`;
   if (!isPresent(claim)) {
     if (isListed(roles, ANY_NAME)) return it.ok('every namespace may fetch its role_id');
     const reason =
@@ -63,7 +63,7 @@ export function checkRolesAreListed(
   return [
     it.warning(
       `auth/${roles.mount} has roles of namespaces that are not listed, and their tokens still read their folders: ${firstOf(unlisted.map((role) => sanitize(role)))}`,
-      'list the namespace, or delete each role and revoke its tokens: docs/how-to/remove-role.md#remove-a-role',
+      advise`add the namespace to namespaces in access.yaml and ${setUpAgain(roles, { needsFile: true })}, or delete each role and revoke its tokens: docs/how-to/remove-role.md#remove-a-role`,
     ),
   ];
 }

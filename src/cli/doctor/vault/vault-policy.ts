@@ -157,15 +157,13 @@ function cannotCheck(it: FindingBuilder, { detail }: VaultError): Finding {
   return it.failed(`cannot check what the token may do: ${detail}`, 'check that Vault is healthy');
 }
 
-/** The remedy for rights that `setup` gives the controllers. Terraform would undo a rule that is added by hand. */
+/** The remedy for permissions that the controllers get with namespace roles. Otherwise, their policy is the user's own. */
 async function restore(
   client: VaultClient,
   roles: NamespaceRoleSettings | undefined,
   ...paths: string[]
 ): Promise<Remedy> {
-  return roles?.managedBy === 'terraform'
-    ? setUpAgain(await withSetupCommand(client, roles))
-    : allow(...paths);
+  return roles ? setUpAgain(await withSetupCommand(client, roles)) : allow(...paths);
 }
 
 function allow(...paths: string[]): string {

@@ -157,7 +157,7 @@ function explainRole(
     case 'role-not-created':
       return {
         message: `Vault denies the controller permission to create the namespace's role "${name}" (${detail})`,
-        remedy: forVaultAdmin`${runSetup}, and check that namespaceRoles matches the values that setup generates`,
+        remedy: forVaultAdmin`${runSetup}, or remove your own values for namespaceRoles`,
       };
     case 'role-missing':
       return {
@@ -170,7 +170,7 @@ function explainRole(
         remedy:
           role.kind === 'named'
             ? forPlatform`allow update on auth/<mount>/role/${name}/secret-id in the controllers' existing Vault policy`
-            : forVaultAdmin`${runSetup}, so that the controller's policy allows update on auth/${role.mount}/role/+/secret-id, or correct namespaceRoles.mount`,
+            : forVaultAdmin`${runSetup}, or correct namespaceRoles.mount`,
       };
     case 'role-rejected':
       return {

@@ -143,7 +143,7 @@ const INELIGIBLE_EXPLANATIONS: Readonly<Record<IneligibleReason, Wording>> = {
   'namespace-not-allowed': {
     message: 'the namespace "%" gets no role of its own',
     remedy: (setup) =>
-      forVaultAdmin`add it to namespaces in access.yaml (without that list, to namespaceRoles.namespaces), have a Vault administrator ${setUpAgain(setup, { needsFile: true })}, and upgrade the chart with the new values`,
+      forVaultAdmin`add it to namespaces in access.yaml (without that list, to namespaceRoles.namespaces), and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`,
   },
   'namespace-of-controllers': {
     message: `the namespace "%" gets no role of its own, because the controllers could read its secrets`,

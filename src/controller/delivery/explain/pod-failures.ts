@@ -194,12 +194,15 @@ export function grantRemedy(
   // A pod may suggest a grant only for its own namespace.
   if (!pod.usesNamespaceRole || grant === undefined || grant.namespace !== pod.namespace)
     return undefined;
-  const engines = grant.mayNeedEngine
-    ? 'list any other KV engine and its version under engines, '
-    : '';
+  // Only Terraform can't look up the KV engines in Vault.
+  const ownEngine = `${setup?.folder?.split('/')[0]}/`;
+  const engines =
+    setup?.managedBy === 'terraform' && grant.read.some((path) => !path.startsWith(ownEngine))
+      ? 'list any other KV engine and its version under engines, '
+      : '';
   if (isConfigured(grant, setup?.grants ?? []))
     return forVaultAdmin`the grant is in access.yaml, but not in effect in Vault: ${engines && `${engines}and `}have a Vault administrator ${setUpAgain(setup)}`;
-  return forVaultAdmin`correct the path, or add "${formatGrant(grant)}" under grants in access.yaml, ${engines}and then have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
+  return forVaultAdmin`correct the path, or add "${formatGrant(grant)}" under grants in access.yaml, ${engines}and have a Vault administrator ${setUpAgain(setup, { needsFile: true })}`;
 }
 
 function loginRemedy({ vaultRole, usesNamespaceRole }: PodLogin): AssignedAdvice | undefined {

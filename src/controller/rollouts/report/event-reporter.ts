@@ -12,6 +12,7 @@ import type { EventReason } from '../../../shared/kube/events/reasons.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
 import { ownerKey } from '../../../shared/kube/owner.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
+import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { differingVersions, hasFailedWith } from '../decide/revisions.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import type { VaultView } from '../vault-view.ts';
@@ -51,6 +52,7 @@ interface Warning extends Condition {
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
 export class EventReporter {
   readonly #deps: EventReporterDeps;
+  readonly #setup: KnownSetup | undefined;
   readonly #warnings = new StandingProblems<Subject, Warning>({
     maxPerSecond: REPORTS_PER_SECOND.rollouts,
     keyOf: ({ state, reason, subject }) => `${state} ${reason} ${subject}`,
@@ -65,8 +67,9 @@ export class EventReporter {
     },
   });
 
-  constructor(deps: EventReporterDeps) {
+  constructor(deps: EventReporterDeps, setup: KnownSetup | undefined) {
     this.#deps = deps;
+    this.#setup = setup;
   }
 
   rolloutStarted(workload: TrackedWorkload, changes: readonly Change[]): void {
@@ -99,7 +102,7 @@ export class EventReporter {
   /** Call this once a second. Only these workloads get a warning, and the rate limit may leave it for a later call. */
   writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
     for (const workload of workloads)
-      this.#warnings.update(subjectOf(workload), warningsOf(workload), now);
+      this.#warnings.update(subjectOf(workload), warningsOf(workload, this.#setup), now);
     const upToDate = new Set(workloads);
     this.#warnings.reportDue(now, ({ workload }) => upToDate.has(workload));
   }
@@ -131,8 +134,8 @@ function subjectOf(workload: TrackedWorkload): Subject {
   return { namespace: owner.namespace, role: '', uid: ownerKey(owner), workload };
 }
 
-function warningsOf(workload: TrackedWorkload): Warning[] {
-  return conditionsOf(workload).flatMap((condition) => {
+function warningsOf(workload: TrackedWorkload, setup: KnownSetup | undefined): Warning[] {
+  return conditionsOf(workload, setup).flatMap((condition) => {
     const usual = EVENT_REASON_BY_STATE[condition.state];
     if (usual === undefined) return [];
     return { ...condition, eventReason: EVENT_REASON_BY_REASON[condition.reason] ?? usual };

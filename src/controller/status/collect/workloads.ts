@@ -1,6 +1,7 @@
 /** The conditions of workloads that ask for rollouts, as the status shows them. */
 
 import { sanitize } from '../../../shared/base/sanitize.ts';
+import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { type Condition, conditionsOf } from '../../rollouts/report/conditions.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { PodFilter, PodName, Severity, Status } from '../status.ts';
@@ -15,10 +16,10 @@ const SEVERITY: Readonly<Record<Condition['state'], Severity>> = {
   waiting: 'notice',
 };
 
-export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
+export function listWorkloads(all: readonly TrackedWorkload[], setup?: KnownSetup): ListedPod[] {
   return all.flatMap((workload) => {
     const pod = workloadNameOf(workload);
-    return conditionsOf(workload).map(({ state, reason, message, remedy }) => {
+    return conditionsOf(workload, setup).map(({ state, reason, message, remedy }) => {
       // A group shows one remedy, and a remedy may have commands that name its workload.
       const about = `${message} ${String(remedy)}`;
       const cause = {
@@ -37,8 +38,9 @@ export function listWorkloads(all: readonly TrackedWorkload[]): ListedPod[] {
 export function groupWorkloads(
   all: readonly TrackedWorkload[],
   filter: PodFilter,
+  setup?: KnownSetup,
 ): NonNullable<Status['rollouts']> {
-  const listed = listWorkloads(all).filter(({ pod }) => filter(pod));
+  const listed = listWorkloads(all, setup).filter(({ pod }) => filter(pod));
   const waitingForTurn = listed.filter(({ cause }) => cause.reason === 'turn').length;
   return { ...groupPods(listed), waitingForTurn };
 }

@@ -1,5 +1,6 @@
 import type { Environment } from '../../../shared/base/user-text.ts';
 import { formatGrant, isGrantable } from '../../../shared/wire/grant.ts';
+import { APPLY_COMMAND } from '../../../shared/wire/setup-remedy.ts';
 import { withoutDataSegment } from '../read/denial.ts';
 import { didYouMean } from '../read/read-errors.ts';
 import {
@@ -61,7 +62,7 @@ function grantLines(requests: readonly RequestedSecret[], namespace: string): st
   if (read.length + write.length === 0) return [];
   return [
     '',
-    "With the namespace's role, change no policy. Paths outside its folder need a grant in access.yaml:",
+    `With the namespace's role, change no policy. For paths outside its folder, add this grant and run ${APPLY_COMMAND}:`,
     `  ${formatGrant({ namespace, read, write })}`,
   ];
 }

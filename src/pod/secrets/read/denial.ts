@@ -60,16 +60,10 @@ function explainForNamespace(
       cause: 'needs-own-role',
     };
   }
-  const mount = engine?.mount ?? guessMount(path);
   const mayBeKv = engine ? engine.kvVersion !== undefined : !isOfDynamicEngine(request);
   const meant = folder && mayBeKv ? guessOwnSecret(path, folder, namespace) : undefined;
   const isWrite = request.args !== undefined || (!mayBeKv && needsArguments(request));
-  const grant = {
-    namespace,
-    read: isWrite ? [] : [path],
-    write: isWrite ? [path] : [],
-    mayNeedEngine: mayBeKv && !folder?.startsWith(mount),
-  };
+  const grant = { namespace, read: isWrite ? [] : [path], write: isWrite ? [path] : [] };
   const suggestion = meant ?? shown.suggestion;
   return { ...diagnose({ kind: 'no-grant', ...shown, suggestion, folder }), grant };
 }

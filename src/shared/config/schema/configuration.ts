@@ -264,12 +264,12 @@ const NAMESPACE_ROLES = group(
     grants: key(z._default(z.array(GRANT), []), {
       title: 'list of grants',
       description:
-        "The grants that `setup` has created in Vault, which rollouts and the doctor use. Setting this key doesn't grant any access.",
+        "The grants of the access file, which rollouts and the doctor use. Setting this key doesn't grant any access.",
       example: '[{namespaces: [shop], read: [secret/shared/mail]}]',
     }),
     managedBy: withDefault(word(['script', 'terraform']), 'script', {
       description:
-        'How you apply the output of `setup` to Vault. This determines which remedies the messages suggest.',
+        'What configures Vault. `script` stands for `apply` and for the script of `setup`. This determines which remedies the messages suggest.',
       example: 'terraform',
     }),
     reversePort: withDefault(portOrOff, DEFAULT_REVERSE_PORT, {

@@ -143,7 +143,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
       'is KV version',
       / 1/,
     ),
-    /^failed namespace-roles\.grants shop: .* secret\/shared\/mail .* engines: \{secret: 1\}/,
+    /^failed namespace-roles\.grants shop: .* secret\/shared\/mail .* apply -f access\.yaml$/,
     /^failed namespace-roles\.grants billing/,
     quoting(
       'src/cli/doctor/vault/controllers-rights.ts',
@@ -154,7 +154,7 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   ],
   'a grant’s engine that now has version 2': [
     () => mountedAgain('legacy', 2),
-    /^failed namespace-roles\.grants shop: .* legacy\/pay\/\* .* engines: \{legacy: 2\}/,
+    /^failed namespace-roles\.grants shop: .* legacy\/pay\/\* .* apply -f access\.yaml$/,
     /^failed namespace-roles\.grants billing/,
     /^warning rollouts\.metadata: .* legacy\/metadata\/pay\/\*/,
   ],
@@ -206,12 +206,10 @@ const FAULTS: Readonly<Record<string, [Fault, ...RegExp[]]>> = {
   'a grant that Vault lacks': [
     () => edited('grants.shop', (policy) => policy.replace(', "update"', '')),
     quoting(
-      ['src/cli/doctor/vault/grants.ts', 'src/shared/wire/setup-remedy.ts'],
+      'src/cli/doctor/vault/grants.ts',
       /^failed namespace-roles\.grants shop: /,
       'its pods are denied',
-      / pki\/issue\/shop → run kubernetes-vault setup -f access\.yaml > setup\.sh && sh setup\.sh /,
-      "(add the flags of setup's last run)",
-      /$/,
+      / pki\/issue\/shop → run kubernetes-vault apply -f access\.yaml$/,
     ),
   ],
   'a grant that the configuration lacks': [
@@ -344,20 +342,23 @@ for (const [what, [fault, ...findings]] of Object.entries(FAULTS)) {
   });
 }
 
-test('a rule that the controllers lack is to be added by hand only if Terraform would not undo that', async () => {
+test('the remedy for a rule that the controllers lack suits what manages Vault', async () => {
   await using _ = await edited('controllers', (policy) => policy.replace(/.*renew-accessor.*/, ''));
   assertFinds(
     await complaints(),
-    quoting(
-      'src/cli/doctor/vault/vault-policy.ts',
-      /^failed vault\.keep-alive: .* → /,
-      'add this',
-      / .*renew-accessor/,
-    ),
+    /^failed vault\.keep-alive: .* → run kubernetes-vault apply -f access\.yaml$/,
   );
   assertFinds(
     await complaints({ managedBy: 'terraform' }),
     /^failed vault\.keep-alive: .* → run .* --output terraform > printed/,
+  );
+});
+
+test("Terraform's remedy names the version of a grant's engine", async () => {
+  await using _ = await mountedAgain('legacy', 2);
+  assertFinds(
+    await complaints({ managedBy: 'terraform' }),
+    /^failed namespace-roles\.grants shop: .* engines: \{legacy: 2\}/,
   );
 });
 
@@ -393,7 +394,7 @@ test('the doctor names the right settings if setup took a folder for the engine�
   );
 });
 
-test('running the script again, as the doctor advises, repairs what it has found', async () => {
+test('configuring Vault again, as the doctor advises, repairs what it has found', async () => {
   await edited('own-folder', (policy) => policy.replace(/auth_approle_\w+/g, 'auth_approle_0'));
   await edited('grants.billing', (policy) => policy.replace('mail', 'mail*'));
   await edited('controllers', (policy) => policy.replace(/.*metadata\/shared.*/, ''));
@@ -401,7 +402,8 @@ test('running the script again, as the doctor advises, repairs what it has found
   await bound('shop', 'billing');
   const found = await complaints();
   assert.equal(found.length, 5, found.join('\n'));
-  for (const finding of found) assert.match(finding, /→ .* && sh setup\.sh/);
+  for (const finding of found)
+    assert.match(finding, /→ .*run kubernetes-vault apply -f access\.yaml/);
   await administrator.setsUp(plan);
   assert.deepEqual(await complaints(), []);
 });

@@ -61,7 +61,7 @@ async function remedy(roles = {}): Promise<string> {
 test('the remedy repairs the fault, and keeps the grants and the values', async () => {
   const values = administrator.values();
   await withoutPolicy();
-  await administrator.types(await remedy());
+  await administrator.types(`${await remedy()} --yes --skip-helm`);
   assert.deepEqual(await complaints(), []);
   assert.match(await administrator.types('vault policy read prod-grants.shop'), /shared\/mail/);
   assert.deepEqual(administrator.values(), values);
@@ -70,7 +70,10 @@ test('the remedy repairs the fault, and keeps the grants and the values', async 
 test('the remedy for Terraform prints the file, and keeps it if setup fails', async () => {
   await using _ = await withoutPolicy();
   const command = (await remedy({ managedBy: 'terraform' })).replace(
-    quoting('src/shared/wire/setup-remedy.ts', ', then apply that file'),
+    quoting(
+      'src/shared/wire/setup-remedy.ts',
+      ', then apply that file, and upgrade the chart with the values that it outputs',
+    ),
     '',
   );
   await administrator.types(command);
@@ -83,13 +86,11 @@ for (const [what, comment] of [
   ['runs something else too', `${COMMAND_MARK}kubernetes-vault setup; true`],
   ['read a pipe', `${COMMAND_MARK}kubernetes-vault setup -f /dev/fd/63`],
 ] as const) {
-  test(`if the remembered command ${what}, the remedy says what the configuration shows`, async () => {
+  test(`if the remembered command ${what}, the remedy names the access file`, async () => {
     await using _fault = await withoutPolicy();
     await using _ = await edited('controllers', (it) =>
       it.replace(COMMAND_MARK + COMMAND, comment),
     );
-    const rest = "> setup.sh && sh setup.sh (add the flags of setup's last run)";
-    assert.equal(await remedy(), `kubernetes-vault setup -f access.yaml ${rest}`);
-    assert.equal(await remedy({ grants: [] }), `kubernetes-vault setup ${rest}`);
+    assert.equal(await remedy(), 'kubernetes-vault apply -f access.yaml');
   });
 }

@@ -14,7 +14,7 @@ import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
 import { encodeFailure, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
 const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
-  withGrant(text, { namespace, read, write: [], mayNeedEngine: true });
+  withGrant(text, { namespace, read, write: [] });
 
 /** The Event of a pod whose init container has ended with this message. */
 function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
@@ -69,14 +69,14 @@ test("the Event repeats no grant for another namespace, a folder, or Vault's own
   }
 });
 
-test('the Event advises setup, and no new grant, if the access file has the grant', () => {
+test('the Event advises apply, and no new grant, if the access file has the grant', () => {
   const grants = [{ namespaces: ['shop'], read: ['secret/shared/*'], write: ['pki/issue/shop'] }];
   const eventFor = (namespace: string, read: string[], write: string[] = []) =>
-    eventOf(namespace, withGrant('denied', { namespace, read, write, mayNeedEngine: false }), {
+    eventOf(namespace, withGrant('denied', { namespace, read, write }), {
       grants,
     });
   const event = eventFor('shop', ['secret/shared/mail', 'pki/issue/shop'], ['pki/issue/shop']);
-  assert.match(event, /not in effect.* setup -f access\.yaml/);
+  assert.match(event, /not in effect.* apply -f access\.yaml/);
   assert.equal(grantIn(event), null);
   assert.ok(grantIn(eventFor('bank', ['secret/shared/mail'])));
   assert.ok(grantIn(eventFor('shop', ['secret/shared/mail', 'secret/other'])));
@@ -107,10 +107,10 @@ test('a path with the wrapping token in it is dropped', () => {
 
 test('remedies name the way in which Vault is managed', () => {
   for (const [managedBy, way] of [
-    ['script', /kubernetes-vault setup -f access.yaml > setup.sh && sh setup.sh/],
+    ['script', /run kubernetes-vault apply -f access.yaml$/],
     [
       'terraform',
-      /setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf/,
+      /setup -f access.yaml --output terraform > printed && mv printed kubernetes-vault.tf.*upgrade the chart with the values that it outputs/,
     ],
   ] as const) {
     const setup = { managedBy };
@@ -120,4 +120,14 @@ test('remedies name the way in which Vault is managed', () => {
       way,
     );
   }
+});
+
+test('only Terraform is told to list engines, and only for a path outside the engine of the folders', () => {
+  const mentionsEngines = (managedBy: 'script' | 'terraform', path: string) =>
+    eventOf('shop', lacking('shop', [path]), { managedBy, folder: 'secret/apps' }).includes(
+      'under engines',
+    );
+  assert.equal(mentionsEngines('script', 'legacy/mail'), false);
+  assert.equal(mentionsEngines('terraform', 'legacy/mail'), true);
+  assert.equal(mentionsEngines('terraform', 'secret/mail'), false);
 });

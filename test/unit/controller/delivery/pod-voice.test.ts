@@ -60,7 +60,7 @@ test('any number of mistakes with long names fits into an answer and an Event, w
   const word = fc.integer({ min: 1, max: 190 }).map((length) => `secret/${'a'.repeat(length)}`);
   const kind = fc.constantFrom('missing-secret', 'missing-field', 'no-grant', 'value-binary');
   const errors = fc.record({ kind, name: word, path: word, suggestion: word }).map((mistake) => {
-    const grant = { namespace: 'shop', read: [mistake.path], write: [], mayNeedEngine: true };
+    const grant = { namespace: 'shop', read: [mistake.path], write: [] };
     return new InitError('secret-denied', {
       ...diagnose(mistake),
       ...(mistake.kind === 'no-grant' && { grant }),

@@ -17,7 +17,7 @@ const checkFor = (version: number) =>
   `vault kv metadata get ${SECRET} still shows current_version ${version}`;
 
 function remedies(world: RolloutWorld): string {
-  const conditions = world.followed().flatMap(conditionsOf);
+  const conditions = world.followed().flatMap((workload) => conditionsOf(workload));
   return conditions.map(({ remedy }) => remedy).join('\n');
 }
 

@@ -7,6 +7,7 @@ import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { reportVersions } from '../../../../src/pod/secrets/refresh/report-versions.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
+import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
 import { encodeToken, parseToken } from '../../../../src/shared/wire/termination.ts';
 import { parseVersions, UNFOLLOWED_REASONS } from '../../../../src/shared/wire/versions.ts';
 import { messageFor } from '../../../support/messages.ts';
@@ -249,4 +250,15 @@ test('the status lists what is stuck, outdated and rolling', async () => {
     /… 1 workload: the pods are being replaced, because secret\/shared\/db has version 2/,
   );
   assert.doesNotMatch(text, /quiet/);
+});
+
+test("the remedy for a path without a grant fits what manages the installation's Vault", async () => {
+  const { world } = await aRunningWorkload({ secrets: ['apps/bank/key'] });
+  const remedies = (setup?: KnownSetup) =>
+    listWorkloads(world.followed(), setup)
+      .map(({ cause }) => String(cause.remedy))
+      .join();
+  assert.match(world.events().join(), /run kubernetes-vault apply -f access\.yaml;/);
+  assert.match(remedies({ managedBy: 'terraform' }), /--output terraform .* upgrade the chart/);
+  assert.equal(remedies(), 'add them to rollouts.paths in the chart');
 });

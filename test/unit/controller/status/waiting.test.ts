@@ -42,7 +42,7 @@ test('a missing role is shown in the words of its Event, also during the next tr
 test('a remedy names the way in which Vault is managed', async () => {
   const rig = await leading([]);
   const facts = { ...WEB.facts(), usesNamespaceRole: true };
-  const grant = { namespace: facts.namespace, read: ['secret/a'], write: [], mayNeedEngine: false };
+  const grant = { namespace: facts.namespace, read: ['secret/a'], write: [] };
   const diagnosis = { text: 'denied', grant };
   const detail = withGrant('denied', grant);
   const problem = { kind: 'answered', result: 'write-failed', detail, diagnosis } as const;

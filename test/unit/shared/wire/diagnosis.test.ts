@@ -13,7 +13,7 @@ import {
 } from '../../../../src/shared/wire/push-answer.ts';
 import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
-const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'], mayNeedEngine: true };
+const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'] };
 const NOTHING = { grant: undefined, cause: undefined };
 const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = ["read"] }';
 
@@ -21,7 +21,7 @@ const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = [
 const CASES: Record<string, readonly [Diagnosis, string]> = {
   'a grant': [
     { text: 'denied', grant: GRANT },
-    'denied; to allow it, list each further KV engine under engines, and add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}',
+    'denied; to allow it, add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}',
   ],
   'an old kubelet': [
     { text: oldKubeletProblem('v1.34.3', 'vault-env') ?? '', cause: 'old-kubelet' },
@@ -60,6 +60,14 @@ for (const [what, [diagnosis, sentence]] of Object.entries(CASES)) {
     assert.equal(encodeFailure(error), `secret-denied: ${sentence}`);
   });
 }
+
+test("a released init container's advice about engines is dropped, and its grant is understood", () => {
+  const reason =
+    'denied; to allow it, list each further KV engine under engines, and add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}';
+  const { message, diagnosis } = understood({ reason });
+  assert.deepEqual(diagnosis, { ...NOTHING, text: 'denied', grant: GRANT });
+  assert.doesNotMatch(message ?? '', /engines/);
+});
 
 test('the text of a diagnosis is not searched', () => {
   assert.deepEqual(understood(answerWith({ text: RULE })), { message: RULE, diagnosis: undefined });

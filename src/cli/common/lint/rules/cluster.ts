@@ -9,6 +9,7 @@ import { ANNOTATION } from '../../../../shared/wire/annotations.ts';
 import { FROM_VAULT_PREFIX } from '../../../../shared/wire/from-vault.ts';
 import { formatGrant, isGrantable, mergeGrants } from '../../../../shared/wire/grant.ts';
 import type { KubeObject } from '../../../../shared/wire/kubernetes.ts';
+import { APPLY_COMMAND } from '../../../../shared/wire/setup-remedy.ts';
 import { UNKNOWN } from '../../admission/admit.ts';
 import { byName } from '../../model/scope.ts';
 import { hasAssumedNamespace, isLeftAlone, namespaceAssumption } from '../../model/target.ts';
@@ -149,7 +150,7 @@ export function neededGrant(pod: PlannedPod): Finding[] {
     .filter(({ path }) => !(isInFolder(path, { folder, layout }) || path.includes(UNKNOWN)));
   const needed = outside.map(({ path, args }) => {
     const access = { [args ? 'write' : 'read']: [asInGrant(path, layout)] };
-    return { namespace, read: [], write: [], mayNeedEngine: false, ...access };
+    return { namespace, read: [], write: [], ...access };
   });
   const grant = mergeGrants(needed);
   if (!grant) return [];
@@ -165,7 +166,7 @@ export function neededGrant(pod: PlannedPod): Finding[] {
       'needs-grant',
       inNamespaceOf(
         pod,
-        `a path outside ${folder} needs a grant. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
+        `a path outside ${folder} needs a grant, which ${APPLY_COMMAND} creates. Ask your platform team whether access.yaml has${part}: ${formatGrant(grant)}`,
       ),
       outside[0] && locate.output(outside[0].file.path),
     ),

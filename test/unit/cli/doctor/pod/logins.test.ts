@@ -36,10 +36,7 @@ test('a namespace role passes without a rule, unless it belongs to another names
 });
 
 for (const [managedBy, remedy] of [
-  [
-    'script',
-    messageFor('VaultSecretFailed', 'namespace-not-allowed', 'setup -f access.yaml > setup.sh'),
-  ],
+  ['script', messageFor('VaultSecretFailed', 'namespace-not-allowed', 'apply -f access.yaml')],
   [
     'terraform',
     messageFor(

@@ -28,7 +28,7 @@ With a role of the app's own, its policy needs:
   path "database/creds/shop" { capabilities = ["read"] }
   path "pki/issue/web" { capabilities = ["update"] }
 
-With the namespace's role, change no policy. Paths outside its folder need a grant in access.yaml:
+With the namespace's role, change no policy. For paths outside its folder, add this grant and run kubernetes-vault apply -f access.yaml:
   - {namespaces: [NAMESPACE], read: [database/creds/shop], write: [pki/issue/web]}
 `,
   });

@@ -39,20 +39,19 @@ test("only a path with the namespace's name gets a guess at what was meant", () 
 
 test('a path outside the folder gets a grant, and never a rule', () => {
   const kv1: Engine = { ...kv('old/'), kvVersion: 1 };
-  for (const [path, engine, folder, lists, mayNeedEngine] of [
-    ['secret/data/shared/mail', kv('secret/'), FOLDER, 'read: [secret/shared/mail]', false],
-    ['secret/data/shared/data/a', kv('secret/'), FOLDER, 'read: [secret/shared/data/a]', false],
-    ['secret/data/shared/mail', kv('secret/'), undefined, 'read: [secret/shared/mail]', true],
-    ['old/data/mail', kv1, FOLDER, 'read: [old/data/mail]', true],
-    ['team/data/creds/mail', undefined, FOLDER, 'read: [team/creds/mail]', true],
-    ['team/mail', undefined, FOLDER, 'read: [team/mail]', true],
-    ['database/creds/orders', undefined, FOLDER, 'read: [database/creds/orders]', false],
-    ['pki/issue/shop', undefined, FOLDER, 'write: [pki/issue/shop]', false],
+  for (const [path, engine, folder, lists] of [
+    ['secret/data/shared/mail', kv('secret/'), FOLDER, 'read: [secret/shared/mail]'],
+    ['secret/data/shared/data/a', kv('secret/'), FOLDER, 'read: [secret/shared/data/a]'],
+    ['secret/data/shared/mail', kv('secret/'), undefined, 'read: [secret/shared/mail]'],
+    ['old/data/mail', kv1, FOLDER, 'read: [old/data/mail]'],
+    ['team/data/creds/mail', undefined, FOLDER, 'read: [team/creds/mail]'],
+    ['team/mail', undefined, FOLDER, 'read: [team/mail]'],
+    ['database/creds/orders', undefined, FOLDER, 'read: [database/creds/orders]'],
+    ['pki/issue/shop', undefined, FOLDER, 'write: [pki/issue/shop]'],
   ] as const) {
     const message = denial(path, engine, folder);
     assert.ok(message.endsWith(`access.yaml: - {namespaces: [shop], ${lists}}`), message);
-    assert.equal(message.includes('under engines'), mayNeedEngine, message);
-    assert.doesNotMatch(message, /capabilities/);
+    assert.doesNotMatch(message, /capabilities|engines/);
   }
 });
 
