@@ -1,6 +1,7 @@
 /** Converts all objects, and skips those that can't be part of one installation. */
 import { isSecretKey } from '../../pod/secrets/plan/references.ts';
 import { fields, text } from '../../shared/base/json.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { namespaceFlaw } from '../common/access/options/rules.ts';
@@ -227,7 +228,7 @@ function requireWriterIn(namespace: string, layout: SetupOptions): void {
   if (namespaceFlaw(layout, namespace) === undefined) return;
   throw new UnconvertibleError(
     'is in a namespace that gets no role, and so can have no writer',
-    'add the namespace to `namespaces` in the access file',
+    `add the namespace to \`namespaces\` in the access file, and run ${APPLY_COMMAND}`,
   );
 }
 

@@ -1,6 +1,7 @@
 /** The files that `convert` writes. Their names begin with an underscore unless they are values, because no namespace's does. */
 import { createHash } from 'node:crypto';
 import { elements, fields } from '../../shared/base/json.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { MissingAccess } from './grants.ts';
 import type { InputObject } from './objects.ts';
@@ -102,7 +103,8 @@ function listOf(items: readonly object[]): object {
 
 function grantsFile({ engines, grants }: MissingAccess): string {
   if (grants.length === 0) return '# The access file needs no further grant.\n';
-  const heading =
-    '# Add these to the access file. If it has one of these keys already, add the items to that.\n';
-  return heading + yamlOf(withoutEmpty({ engines, grants }));
+  const heading = `# Add these grants to those in the access file, and run ${APPLY_COMMAND}\n`;
+  if (Object.keys(engines).length === 0) return heading + yamlOf({ grants });
+  // The access file doesn't show whether Terraform is used, and a later run with --add reads the engines from here.
+  return `${heading}${yamlOf({ grants })}# Add these only if you use Terraform.\n${yamlOf({ engines })}`;
 }

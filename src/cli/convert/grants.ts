@@ -3,6 +3,7 @@
 import { elements, type Fields, fields, listOf } from '../../shared/base/json.ts';
 import { prefixCovers } from '../../shared/wire/grant.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
+import { withShortPaths } from '../common/access/options/rules.ts';
 import type { Grant } from '../common/access/options/types.ts';
 import { ownFolderPaths, splitKvPath } from '../common/access/policies.ts';
 import type { Converted, Read } from './entry.ts';
@@ -72,6 +73,22 @@ function gapCheck(
   return (path) => !exact.has(path) && !folders.some((rule) => prefixCovers(rule, path));
 }
 
+/**
+ * Returns the file's grants with the paths that `vault kv get` takes. Loading the file has shortened only those in the
+ * engines that it lists, so the objects have to show the others.
+ */
+function grantsOf(layout: SetupOptions, engines: KvVersions): readonly Grant[] {
+  const unlisted = Object.entries(engines).filter(([mount]) => !splitKvPath(layout, `${mount}/`));
+  return withShortPaths({ ...layout, kv: '', engines: Object.fromEntries(unlisted) }).grants ?? [];
+}
+
+type KvVersions = NonNullable<SetupOptions['engines']>;
+
+function enginesOf(converted: readonly Converted[]): KvVersions {
+  const reads = converted.flatMap(({ entry }) => entry.reads);
+  return Object.fromEntries(reads.map(({ secret }) => [secret.mount, secret.kvVersion]));
+}
+
 export function missingAccess(
   converted: readonly Converted[],
   skippedUses: readonly Use[],
@@ -82,7 +99,7 @@ export function missingAccess(
   const widened: string[] = [];
   const widens = wideningCheck(converted, skippedUses);
   const granted = Map.groupBy(
-    (layout.grants ?? []).flatMap((grant) =>
+    grantsOf(layout, enginesOf(converted)).flatMap((grant) =>
       grant.namespaces.map((namespace) => ({ ...grant, namespace })),
     ),
     ({ namespace }) => namespace,
@@ -123,13 +140,15 @@ export function missingSharedAccess(
     ...Object.entries(fields(proposed['engines'])).map(
       ([mount, version]) => [mount, version === 1 ? 1 : 2] as const,
     ),
-    ...secrets.map(({ mount, kvVersion }) => [mount, kvVersion] as const),
+    ...Object.entries(enginesOf(converted)),
   ]);
   const candidates = new Set([
     ...listOf(proposed, 'grants').flatMap(({ read }) => elements(read).map(String)),
     ...secrets.map(({ grantedPath }) => grantedPath),
   ]);
-  const granted = (layout.grants ?? []).filter(({ namespaces }) => namespaces.includes(namespace));
+  const granted = grantsOf(layout, engines).filter(({ namespaces }) =>
+    namespaces.includes(namespace),
+  );
   const isMissing = gapCheck(namespace, granted, layout);
   const withEngines = { ...layout, engines: { ...engines, ...layout.engines } };
   // A kept entry can read other paths than its object does now, and a person may have removed an entry.

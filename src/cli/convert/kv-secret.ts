@@ -101,7 +101,7 @@ export function requirePlainlyKv({ kvVersion, mount, path }: KvSecret): void {
   if (!OTHER_ENGINE.test(mount) && !OTHER_ENDPOINT.test(path) && !looksLikeAction(path)) return;
   throw new UnconvertibleError(
     `reads from ${mount}, which doesn't look like a KV engine, so its secret may have a lease`,
-    `${FOR_LEASES}. If \`vault secrets list\` shows the type kv, add \`engines: { ${mount}: 1 }\` to the access file`,
+    `${FOR_LEASES}. If \`vault secrets list\` shows the type kv, tell convert so with \`engines: { ${mount}: 1 }\` in the access file`,
   );
 }
 

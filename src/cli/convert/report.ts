@@ -4,6 +4,7 @@ import { formatDuration } from '../../shared/base/duration.ts';
 import { fields } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import { quoted } from '../../shared/base/shell-quote.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import type { Conversion } from './conversion.ts';
 import type { Difference } from './entry.ts';
 import { GRANTS_FILE } from './files.ts';
@@ -118,7 +119,7 @@ function sharedSteps(
   const path = (file: string) => quoted(join(folder, file));
   const hasImage = Boolean(values['image'] || fields(values['global'])['imageRegistry']);
   const registry = hasImage ? '' : ' --set global.imageRegistry=YOUR_REGISTRY';
-  const grant = `Add ${path(GRANTS_FILE)} to the access file, and apply that with setup. Then run`;
+  const grant = `Add ${path(GRANTS_FILE)} to the access file, and run ${APPLY_COMMAND}. Then run`;
   return [
     `${needsGrants ? grant : 'Run'} these commands in the checkout, and stop if one fails:`,
     '  kubectl apply -f deploy/keep-secrets/policy.yaml',

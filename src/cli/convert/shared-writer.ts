@@ -1,6 +1,7 @@
 /** The one release of `--shared-writer`: where it can run, how often it refreshes, and whether its entries fit. */
 import { formatDuration, parseGoDuration } from '../../shared/base/duration.ts';
 import { type Fields, fields, text } from '../../shared/base/json.ts';
+import { APPLY_COMMAND } from '../../shared/wire/setup-remedy.ts';
 import { FORMS } from '../common/access/options/names.ts';
 import type { SetupOptions } from '../common/access/options/options.ts';
 import { namespaceFlaw } from '../common/access/options/rules.ts';
@@ -23,7 +24,7 @@ export function requireSharedWriterIn(namespace: string, layout: SetupOptions): 
     );
   if (namespaceFlaw(layout, namespace) !== undefined)
     throw new InputError(
-      `--shared-writer: the namespace ${namespace} gets no role in Vault. Add it to \`namespaces\` in the access file`,
+      `--shared-writer: the namespace ${namespace} gets no role in Vault. Add it to \`namespaces\` in the access file, and run ${APPLY_COMMAND}`,
     );
 }
 

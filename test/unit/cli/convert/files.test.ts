@@ -170,3 +170,21 @@ test('a missing file, and input beyond the limit, are refused', async () => {
   assert.deepEqual([missing.code, large.code], [2, 2]);
   assert.match(missing.printed + large.printed, /such\.yaml.*\n.*larger than 32 MiB/);
 });
+
+test('the grants name apply, and the engines are marked as only for Terraform', async () => {
+  const { textOf } = await converted([store({ path: 'teams' }), reading('a')]);
+  assert.match(
+    textOf('_grants.yaml'),
+    /^# .* run kubernetes-vault apply -f access\.yaml\ngrants:[^#]*# .*only if you use Terraform\.\nengines:/,
+  );
+});
+
+test('a grant counts although the access file does not list its engine', async () => {
+  const accessFile = new ScratchFolder('access').write(
+    'access.yaml',
+    'grants: [{ namespaces: [shop], read: [teams/a, teams/data/data/b] }]',
+  );
+  const objects = [store({ path: 'teams' }), reading('a'), reading('data/b', { name: 'other' })];
+  const { textOf } = await converted(objects, { accessFile });
+  assert.match(textOf('_grants.yaml'), /needs no further grant/);
+});
