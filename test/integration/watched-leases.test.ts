@@ -1,8 +1,6 @@
 /** Which leases the controllers may list after `setup`, and whether the doctor's advice for the others works. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { parse } from 'yaml';
 import { examinePodLeases } from '../../src/cli/doctor/pod/leases.ts';
 import { examineLeaseMounts } from '../../src/cli/doctor/vault/metadata-rights.ts';
 import { setupTerraform } from '../../src/cli/setup/terraform/terraform.ts';
@@ -14,7 +12,6 @@ import { encodeVersions, leaseDigest, type VersionReport } from '../../src/share
 import type { KubeObject } from '../support/chart/rendered-chart.ts';
 import { atTheEnd } from '../support/config/config-text.ts';
 import { settingsOf } from '../support/config/load.ts';
-import { commandsIn, sectionOf } from '../support/docs/markdown.ts';
 import { inShort } from '../support/doctor/findings.ts';
 import { examined } from '../support/installation/doctor.ts';
 import { sharedInstallation } from '../support/installation/installation.ts';
@@ -25,7 +22,6 @@ import { startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn, planFor } from '../support/setup.ts';
 import { tokenIssuer } from '../support/vault/service-accounts.ts';
 
-const GUIDE = readFileSync(new URL('../../docs/how-to/database-roles.md', import.meta.url), 'utf8');
 const ON = 'rollouts: {enabled: true}';
 
 const [vault, home] = await Promise.all([shared(startOpenBao()), sharedInstallation()]);
@@ -64,12 +60,15 @@ async function doctor(config: string, report: Partial<VersionReport>, policy = '
     versions: [],
   };
   const message = `delivered${encodeVersions({ ...empty, ...report }, 4_000)}`;
-  const running = aPod({ namespace: 'shop', name: 'web-1' }).annotated('web').withInitRunning();
+  const running = aPod({ namespace: 'shop', name: 'web-1' })
+    .annotated('')
+    .withNamespaceRole()
+    .withInitRunning();
   const json = asPod(running.withInitEnded(0, message).build());
   const found = { pod: decodePodWithTokenClaim(json) ?? assert.fail(), json };
   const settings = settingsOf(atTheEnd(config));
   const findings = [
-    ...(await examineLeaseMounts(client, settings.rollouts)),
+    ...(await examineLeaseMounts(client, settings)),
     ...(await examinePodLeases({ settings, connect: async () => client }, found)),
   ];
   client.close();
@@ -83,31 +82,26 @@ async function addRuleOf(advice: string): Promise<void> {
   await vault.request('POST', path, { policy: `${data.policy}\n${/path ".*/.exec(advice)?.[0]}` });
 }
 
-test("the guide's rule and setting get a role without a grant watched, and later runs of setup keep the rule", async () => {
+test('the doctor advises database-roles, which gets a role without a grant watched', async () => {
   const path = 'database/creds/shop.web';
   const report = await reportOf(path);
-  const rule = /path "sys\/leases.*/.exec(GUIDE)?.[0] ?? assert.fail();
-  const unwatched = await doctor(ON, report);
   assert.match(
-    unwatched,
-    /^warning pod.leases \S+shop.web: .* add database to rollouts.leaseMounts/,
+    await doctor(ON, report),
+    /^warning pod.leases .* add database to rollouts.leaseMounts/,
   );
-  assert.ok(unwatched.endsWith(rule));
 
-  const { rollouts } = parse(/```yaml\n([^`]*)/.exec(GUIDE)?.[1] ?? '');
-  const config = `rollouts: ${JSON.stringify({ enabled: true, ...rollouts })}`;
+  const roles = 'namespaceRoles: {mount: prod-pods}';
+  const advice =
+    / → list database under database-roles in access.yaml, and run kubernetes-vault apply -f access.yaml$/;
+  assert.match(await doctor(`${ON}\n${roles}`, report), advice);
+  const config = `rollouts: {enabled: true, leaseMounts: [database]}\n${roles}`;
   const [ofMount = '', ofPod = ''] = (await doctor(config, report)).split('\n');
-  assert.ok(ofMount.startsWith('warning rollouts.leases database') && ofMount.endsWith(rule));
-  assert.match(ofPod, /^warning .*permission denied.*lookup\/database\/creds\/shop.web\/"/);
+  assert.match(ofMount, advice);
+  assert.match(ofPod, advice);
 
-  await administrator.types(commandsIn(sectionOf(GUIDE, 'Let namespaces use the engine')));
-  await administrator.setsUp({
-    ...plan,
-    grants: [{ namespaces: ['shop'], read: [path], write: [] }],
-  });
-  await administrator.setsUp(plan);
+  await administrator.setsUp({ ...plan, databaseRoles: ['database'] });
   assert.match(await doctor(config, report), /^ok rollouts.leases database.*\nok pod.leases/);
-  await administrator.types(`vault lease revoke -sync -prefix ${path}`);
+  await vault.request('POST', `sys/leases/revoke-prefix/${path}`, { sync: true });
   assert.match(await doctor(config, report), /\nfailed pod.leases \S+shop.web: .*revoked/);
 });
 

@@ -2,9 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { parse } from 'yaml';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
-import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { messageFor } from '../../../test/support/messages.ts';
 import { quoting } from '../../../test/support/quoting.ts';
@@ -18,7 +16,7 @@ import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { logOf } from '../../support/pods.ts';
 import { postgresVariables } from '../../support/postgres-variables.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -62,7 +60,8 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
       await postgres.run(`${CREATE_SHOP} SET ROLE admin; CREATE USER web IN ROLE shop;`);
       reader.exports(postgresVariables(postgres));
       await installBySetup(reader);
-      await reader.typed(`${UPGRADE} --set injection.env.SECRETS_REFRESH=2s
+      reader.writes('values.own.yaml', 'injection: { env: { SECRETS_REFRESH: 2s } }\n');
+      await reader.typed(`${UPGRADE}
         kubectl create namespace shop`);
     }),
   );
@@ -71,13 +70,10 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
     await Promise.all([vault[Symbol.asyncDispose](), postgres[Symbol.asyncDispose]()]);
   });
 
-  test('with the rules for all namespaces, the guide’s app gets a user that can log in', async () => {
-    const { mount } = parse(await reader.typed('cat values.setup.yaml')).namespaceRoles;
-    const rules = commandsIn(
-      passage(guide('how-to/database-roles', 'Let namespaces use the engine')),
-    );
-    await reader.typed(rules.replace('=prod', `=${mount.replace(/-pods$/, '')}`));
+  test('with database-roles, the guide’s app gets a user that can log in', async () => {
     await reader.types(guide('how-to/database', 'Connect Vault to the database'));
+    reader.writes('access.yaml', 'database-roles: [database]\n');
+    await reader.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes');
     await reader.types(EACH_POD);
     await logIn(await environmentOf(await readyPod()));
   });

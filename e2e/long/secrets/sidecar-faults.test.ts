@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
-import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { FORMER_VERSION, formerImages } from '../../../test/support/former/former-dist.ts';
 import { podAskingFor } from '../../../test/support/inject/pods.ts';
 import { quoting } from '../../../test/support/quoting.ts';
@@ -21,7 +20,7 @@ import { applyObjects, kubectl, kubectlWith } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, logOf, type PodSeen, podsOf } from '../../support/pods.ts';
 import { postgresVariables } from '../../support/postgres-variables.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -126,10 +125,9 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
       admin.exports(postgresVariables(postgres));
       admin.writes('access.yaml', 'cluster: prod\n');
       await installBySetup(admin, '-f access.yaml');
-      await admin.typed(
-        commandsIn(passage(guide('how-to/database-roles', 'Let namespaces use the engine'))),
-      );
       await admin.types(guide('how-to/database', 'Connect Vault to the database'));
+      admin.writes('access.yaml', 'cluster: prod\ndatabase-roles: [database]\n');
+      await admin.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes');
       await kubectl('create', 'namespace', 'shop');
       await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
       for (const archive of await formerImages())

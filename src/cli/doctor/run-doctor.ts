@@ -146,7 +146,7 @@ async function examineAll(deps: DoctorDeps): Promise<Finding[]> {
       clock,
       inUse: pods?.namespaceRoles,
     })),
-    ...(await examineLeaseMounts(vault.client, settings.rollouts)),
+    ...(await examineLeaseMounts(vault.client, settings)),
     ...(await Promise.all(roles)),
     ...(settings.tokens.keepAlive
       ? [await examineKeepAlive(vault.client, settings.namespaceRoles)]

@@ -1,5 +1,5 @@
 import { createPublicKey } from 'node:crypto';
-import { elements, fields } from '../base/json.ts';
+import { elements, fields, text } from '../base/json.ts';
 import type { KubeClient } from './api/kube-client.ts';
 
 /**
@@ -13,6 +13,15 @@ export async function readSigningKeys(client: KubeClient): Promise<string[]> {
     accept: 'application/jwk-set+json',
   };
   return pemsOf(await client.json(request));
+}
+
+/**
+ * The issuer of the cluster's service account tokens. Every service account may read it.
+ * @throws KubeError
+ */
+export async function readIssuer(client: KubeClient): Promise<string | undefined> {
+  const request = { name: "read the cluster's issuer", path: '/.well-known/openid-configuration' };
+  return text(fields(await client.json(request))['issuer']);
 }
 
 /** The keys of a JSON Web Key Set. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { COMMAND_MARK } from '../../../src/cli/common/access/marks.ts';
 import { systemClock as clock } from '../../../src/shared/base/clock.ts';
 import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 import { commandsIn, sectionOf } from '../../support/docs/markdown.ts';
@@ -64,6 +65,51 @@ for (const limit of ['allowed_parameters', 'required_parameters', 'denied_parame
     assert.deepEqual(await complaints(), []);
   });
 }
+
+test('the doctor warns of a copy of the keys of an outside issuer, unless the copy was chosen', async () => {
+  const issuer = 'https://oidc.example/\x1b[2J';
+  assert.match(
+    (await complaints({ issuer })).join('\n'),
+    /^warning namespace-roles\.keys: .* issuer https:\/\/oidc\.example\/\\x1b\[2J is outside .* apply -f access\.yaml --copy-keys$/,
+  );
+  assert.deepEqual(await complaints({ issuer: 'https://kubernetes.default.svc' }), []);
+  assert.deepEqual(await complaints({ issuer, roles: { managedBy: 'terraform' } }), []);
+  await using _ = await edited(
+    'controllers',
+    (policy) => `${COMMAND_MARK}kubernetes-vault setup --copy-keys\n${policy}`,
+  );
+  assert.deepEqual(await complaints({ issuer }), []);
+});
+
+test('the doctor accepts database-roles, and reports a missing engine or rule', async () => {
+  const withKey = { ...plan, databaseRoles: ['database'] };
+  const found = async () =>
+    (
+      await doctorComplaints(vault, administrator.folder, withKey, {
+        keys: [cluster],
+        rollouts: true,
+      })
+    ).join('\n');
+  const remedy =
+    '→ list database under database-roles in access.yaml, and run kubernetes-vault apply';
+  await vault.request('POST', 'sys/mounts/database', { type: 'database' });
+  assert.match(
+    await found(),
+    new RegExp(
+      `^warning namespace-roles.database-roles database: .* database/creds/NAMESPACE.APP .*${remedy}.*\nwarning rollouts.leases database: .*${remedy}.*$`,
+    ),
+  );
+  // These put both policies back at the end.
+  await using _folder = await edited('own-folder', (policy) => policy);
+  await using _controllers = await edited('controllers', (policy) => policy);
+  await administrator.setsUp(withKey);
+  assert.equal(await found(), '');
+  await vault.request('DELETE', 'sys/mounts/database');
+  assert.match(
+    await found(),
+    /^warning namespace-roles\.database-roles database: Vault has no .*$/,
+  );
+});
 
 const LOGIN = 'auth/prod-accounts/role/role-id';
 const FAULTS: Readonly<

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
 import { setupValues } from '../../../src/cli/common/access/values.ts';
+import { examineLeaseMounts } from '../../../src/cli/doctor/vault/metadata-rights.ts';
 import { examineNamespaceRoles } from '../../../src/cli/doctor/vault/namespace-roles.ts';
 import { VaultPace } from '../../../src/cli/doctor/vault/pace.ts';
 import type { RolesToExamine } from '../../../src/cli/doctor/vault/role-shapes.ts';
@@ -21,6 +22,7 @@ export interface World {
   readonly roles?: object;
   /** The cluster's keys. The first has signed the controllers' token. */
   readonly keys: readonly [TokenIssuer, ...TokenIssuer[]];
+  readonly issuer?: string;
   readonly which?: RolesToExamine;
   readonly rollouts?: boolean;
 }
@@ -30,7 +32,7 @@ export async function doctorComplaints(
   vault: OpenBao,
   folder: ScratchFolder,
   plan: SetupPlan,
-  { roles, keys, which, rollouts = false }: World,
+  { roles, keys, issuer, which, rollouts = false }: World,
 ): Promise<string[]> {
   const values = setupValues(plan, true);
   const { audience, ...login } = values.vault.auth.kubernetes;
@@ -41,7 +43,7 @@ export async function doctorComplaints(
     vault: { addr: vault.addr, auth: { kubernetes: { ...login, tokenFile } } },
     kubernetes: { watchNamespace: '*', serviceNamespace: plan.namespace, service: 'controllers' },
     namespaceRoles,
-    rollouts: { enabled: rollouts },
+    rollouts: { ...values.rollouts, enabled: rollouts },
   };
   const settings = settingsOf(JSON.stringify(config), {}, { [tokenFile]: jwt });
   const jwks = keys.map((one) => createPublicKey(one.publicKeyPem).export({ format: 'jwk' }));
@@ -54,9 +56,15 @@ export async function doctorComplaints(
     vaultPace: new VaultPace(clock),
     atEnd,
   });
-  const ofRoles = await examineNamespaceRoles(client, answering({ keys: jwks }), settings, which);
+  const ofRoles = await examineNamespaceRoles(
+    client,
+    answering({ keys: jwks, issuer }),
+    settings,
+    which,
+  );
   const ofKeepAlive = client ? [await examineKeepAlive(client, settings.namespaceRoles)] : [];
-  return [...findings, ...ofRoles, ...ofKeepAlive]
+  const ofLeases = await examineLeaseMounts(client, settings);
+  return [...findings, ...ofRoles, ...ofLeases, ...ofKeepAlive]
     .map(inShort)
     .filter((one) => !one.startsWith('ok '));
 }

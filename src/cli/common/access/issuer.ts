@@ -11,6 +11,9 @@ export const ALGORITHMS = ['RS256', 'ES256', 'ES384', 'ES512'];
  * Whether Vault should fetch the keys from the issuer. There is no fallback to a copy: a wrong choice of discovery shows
  * at once, but a wrong choice of a copy only when the cluster rotates its keys.
  */
-export function usesDiscovery({ cluster, copyKeys }: SetupPlan): boolean {
+export function usesDiscovery({
+  cluster,
+  copyKeys,
+}: Pick<SetupPlan, 'copyKeys'> & { readonly cluster: { readonly issuer: string } }): boolean {
   return !copyKeys && /^https?:\/\//.test(cluster.issuer) && !IN_CLUSTER.test(cluster.issuer);
 }

@@ -13,7 +13,9 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
+import { isConfigured } from '../../../shared/wire/grant.ts';
 import { fitNames } from '../../../shared/wire/secret-problem.ts';
+import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import {
   type LeaseMark,
   leaseListPath,
@@ -23,6 +25,7 @@ import {
 import { about, type Finding } from '../finding.ts';
 import { allowLeaseList } from '../vault/metadata-rights.ts';
 import { GAVE_UP, GaveUpError, givenUp } from '../vault/pace.ts';
+import { withSetupCommand } from '../vault/vault-settings.ts';
 import type { FoundPod } from './pod-steps.ts';
 
 const CHECK = 'pod.leases';
@@ -32,7 +35,7 @@ const PLAIN_PATH = /^[\w@-][\w@.-]*(?:\/[\w@-][\w@.-]*)*$/;
 
 interface Deps {
   readonly settings: GrantSettings;
-  /** Is called only for a lease that the leader would list. */
+  /** Is called only for a lease that the leader would list, or that the access file can cover. */
   readonly connect: () => Promise<VaultClient | undefined>;
 }
 
@@ -69,11 +72,12 @@ function unmarkedPaths({ leases, leaseMarks = [] }: VersionReport): string[] {
 
 /** Returns undefined if the leader watches the lease, and Vault still has it. */
 async function examineLease(
-  { settings, connect }: Deps,
+  deps: Deps,
   found: Pod,
   held: HeldSecrets,
   mark: LeaseMark,
 ): Promise<Finding | undefined> {
+  const { settings, connect } = deps;
   const { pod } = found;
   const { path } = mark;
   if (!settings.rollouts.enabled)
@@ -83,11 +87,12 @@ async function examineLease(
     const cause = 'the pod uses another Vault address or Vault namespace than the controllers';
     return unwatched(path, cause, byHand(found));
   }
-  const ifPlain = (remedy: string) => (PLAIN_PATH.test(prefix + path) ? remedy : byHand(found));
+  const ifPlain = (remedy: Remedy) => (PLAIN_PATH.test(prefix + path) ? remedy : byHand(found));
   const lease = grantedLeases(settings, pod.namespace, held).find((one) => one.path === path);
   if (lease === undefined) {
     const cause = 'no grant or setting names its path for this namespace';
-    return unwatched(path, cause, ifPlain(howToWatch(pod.namespace, prefix, path)));
+    const remedy = await remedyInAccessFile(deps, found, prefix + path);
+    return unwatched(path, cause, ifPlain(remedy ?? howToWatch(pod.namespace, prefix, path)));
   }
 
   const it = about(CHECK, sanitize(path));
@@ -98,13 +103,37 @@ async function examineLease(
   if (isVaultError(listed)) {
     const remedy =
       listed.kind === 'denied'
-        ? ifPlain(allowLeaseList(lease.listPath))
+        ? ifPlain(
+            (await remedyInAccessFile(deps, found, prefix + path)) ??
+              allowLeaseList(lease.listPath),
+          )
         : 'check that Vault is healthy, and that the role has at most 30,000 leases';
     return unwatched(path, `the controllers can't list it (${listed.detail})`, remedy);
   }
   if (listed.has(mark.digest)) return undefined;
   const remedy = 'keep the pod, which may still work, and follow its Event VaultSecretStale';
   return it.failed('this lease has expired or was revoked', remedy);
+}
+
+/**
+ * Undefined unless the access file can get the lease watched without opening it to further pods. The key
+ * `database-roles` would give a namespace the database role of a pod that has a role for one app.
+ */
+async function remedyInAccessFile(
+  { settings: { namespaceRoles }, connect }: Deps,
+  { pod }: Pod,
+  path: string,
+): Promise<Remedy | undefined> {
+  if (namespaceRoles === undefined) return undefined;
+  const { namespace, usesNamespaceRole, approle } = pod;
+  const isGranted = isConfigured({ namespace, read: [path], write: [] }, namespaceRoles.grants);
+  const hasSharedPolicy = usesNamespaceRole && !approle?.includes('.');
+  const mount = hasSharedPolicy ? mountOfOwnRole(namespace, path) : undefined;
+  if (!isGranted && mount === undefined) return undefined;
+  const vault = await connect();
+  const remembered = vault && (await withSetupCommand(vault, namespaceRoles).catch(givenUp));
+  const setup = remembered instanceof GaveUpError ? namespaceRoles : (remembered ?? namespaceRoles);
+  return mount === undefined || isGranted ? setUpAgain(setup) : allowDatabaseRoles(mount, setup);
 }
 
 /** @param prefix the pod's Vault namespace, relative to that of the controllers */

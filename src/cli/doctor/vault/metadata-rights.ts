@@ -3,7 +3,7 @@ import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { allows, type Capabilities, readCapabilities } from '../../../shared/vault/token.ts';
-import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { leaseListPath } from '../../../shared/wire/versions.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
 import { about, type Finding } from '../finding.ts';
@@ -11,7 +11,7 @@ import { type Engines, engineOf, metadataPathOf } from './engines.ts';
 import { exampleNamespace, listedGlobs } from './listed-namespaces.ts';
 import { skipIfGivenUp } from './pace.ts';
 import { example } from './policy-matching.ts';
-import { firstOf, type NamespaceRoleSettings } from './vault-settings.ts';
+import { firstOf, type NamespaceRoleSettings, withSetupCommand } from './vault-settings.ts';
 
 const it = about('rollouts.metadata');
 
@@ -66,11 +66,12 @@ export async function examineLeaseRights(
   return [leases.warning(reason, setUpAgain(roles))];
 }
 
-/** Has a finding for each of `rollouts.leaseMounts`. `setup` doesn't know that setting, so the rule is the user's own. */
+/** Has a finding for each of `rollouts.leaseMounts`. With namespace roles, the access file's `database-roles` sets them. */
 export async function examineLeaseMounts(
   vault: VaultClient | undefined,
-  { enabled, leaseMounts }: ControllerSettings['rollouts'],
+  { rollouts, namespaceRoles }: Pick<ControllerSettings, 'namespaceRoles' | 'rollouts'>,
 ): Promise<Finding[]> {
+  const { enabled, leaseMounts } = rollouts;
   if (!enabled) return [];
   const examine = async (mount: string) => {
     const leases = about('rollouts.leases', mount);
@@ -83,7 +84,10 @@ export async function examineLeaseMounts(
     if (mayListLeases(granted[0]))
       return leases.ok(`the token sees when a lease of ${roles} is revoked`);
     const reason = `the controller's token has no permission to list the leases of ${roles}, so a pod whose lease is revoked is not replaced`;
-    return leases.warning(reason, allowLeaseList(leaseListPath(roles)));
+    const remedy = namespaceRoles
+      ? allowDatabaseRoles(mount, await withSetupCommand(vault, namespaceRoles))
+      : allowLeaseList(leaseListPath(roles));
+    return leases.warning(reason, remedy);
   };
   return await Promise.all(
     leaseMounts.map((mount) =>
@@ -96,7 +100,7 @@ function mayListLeases(granted: Capabilities = []): boolean {
   return allows(granted, 'list') && allows(granted, 'sudo');
 }
 
-/** The remedy for a list of leases that Vault denies. The script of `setup` keeps a rule at the end of its policy. */
+/** The remedy for a list of leases that Vault denies. `apply` keeps a rule at the end of the policy. */
 export function allowLeaseList(listPath: string): string {
   return `add this to the end of the controllers' Vault policy: path "${listPath}" { capabilities = ["list", "sudo"] }`;
 }

@@ -7,11 +7,12 @@ import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { readSigningKeys } from '../../../shared/kube/signing-keys.ts';
+import { readIssuer, readSigningKeys } from '../../../shared/kube/signing-keys.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError } from '../../../shared/vault/client/vault-error.ts';
 import { namespacePlaceholder, rolePlaceholder } from '../../../shared/vault/policy-templates.ts';
 import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { usesDiscovery } from '../../common/access/issuer.ts';
 import { parsePolicy } from '../../common/access/policy-parser.ts';
 import { NAMESPACE_CLAIM } from '../../common/access/roles.ts';
 import { about, type Finding, type FindingBuilder } from '../finding.ts';
@@ -23,7 +24,12 @@ import { examineLeaseRights, examineMetadataRights } from './metadata-rights.ts'
 import { GAVE_UP, GaveUpError, givenUp, skipIfGivenUp } from './pace.ts';
 import { examineRoleShapes, type RolesToExamine } from './role-shapes.ts';
 import { checkFolderPolicy, checkRoleIdPolicy, type SharedPolicy } from './shared-policies.ts';
-import { type NamespaceRoleSettings, readInVault, withSetupCommand } from './vault-settings.ts';
+import {
+  hasFlag,
+  type NamespaceRoleSettings,
+  readInVault,
+  withSetupCommand,
+} from './vault-settings.ts';
 
 type Deps = Omit<GrantsDeps, 'placeholder'>;
 
@@ -63,7 +69,7 @@ async function examineEach(
   const { finding: ofShapes, policiesByRole } = await examineRoleShapes(vault, roles, which);
   const findings = await Promise.all([
     examineLoginMount(deps, kube),
-    examineRoleMount(deps, (placeholder) =>
+    examineRoleMount(deps, rollouts.leaseMounts, (placeholder) =>
       examineGrants({ ...deps, placeholder }, policiesByRole, which.only),
     ),
     examineRights(vault, roles, engines),
@@ -124,8 +130,27 @@ function examineKeys(deps: Deps, kube: KubeClient | undefined, mount: string) {
     const current = await (kube && readSigningKeys(kube).catch(asKubeError));
     if (current === undefined) return [it.skipped('cannot query the API server')];
     if (isKubeError(current)) return [it.skipped(current.message)];
-    return [compareKeys(it, copied, current, setUpAgain(deps.roles))];
+    const compared = compareKeys(it, copied, current, setUpAgain(deps.roles));
+    if (compared.result !== 'ok' || kube === undefined) return [compared];
+    return [(await examineIssuer(it, kube, deps.roles)) ?? compared];
   });
+}
+
+/** Warns of a copy that nobody is known to have chosen. The provider of such an issuer may rotate its keys at any time. */
+async function examineIssuer(
+  it: FindingBuilder,
+  kube: KubeClient,
+  roles: NamespaceRoleSettings,
+): Promise<Finding | undefined> {
+  // For an issuer outside the cluster, Terraform copies the keys only on request.
+  if (roles.managedBy === 'terraform' || hasFlag(roles, '--copy-keys')) return undefined;
+  const issuer = await readIssuer(kube).catch(asKubeError);
+  if (typeof issuer !== 'string' || !usesDiscovery({ cluster: { issuer } })) return undefined;
+  const keep = setUpAgain(roles, { addedFlags: ' --copy-keys' });
+  return it.warning(
+    `Vault has a copy of the cluster's keys, although their issuer ${sanitize(issuer)} is outside the cluster. The copy is current, but no pod can log in once the issuer rotates the keys`,
+    advise`let Vault fetch the keys from the issuer (docs/reference/setup.md#signing-keys). If you update the copy yourself at each rotation, ${keep}`,
+  );
 }
 
 function compareKeys(
@@ -181,6 +206,7 @@ function examineLoginRole(deps: Deps, accessor: string) {
 /** The way from a role to its folder and its grants. */
 function examineRoleMount(
   deps: Deps,
+  databaseMounts: readonly string[],
   examineItsGrants: (placeholder: string) => Promise<Finding[]>,
 ): Promise<Finding[]> {
   const { roles } = deps;
@@ -196,10 +222,8 @@ function examineRoleMount(
     return [
       it.ok('it is enabled, with the type approle'),
       checkLockout(roles, fields(config)),
-      ...(await examinePolicy(
-        deps,
-        { name: roles.policy, placeholder, purpose },
-        checkFolderPolicy,
+      ...(await examinePolicy(deps, { name: roles.policy, placeholder, purpose }, (...found) =>
+        checkFolderPolicy(...found, databaseMounts),
       )),
       ...(await examineItsGrants(placeholder)),
     ];

@@ -2,7 +2,7 @@
 
 import { advise, type Remedy } from '../../../shared/base/advice.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import { setUpAgain } from '../../../shared/wire/setup-remedy.ts';
+import { allowDatabaseRoles, setUpAgain } from '../../../shared/wire/setup-remedy.ts';
 import { EARLIER_MARK, EARLIER_RULES } from '../../common/access/marks.ts';
 import { ownFolderPaths } from '../../common/access/policies.ts';
 import { parsePolicy } from '../../common/access/policy-parser.ts';
@@ -50,11 +50,15 @@ export function checkRoleIdPolicy(
   return check(policy, roles, engines, { ownPaths, isOwn, advice, remedy: setUpAgain(roles) });
 }
 
-/** The policy of every namespace's role. */
+/**
+ * The policy of every namespace's role.
+ * @param databaseMounts `rollouts.leaseMounts`, which the access file's `database-roles` sets
+ */
 export function checkFolderPolicy(
   policy: SharedPolicy,
   roles: NamespaceRoleSettings,
   engines: Engines,
+  databaseMounts: readonly string[],
 ): Finding[] {
   const { folder } = roles;
   const engine = engineOf(engines, folder);
@@ -73,13 +77,50 @@ export function checkFolderPolicy(
   const remedy = cause
     ? advise`${setUpAgain(roles, { needsFile: true })}. The access file needs ${settings}`
     : setUpAgain(roles);
+  // These rules have a check of their own, with a better remedy for a missing engine.
+  const ofDatabases = databaseMounts.flatMap((mount) =>
+    databasePaths(mount, `${policy.placeholder}.*`),
+  );
+  const others = {
+    ...policy,
+    rules: policy.rules.filter(({ path }) => !ofDatabases.includes(path)),
+  };
   return [
-    ...check(policy, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy }),
+    ...check(others, roles, engines, { ownPaths, isOwn: isTemplated, advice, cause, remedy }),
     ...checkEarlierFolders(policy, engines, ownPaths),
+    ...databaseMounts.map((mount) => checkDatabaseRoles(policy, roles, engines, mount)),
   ];
 }
 
-/** After a change of the folder, the script keeps the old rules for running pods, each below a comment. */
+function databasePaths(mount: string, role: string): string[] {
+  return ['creds', 'static-creds'].map((kind) => `${mount}/${kind}/${role}`);
+}
+
+function checkDatabaseRoles(
+  { name, rules, placeholder }: SharedPolicy,
+  roles: NamespaceRoleSettings,
+  engines: Engines,
+  mount: string,
+): Finding {
+  const it = about('namespace-roles.database-roles', mount);
+  if (whyNoEngineServes(engines, `${mount}/creds/*`) !== undefined) {
+    const remedy = advise`enable a database secrets engine there, or correct database-roles in access.yaml and ${setUpAgain(roles, { needsFile: true })}`;
+    return it.warning('Vault has no database secrets engine at this path', remedy);
+  }
+  const resolved = rulesFor({ placeholder, name: 'NAMESPACE' }, rules);
+  const denied = databasePaths(mount, 'NAMESPACE.APP').filter(
+    (path) => !permits(resolved, { path, capabilities: ['read'] }),
+  );
+  if (denied.length === 0) return it.ok('each namespace can use the roles NAMESPACE.*');
+  // This is no failure, because an installation may list the mount only for its roles for one app.
+  const reason = `the policy ${name} has no rule that lets a namespace read ${denied.join(' or ')}`;
+  return it.warning(
+    reason,
+    advise`${allowDatabaseRoles(mount, roles)}. If namespaces must not have that access, replace rollouts.leaseMounts with rollouts.paths`,
+  );
+}
+
+/** After a change of the folder, the policy keeps the old rules for running pods, each below a comment. */
 function checkEarlierFolders(
   { name, source, rules, placeholder }: SharedPolicy,
   engines: Engines,

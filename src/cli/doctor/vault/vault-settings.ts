@@ -33,6 +33,14 @@ export async function withSetupCommand(
   return isUsable ? { ...roles, command } : roles;
 }
 
+/** Whether the command that Vault remembers has this flag. A key of the access file is not remembered. */
+export function hasFlag({ command = '' }: NamespaceRoleSettings, flag: string): boolean {
+  return command
+    .replace(/\\'|'[^']*'/g, '')
+    .split(' ')
+    .includes(flag);
+}
+
 /** `setup` names the policies and the mount after the cluster. */
 function namesOf({ mount }: NamespaceRoleSettings) {
   return namesInVault(mount.replace(/-pods$/, ''));
