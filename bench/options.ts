@@ -28,7 +28,7 @@ A run on a clean commit also replaces its sections of ${FULL_REPORT} and ${SUMMA
 and the figures in ${README}. With --runs, --quick, --subject or --beside, it does not.
   --only NAME,...   only these scenarios (peers, recovery, real-secrets, rotation, burst1000, closed1000, idle,
                     mix2000, mix20000, mix75000, mix150000, shared-writer, external-secrets,
-                    admission, keep-alive, failover, failover-raft, init-cpu, quota)
+                    admission, keep-alive, failover, failover-raft, init-cpu, grants, quota)
   --runs N          runs of each scenario and program (default 3, or 1 of those that watch a steady state)
   --quick           one short run of each, to see that everything works
   --subject NAME    one program alone: floor or ours

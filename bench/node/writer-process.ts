@@ -23,7 +23,8 @@ await serveParent<object, Values>(async () => {
       await vault.request('POST', `secret/data/apps/shop/${name}`, { data });
     return btoa(data.key);
   };
-  await Promise.all([installBySetup(reader), changeAll()]);
+  await installBySetup(reader);
+  await changeAll();
   const secrets = Object.fromEntries(
     NAMES.map((name) => [name, { from: `secret/apps/shop/${name}` }]),
   );

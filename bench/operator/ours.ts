@@ -115,6 +115,7 @@ async function installChart(
     kv: 'secret',
     folder: 'apps',
     namespace: NAME,
+    namespaces: ['*'],
     grants,
   });
   await helmSucceeds(
@@ -125,7 +126,7 @@ async function installChart(
     `--namespace=${NAME}`,
     '--create-namespace',
     '--no-hooks',
-    `--values=${administrator.folder.file('values.yaml')}`,
+    `--values=${administrator.folder.file('values.setup.yaml')}`,
     // Reverse connections would need the cluster's DNS.
     '--set=namespaceRoles.reversePort=0',
   );

@@ -3,6 +3,7 @@ import { admission } from './admission.ts';
 import { burst, closedBurst } from './burst.ts';
 import { externalSecrets } from './external-secrets.ts';
 import { failover } from './failover.ts';
+import { grants } from './grants.ts';
 import { idle } from './idle.ts';
 import { initCpu } from './init-cpu.ts';
 import { keepAlive } from './keep-alive.ts';
@@ -49,6 +50,7 @@ export function wholeScenarios(): Scenario[] {
     externalSecrets({ namespaces: 20, secretsEach: 100, intervalSeconds: 60, intervals: 2 }),
     rotation,
     initCpu,
+    grants,
     burst(1_000),
     closedBurst(1_000),
     quota,
@@ -71,6 +73,7 @@ function quickScenarios(): Scenario[] {
     sharedWriter({ namespaces: 8, secretsEach: 5, intervalSeconds: 30, intervals: 2 }),
     externalSecrets({ namespaces: 2, secretsEach: 20, intervalSeconds: 30, intervals: 2 }),
     initCpu,
+    grants,
     burst(1_000),
     closedBurst(1_000),
     idle({ runningPods: 500, idleSeconds: 5 }),

@@ -52,7 +52,7 @@ export function droppedValues(
       (name === 'namespaceRoles.namespaces' && plan.namespaces !== undefined) ||
       valueAt(files.own?.values, key) !== undefined ||
       isDeepStrictEqual(had, valueAt(files.generated?.values, key)) ||
-      (will !== undefined && valueAt(files.legacy?.values, key) !== undefined)
+      (will !== undefined && isDeepStrictEqual(will, valueAt(files.legacy?.values, key)))
     );
   };
   const dropped = changed(current.values, next).filter((key) => !isExplained(key));

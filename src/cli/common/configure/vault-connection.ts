@@ -124,7 +124,7 @@ export async function checkPodConnection(
     client.close();
     return isVaultError(answer) && answer.kind === 'unreachable' ? answer : undefined;
   };
-  const expected = `pods will expect a certificate for ${name} from ${ca ? 'the CA that setup was given' : 'a public CA'}`;
+  const expected = `pods will expect a certificate for ${name} from ${ca ? 'the given CA' : 'a public CA'}`;
   const flags =
     'For another CA, pass --pod-vault-cacert FILE, and for another name, --pod-vault-server-name NAME';
 

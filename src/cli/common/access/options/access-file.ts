@@ -1,4 +1,4 @@
-/** The format of the file that `setup -f` reads. */
+/** The format of the file that `apply -f` and `setup -f` read. */
 import * as z from 'zod/mini';
 import { fileFormat } from '../../../../shared/config/schema/file-format.ts';
 import { group } from '../../../../shared/config/schema/value-types.ts';
@@ -9,6 +9,6 @@ const KEYS = ALL_OPTIONS.flatMap(({ name, type, key }) =>
 );
 
 export const ACCESS_FILE = fileFormat(
-  group('What `kubernetes-vault setup -f` prepares in Vault.', Object.fromEntries(KEYS)),
+  group('What `kubernetes-vault apply -f` prepares in Vault.', Object.fromEntries(KEYS)),
   ([first]) => ALL_OPTIONS.some(({ name, key }) => name === first && key?.limitsAccess),
 );

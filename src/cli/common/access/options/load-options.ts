@@ -25,7 +25,7 @@ import { contradictions, withShortPaths } from './rules.ts';
 /** The mistakes in an access file, one per line. Each line begins with the file's name and a position. */
 export class AccessFileError extends SetupError {
   constructor(filename: string, problems: readonly ConfigProblem[]) {
-    super(formatProblems(sanitize(filename), problems, 'nothing was printed').trimEnd());
+    super(formatProblems(sanitize(filename), problems, 'nothing was done').trimEnd());
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Every option of `setup`, under the name of its flag and of its key in the access file. The flags, the file's format and
+ * Every option of `apply` and `setup`, under the name of its flag and of its key in the access file. The flags, the file's format and
  * JSON schema, `SetupOptions`, the remembered command and the manual's tables all follow from this table.
  *
  * A new option `my-key` arrives as `plan.myKey`, for example in ../values.ts. Use it there, test it, and run `make generate`.
@@ -26,8 +26,8 @@ export interface Option<T = unknown> {
     /** Left out for a switch. Shells complete `<file>` with the names of files. */
     readonly argument?: `<${string}>`;
     /**
-     * Vault remembers the command, with all flags but the `forgotten` ones. The script refuses a later run that lacks a
-     * `guarded` flag. Choose that unless the script can see from the mounts and roles what the run would take away.
+     * Vault remembers the command, with all flags but the `forgotten` ones. A later run that lacks a `guarded` flag is
+     * refused. Choose that unless the mounts and roles show what the run would take away. `apply` has no `forgotten` flag.
      */
     readonly later: 'guarded' | 'remembered' | 'forgotten';
   };
@@ -83,7 +83,7 @@ export const OPTIONS = {
     otherwise: 'all',
     help: "the namespaces that get a role, such as 'shop,team-*'; required with {namespace}",
     reference:
-      "The namespaces that get a role, as names or as patterns with a trailing `*`, such as `'team-*'`. Required if `folder` contains `{namespace}`",
+      "The namespaces that get a role, as names or as patterns with a trailing `*`, such as `'team-*'`. Required if `folder` contains `{namespace}`, or already has secrets",
     flag: { argument: '<names>', later: 'remembered' },
     key: { example: "[shop, 'team-*']", limitsAccess: true },
   }),
@@ -102,14 +102,14 @@ export const OPTIONS = {
   }),
   engines: option({
     type: types.kvVersions,
-    help: 'the version (1 or 2) of each additional KV engine that a grant uses, keyed by mount path. For Terraform, also list the `kv` mount if it is KV v1',
+    help: 'only for Terraform: the version (1 or 2) of each additional KV engine that a grant uses, and of the `kv` mount if it is KV v1',
     key: { example: '{ legacy: 1, teams/kv: 2 }' },
   }),
   'share-folders-with': option({
     type: types.clusters,
     help: 'the clusters with which this one shares its folders on purpose',
     reference:
-      'The clusters with which this cluster intentionally [shares its folders](../how-to/second-cluster.md). This only disables the warning about shared folders',
+      'The clusters with which this cluster intentionally [shares its folders](../how-to/second-cluster.md)',
     key: { example: '[prod-eu, prod-us]' },
   }),
   cluster: option({
@@ -156,7 +156,7 @@ export const OPTIONS = {
     type: types.onOrOff,
     help: "copy the cluster's public signing keys to Vault instead of using OIDC discovery",
     reference:
-      "Gives Vault [a copy of the cluster's signing keys](../how-to/cluster-keys.md), without trying OIDC discovery",
+      "Gives Vault [a copy of the cluster's signing keys](../how-to/cluster-keys.md), instead of OIDC discovery",
     flag: { later: 'guarded' },
     key: { example: 'true' },
   }),
@@ -170,12 +170,12 @@ export const OPTIONS = {
   }),
   import: option({
     type: types.onOrOff,
-    help: 'with --output terraform, import the resources that the script created',
+    help: 'with --output terraform, import the resources that apply or the script created',
     flag: { later: 'forgotten' },
   }),
   remove: option({
     type: types.onOrOff,
-    help: 'print a script that removes the Vault resources that setup created',
+    help: 'print a script that removes what kubernetes-vault has created in Vault',
     flag: { later: 'forgotten' },
   }),
 };

@@ -1,0 +1,35 @@
+/** A user of `apply`, with real Helm on an API server that has no node. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import type { OpenBao } from '../real/openbao.ts';
+import type { Plane } from '../real/plane.ts';
+import { findBinary } from '../real/process/binaries.ts';
+import { Administrator } from '../setup.ts';
+
+/** Without a node, no pod becomes ready. So this Helm doesn't wait, and its test prints the file `doctor`. */
+const HELM = `#!/bin/bash
+echo "$1" >>helm.log
+if [ "$1" = test ]; then printf 'NOTES:\\nnoise\\nPOD LOGS: doctor\\n'; cat doctor; grep -q '^0 failed' doctor; exit; fi
+if [[ " $* " = *' --wait '* && -e instead ]]; then exec sh instead; fi
+for word; do [ "$word" = --wait ] || words+=("$word"); done
+GOGC=400 exec HELM "\${words[@]}"
+`;
+
+export class Applier extends Administrator {
+  constructor(vault: OpenBao, plane: Plane, access: string) {
+    super(vault, 'vault', plane.laptop());
+    const helm = HELM.replace('HELM', `'${findBinary('helm')}'`);
+    writeFileSync(this.folder.file('bin/helm'), helm, { mode: 0o755 });
+    this.folder.write('access.yaml', access);
+    this.folder.write('doctor', '0 failed\n');
+  }
+
+  /** Returns the exit code, both streams, and the commands that Helm got. */
+  async applies(flags = '--yes', before = '') {
+    this.folder.write('helm.log', '');
+    const output = await this.types(
+      `${before} kubernetes-vault apply -f access.yaml ${flags} 2>&1 && echo 0 || echo $?`,
+    );
+    const helm = readFileSync(this.folder.file('helm.log'), 'utf8').split('\n').filter(Boolean);
+    return { code: Number(output.trimEnd().split('\n').at(-1)), output, helm };
+  }
+}
