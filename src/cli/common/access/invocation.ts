@@ -28,7 +28,7 @@ export function invocationOf(flags: SetupCommand, options: Partial<SetupOptions>
   };
 }
 
-/** The script looks for a flag in the last command by its text. Of the short forms, Vault has only ever stored `-f`. */
+/** A later run looks for a flag in the last command by its text. Of the short forms, Vault has only ever stored `-f`. */
 function flagOf({ name }: NamedOption): string {
   return name === 'filename' ? '-f' : `--${name}`;
 }

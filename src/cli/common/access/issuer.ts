@@ -1,4 +1,4 @@
-/** What the script and the Terraform file both assume about the issuer of a cluster's service account tokens. */
+/** What `apply` and the Terraform file both assume about the issuer of a cluster's service account tokens. */
 import type { SetupPlan } from './plan.ts';
 
 /** In another cluster, where Vault may run, such a name means that other cluster. */

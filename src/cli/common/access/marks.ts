@@ -16,14 +16,14 @@ export function mountMark(plan: SetupPlan): string {
   return `${clusterMark(plan.cluster)}folder ${plan.kv}/${plan.folder}, controllers in ${plan.namespace}`;
 }
 
-/** Follows the mark if Terraform manages the mounts. The scripts then leave them alone. */
+/** Follows the mark if Terraform manages the mounts. `apply` and the scripts then leave them alone. */
 export const TERRAFORM_SUFFIX = ', managed by Terraform';
 
-/** Ends the part of a policy that the script writes. */
+/** Ends the part of a policy that is generated. */
 export const POLICY_MARKER =
   '# kubernetes-vault setup rewrites the rules above this line, and keeps those below it.';
 
-/** Begins the comment above each rule that the script keeps after a change of the folder. */
+/** Begins the comment above each rule that is kept after a change of the folder. */
 export const EARLIER_MARK = '# An earlier folder';
 
 /** For `sed -E`: from such a comment to the brace that ends its rule, which `vault policy fmt` puts on a later line. */

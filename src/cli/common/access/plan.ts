@@ -21,7 +21,7 @@ type Replaced =
   | 'remove';
 
 /**
- * Everything that the script and the Terraform file are made from: the options of options/table.ts, and what `setup` has found.
+ * What `apply`, the script and the Terraform file work from: the options of options/table.ts, and the facts of the cluster.
  * Names and paths hold no character that is special to a shell or a policy.
  */
 export interface SetupPlan extends Omit<SetupOptions, Replaced> {
@@ -36,11 +36,11 @@ export interface SetupPlan extends Omit<SetupOptions, Replaced> {
     readonly keys: readonly string[];
     /** The version in which it takes our MutatingAdmissionPolicies, if it does. */
     readonly policyApi: PolicyApi | undefined;
-    /** How the user has named it, for the commands that the script prints. This alone can hold any character. */
+    /** How the user has named it, for the commands in advice. This alone can hold any character. */
     readonly choice?: KubeconfigChoice;
   };
   readonly vault: {
-    /** Where the script reaches Vault. */
+    /** Where the administrator reaches Vault. */
     readonly address: string;
     /** Where pods reach Vault. */
     readonly addressForPods: string;

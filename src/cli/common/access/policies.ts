@@ -12,7 +12,7 @@ import { COMMAND_MARK, connectionVariables, VARIABLES_MARK } from './marks.ts';
 import type { Grant } from './options/types.ts';
 import { namesInVault, type SetupPlan } from './plan.ts';
 
-/** What only Vault knows. The script passes references to its own variables, and Terraform to its resources. */
+/** What only Vault knows. `apply` passes placeholders for the accessors, and Terraform references to its resources. */
 export interface KnownToVault {
   readonly accountsAccessor: string;
   readonly podsAccessor: string;
@@ -20,7 +20,7 @@ export interface KnownToVault {
   readonly dataPrefix: string;
   /** `read` in KV 2. `deny` in KV 1, where a path with `metadata/` would be an ordinary secret. */
   readonly onMetadata: string;
-  /** Whether a granted path may begin with a child Vault namespace. The script refuses such a path, but Terraform can't tell. */
+  /** Whether a granted path may begin with a child Vault namespace. `apply` refuses such a path, but Terraform can't tell. */
   readonly mayHaveChildNamespaces?: boolean;
 }
 
@@ -181,7 +181,7 @@ function folderPatterns(layout: string, namespace: string): string[] {
   return ownFolderPaths(layout, isPattern ? '+' : namespace);
 }
 
-/** The comments by which the next run of the script notices a forgotten flag or variable. */
+/** The comments by which the next run notices a forgotten flag or variable. */
 function rememberedInput({ invocation, vault }: PolicyPlan): string {
   if (!invocation || !vault) return '';
   const { given } = connectionVariables({ invocation, vault });

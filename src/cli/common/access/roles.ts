@@ -1,4 +1,4 @@
-/** The roles that Vault should have. The script and the Terraform file both write exactly these. */
+/** The roles that Vault should have. `apply` and the Terraform file both write exactly these. */
 import { NAMESPACE_ROLE_LIMITS } from '../../../controller/delivery/namespace-roles.ts';
 import { AUDIENCES, CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE, namesInVault } from './plan.ts';
 import { grantedNamespaces, type PolicyPlan } from './policies.ts';

@@ -1,5 +1,5 @@
 /**
- * The part of the Terraform file that takes over what the script has created. The generic endpoints and the grants'
+ * The part of the Terraform file that takes over what apply has created. The generic endpoints and the grants'
  * policies need no import, because creating them overwrites what is there, and a new grant has nothing to import.
  */
 import { mountMark, POLICY_MARKER, TERRAFORM_SUFFIX } from '../../common/access/marks.ts';
@@ -24,7 +24,7 @@ export function terraformImports(plan: SetupPlan, usesDiscovery: boolean): strin
     ...[...policies, ...ofGrants].map((policy) => noAddedRules(plan, policy, policyList)),
   ];
   return [
-    '# The rest takes over what the script has created. After the apply, print this file again without --import.',
+    '# The rest takes over what apply has created. After the apply, print this file again without --import.',
     imported(mountAddress(plan, 'accounts'), names.accounts),
     imported(mountAddress(plan, 'pods'), names.pods),
     ...policies.map((policy) => imported(`vault_policy.${policyName(plan, policy)}`, policy)),
@@ -41,12 +41,12 @@ function sameMarks(plan: SetupPlan): Check {
   const mark = mountMark(plan);
   const conditions = [accounts, pods].map((mount) => ({
     holds: `trimsuffix(${descriptionIn(DATA, mount)}, ${quoted(TERRAFORM_SUFFIX)}) == ${quoted(mark)}`,
-    otherwise: `auth/${mount} is missing, or was set up for something else: its description is not "${mark}". Use the settings of the script's last run.`,
+    otherwise: `auth/${mount} is missing, or was set up for something else: its description is not "${mark}". Use the settings of the last run of apply.`,
   }));
   return checkPath(terraformName(plan, 'import_mounts'), 'sys/auth', conditions);
 }
 
-/** The script has tried which way works. Vault would accept an issuer whose document it can fetch, but not its keys. */
+/** `apply` has tried which way works. Vault would accept an issuer whose document it can fetch, but not its keys. */
 function sameKeySource(plan: SetupPlan, usesDiscovery: boolean): Check {
   const path = `auth/${namesInVault(plan.cluster.name).accounts}/config`;
   return checkPath(terraformName(plan, 'import_keys'), path, [
@@ -76,7 +76,7 @@ function noOtherGrants(plan: SetupPlan, expected: readonly string[]): Check {
   return checkPath(terraformName(plan, 'import_grants'), 'sys/policy', [
     {
       holds: `alltrue([for name in ${DATA}.policies : contains([${expected.map(quoted).join(', ')}], name) if startswith(name, ${quoted(grantsPrefix)})])`,
-      otherwise: `Vault has a policy ${grantsPrefix}NAMESPACE for a namespace without a grant in this file. Add the grant, or run the script to take it away.`,
+      otherwise: `Vault has a policy ${grantsPrefix}NAMESPACE for a namespace without a grant in this file. Add the grant, or run kubernetes-vault apply to take it away.`,
     },
   ]);
 }

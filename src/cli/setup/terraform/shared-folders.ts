@@ -1,6 +1,6 @@
 /**
  * The part of the Terraform file that refuses a new folder which another cluster can read too. Terraform writes a mount's
- * description and the policy together. The script keeps earlier folders open, so only the policies of its clusters tell.
+ * description and the policy together. `apply` keeps earlier folders open, so only the policies of its clusters tell.
  *
  * Those are read only on request. A denied read stops a plan, and so does asking Vault for the token's rights. A `check`
  * block would tolerate the denial, but a data source in one makes every plan report changes.
@@ -83,7 +83,7 @@ function policyOf(cluster: string): string {
 }
 
 function uncheckedWarning(plan: SetupPlan): string {
-  return `These clusters were set up by the script, and were not checked for an earlier folder that overlaps ours: %s. To check them, let your token read ${policyOf('CLUSTER')}, and list them in the Terraform variable ${terraformName(plan, 'compare_with')}.`;
+  return `These clusters were set up without Terraform, and were not checked for an earlier folder that overlaps ours: %s. To check them, let your token read ${policyOf('CLUSTER')}, and list them in the Terraform variable ${terraformName(plan, 'compare_with')}.`;
 }
 
 /** @param found code for a list from `overlaps` */
@@ -115,7 +115,7 @@ function isOtherCluster({ cluster, shareFoldersWith = [] }: SetupPlan): string {
   return `endswith(mount, "-pods/") && startswith(auth.description, ${quoted(SETUP_MARK)}) && !contains([${exempt.join(', ')}], mount)`;
 }
 
-/** The script's clusters whose policy was not read. */
+/** The clusters without Terraform whose policy was not read. */
 function unchecked(plan: SetupPlan): Expression {
   return new Expression(`setsubtract([
   for mount, auth in ${authMounts(plan)} : ${CLUSTER_OF_MOUNT}

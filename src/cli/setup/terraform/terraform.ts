@@ -18,7 +18,7 @@ import { block, call, Expression, heredoc, interpolated, withRemedy } from './sy
 import { usedFolderChecks } from './used-folder.ts';
 
 export interface TerraformOptions extends Installation {
-  /** Takes over what the script has created. Such a file fails on a Vault that the script has not set up. */
+  /** Takes over what apply has created. Such a file fails on a Vault that apply has not set up. */
   readonly imports?: boolean | undefined;
 }
 
@@ -131,7 +131,7 @@ function policies(plan: SetupPlan): string[] {
   );
 }
 
-/** The script asks Vault for the version of the KV engine. This file is told it, and checks it. */
+/** `apply` asks Vault for the version of the KV engine. This file is told it, and checks it. */
 function hasVersions({ kv, engines }: SetupPlan): boolean {
   return engines?.[kv] !== 1;
 }

@@ -196,7 +196,7 @@ export function pathFlaw(
     return { message, remedy: `write \`${covered}/NAME\`, or \`${covered}/FOLDER/*\`` };
   }
   const inKv = splitKvPath(options, path);
-  // Only Vault knows the other engines. The script and the Terraform file stop if this one is a KV engine.
+  // Only Vault knows the other engines. `apply` asks it, and the Terraform file stops if this one is a KV engine.
   if (inKv === undefined) return undefined;
   const { mount, name } = inKv;
   if (access === 'write') {

@@ -118,7 +118,7 @@ export function fileOr(special: string): OptionType<string> {
   };
 }
 
-/** If the last of two files won, the script would take away the grants of the first. */
+/** If the last of two files won, the run would take away the grants of the first. */
 export const onlyFile: OptionType<string> = {
   schema: file,
   parse(path, before) {

@@ -24,7 +24,7 @@ function refusal(text: string, flags: SetupCommand = {}): string {
     load(text, flags);
   } catch (error) {
     assert.ok(error instanceof SetupError, String(error));
-    return error.message.replace(/\n.*nothing was printed$/, '');
+    return error.message.replace(/\n.*nothing was done$/, '');
   }
   return assert.fail('the file was accepted');
 }
