@@ -56,8 +56,8 @@ export async function upToDateClient(
 }
 
 /**
- * Like `upToDateClient`, but for a command: a standby that lags forwards the requests to the active node if its version
- * can, and the client can be used for an hour. Disposing removes the marker from Vault.
+ * Like `upToDateClient`, but for a command: a standby of OpenBao 2.7 or later that lags forwards the requests to the
+ * active node, and the client can be used for an hour. Disposing removes the marker from Vault.
  * @throws RetryableVaultError if the node that answers lags and doesn't forward, or Vault is failing
  */
 export async function forwardingClient(

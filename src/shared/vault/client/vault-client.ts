@@ -48,7 +48,7 @@ export interface VaultRequest {
   readonly upToDate?: boolean;
   /** From `onIndex`: a standby that has not reached it must not answer. Unlike `upToDate`, this never lapses. */
   readonly index?: string | undefined;
-  /** Whether a standby that has not reached the index forwards the request to the active node, instead of refusing it. */
+  /** Whether a standby of OpenBao that has not reached the index is asked to forward the request to the active node. */
   readonly forwardIfBehind?: boolean;
 }
 
@@ -88,16 +88,20 @@ export function createVaultClient(options: VaultClientOptions, clock: Clock): Va
     const recent = request.upToDate && clock.now() < last.until ? last.index : undefined;
     const headers = {
       ...headersOf(request, token, namespace),
-      ...requiring(request.index ?? recent, request),
+      ...requiring(request.index ?? recent),
     };
     const body = request.body === undefined ? undefined : encodeBody(request.body);
     const secrets = secretsOf(request, token);
     const leaves = (answer: HttpAnswer) => leavesNode(errorOfAnswer(name, answer, secrets, path));
-    const call = { method, headers, body, maxAnswerMiB, signal, leavesNode: leaves };
+    const call = { method, body, maxAnswerMiB, signal, leavesNode: leaves };
     const attempt = async (deadlineAt: number, connectMs: number | undefined) => {
-      const sendTo = (url: URL) =>
-        roundTrip(clock, agents, { ...call, url, deadlineAt, connectMs });
-      const answer = await exchange(request, secrets, urlOf(address, request), sendTo);
+      const sendWith = (more: Readonly<Record<string, string>>) =>
+        exchange(request, secrets, urlOf(address, request), (url) => {
+          const trip = { ...call, headers: { ...headers, ...more }, url, deadlineAt, connectMs };
+          return roundTrip(clock, agents, trip);
+        });
+      const first = await sendWith({});
+      const answer = request.forwardIfBehind && isBehind(first) ? await sendWith(FORWARD) : first;
       const { index, date } = answer;
       if (date !== undefined) onDate?.(date);
       if (index !== undefined) {
@@ -166,10 +170,20 @@ function headersOf(request: VaultRequest, token: Secret | undefined, namespace?:
 }
 
 /** A standby of OpenBao 2.7 that lags waits for a moment, and then answers 429. One of Vault Enterprise answers 412 at once. */
-function requiring(index: string | undefined, { forwardIfBehind }: VaultRequest) {
+function requiring(index: string | undefined) {
   if (index === undefined) return {};
-  const ifBehind = forwardIfBehind ? 'forward-active-node' : 'await-state';
-  return { 'x-vault-index': index, 'x-vault-inconsistent': ifBehind };
+  return { 'x-vault-index': index, 'x-vault-inconsistent': 'await-state' };
+}
+
+/**
+ * By default, Vault answers 400 to this header, even on the active node. So it is sent only after `isBehind`. OpenBao
+ * also accepts it as a second value beside `await-state`, but answers 400 if a proxy joins the two with a comma.
+ */
+const FORWARD = { 'x-vault-inconsistent': 'forward-active-node' };
+
+/** Recognizes a standby of OpenBao that lags, and has not run the request. A rate limit's answer has a text. */
+function isBehind({ status, body }: HttpAnswer): boolean {
+  return status === 429 && body.trim() === '{"errors":[]}';
 }
 
 function urlOf(address: string, { path, query = '' }: VaultRequest): URL {

@@ -5,7 +5,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { contentsOf, removalOf } from '../../../support/cleanup.ts';
-import { cleanupRig } from '../../../support/cleanup-rig.ts';
+import { cleanupRig, refusing } from '../../../support/cleanup-rig.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startOpenBaoPersistent } from '../../../support/real/openbao.ts';
 import { addStallingStandby } from '../../../support/real/stalling-standby.ts';
@@ -20,10 +20,20 @@ const active = running.use(await startOpenBaoPersistent());
 running.use(await active.addNode());
 const { node: standby, stall } = await addStallingStandby(active, running);
 
+/** Vault's answer unless its configuration has allow_forwarding_via_header, even on the active node. */
+const NO_FORWARDING = refusing(
+  400,
+  'forwarding via header X-Vault-Inconsistent=forward-active-node disabled in configuration',
+);
+
 /** Without the index, the standby behaves like one of OpenBao 2.5 or 2.6. */
-const route = { to: standby, hidesIndex: false };
+const route = { to: standby, hidesIndex: false, rejectsForwarding: false };
 const front = createServer((incoming, outgoing) => {
   const { method, headers, url } = incoming;
+  if (route.rejectsForwarding && headers['x-vault-inconsistent'] === 'forward-active-node') {
+    outgoing.writeHead(NO_FORWARDING.status).end(NO_FORWARDING.body);
+    return;
+  }
   const forwarded = request(route.to.addr + url, { method, headers }, (answer) => {
     if (route.hidesIndex) delete answer.headers['x-vault-index'];
     answer.pipe(outgoing.writeHead(answer.statusCode ?? 502, answer.headers));
@@ -73,5 +83,11 @@ test("if the standby can't forward the reads, it stops, and its advice works", {
     ),
   );
   route.to = active;
+  assert.match(await cleanup('shop --yes'), REMOVED);
+});
+
+test('it works on a Vault that sends an index and rejects a request to forward, as Enterprise does by default', async () => {
+  await startPod('shop');
+  Object.assign(route, { to: active, hidesIndex: false, rejectsForwarding: true });
   assert.match(await cleanup('shop --yes'), REMOVED);
 });
