@@ -57,11 +57,16 @@ test("it doesn't report success while a deleted namespace is stuck", async () =>
   assert.deepEqual(await contentsOf(vault), kept);
 });
 
-test('with two servers, its advice is for the one that it uses', async () => {
-  const variables = { VAULT_ADDR: `${proxy.url}/other`, BAO_ADDR: proxy.url, BAO_TOKEN: ownToken };
+test('with two servers, it exits with 2', async () => {
+  const variables = { BAO_ADDR: `${proxy.url}/other` };
+  assert.match(await changesNothing('--yes', { variables }), /BAO_ADDR differ.*exit 2$/s);
+});
+
+test("with OpenBao's variables, its advice names them and OpenBao's CLI", async () => {
+  const variables = { VAULT_ADDR: '', BAO_ADDR: proxy.url, BAO_TOKEN: ownToken };
   assert.match(
     await changesNothing('--cluster other', { variables }),
-    /uses BAO_ADDR.*\n.*BAO_ADDR and BAO_NAMESPACE.*run: bao auth list/,
+    /BAO_ADDR and BAO_NAMESPACE.*run: bao auth list/,
   );
 });
 

@@ -34,7 +34,7 @@ Examples:
   kubernetes-vault cleanup --context prod
   kubernetes-vault cleanup shop billing --yes
 
-Exit codes: 0 everything is removed, or listed in a dry run; 1 something remains, or cannot be checked; 2 the command line is invalid`;
+Exit codes: 0 everything is removed, or listed in a dry run; 1 something remains, or cannot be checked; 2 the command line is invalid, or VAULT_ADDR and BAO_ADDR differ`;
 
 function parseName(text: string): string {
   if (readLabel(text) === text) return text;

@@ -8,6 +8,7 @@ import { readClusterId } from '../common/access/cluster-id.ts';
 import { readLabel } from '../common/access/options/names.ts';
 import { AdminSession } from '../common/caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { TwoServersError } from '../common/caller/server.ts';
 import { namespacesWithPods, type Usage, usageOf } from './cluster.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
 import { type Contents, Inventory, type Owned, type Role } from './inventory.ts';
@@ -106,7 +107,7 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
       ? `, or set ${addressVariable} to the address of the active node`
       : '';
     say(`${messageOf(error)}${remedy}\n${afterFailure}`);
-    return 1;
+    return error instanceof TwoServersError ? 2 : 1;
   }
 }
 

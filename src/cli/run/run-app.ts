@@ -71,7 +71,9 @@ async function runAndCleanUp(command: RunCommand, deps: RunDeps): Promise<Ending
   const supervisor = atEnd.use(new Supervisor());
   const folder = namespaceFolder(command.folder ?? DEFAULT_LAYOUT, namespace);
   const reader = atEnd.use(new GuardedReader({ caller, consent: command, folder, say }));
-  const shell = command.passToken ? withToken(caller) : withoutTokens(deps.variables);
+  const shell = command.passToken
+    ? withToken(deps.variables, caller)
+    : withoutTokens(deps.variables);
   const values = new Values(caller, reader, app);
   const rendered = await Promise.race([
     renderApp(app, command, { values, args, namespace, shell, say }),
@@ -98,10 +100,10 @@ function pathsIn(parts: readonly Operands[]): string[] | undefined {
   return paths.every(isLasting) ? paths : undefined;
 }
 
-/** The address goes with the token, and the variables of another server are left out, so that it never gets this token. */
-function withToken({ access, server }: Caller): Environment {
+/** The address goes with the token, because an app that doesn't read BAO_ADDR would send the token to its default address. */
+function withToken(variables: Environment, { access }: Caller): Environment {
   const VAULT_TOKEN = access.login.token.reveal();
-  return { ...server.variables, VAULT_ADDR: access.issuer?.address, VAULT_TOKEN };
+  return { ...variables, VAULT_ADDR: access.issuer?.address, VAULT_TOKEN };
 }
 
 function withoutTokens(variables: Environment): Environment {

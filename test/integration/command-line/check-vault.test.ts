@@ -203,18 +203,21 @@ test('what may well work in the cluster does not fail', async () => {
   assert.match(await check(items, '--show=C'), /^0 http:\/\/127.*add --env NAME=VALUE/s);
 });
 
-test('BAO_TOKEN goes to BAO_ADDR, without the settings of the other server', async () => {
-  const variables = {
+test('with two servers, it exits with 2, and its advice works', async () => {
+  const ofVault = {
     VAULT_ADDR: `${secrets.vault.addr}/old`,
     VAULT_TOKEN: 'old',
     VAULT_NAMESPACE: 'old',
+  };
+  const ofBao = {
     BAO_ADDR: secrets.vault.addr,
     BAO_TOKEN: developer.reader.access.login.token.reveal(),
   };
-  assert.match(
-    await check([web], '--show=a', variables),
-    /^0 hunter2\|.*differ.* uses BAO_ADDR.*unset BAO_ADDR, BAO_TOKEN\n/,
-  );
+  const said = await check([web], '--show=a', { ...ofVault, ...ofBao });
+  assert.match(said, /^2 .*BAO_ADDR differ/s);
+  const names = /use BAO_ADDR, run: unset (.*)/.exec(said)?.[1]?.split(' ') ?? [];
+  const unset = Object.fromEntries(names.map((name) => [name, undefined]));
+  assert.match(await check([web], '--show=a', { ...ofVault, ...ofBao, ...unset }), /^0 hunter2/);
 });
 
 test('a pod with a KV secret that the caller may not read gets a warning', async () => {

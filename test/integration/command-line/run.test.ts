@@ -168,14 +168,12 @@ test('the flags allow each of those', async () => {
   assert.match(stdout, /^hunter3 hunter2 -----BEGIN CERT/, stderr);
 });
 
-test('--pass-token leaves out the variables of another server', async () => {
-  const variables = { BAO_ADDR: `${vault.addr}/other`, BAO_NAMESPACE: 'other', BAO_MINE: 'kept' };
+test('with two servers, the command is not started', async () => {
+  const variables = { BAO_ADDR: `${vault.addr}/other` };
   const app = webWith({ env: 'A = ./db#password' });
-  const { stdout, stderr } = await run(app, 'env | grep ^BAO_', {
-    flags: '--pass-token',
-    variables,
-  });
-  assert.equal(stdout, 'BAO_MINE=kept\n', stderr);
+  const { ending, stdout, stderr } = await run(app, 'echo started', { variables });
+  assert.deepEqual({ ending, stdout }, { ending: 2, stdout: '' });
+  assert.match(stderr, /BAO_ADDR differ/);
 });
 
 test("a manifest can't choose the namespace whose folder is allowed", async () => {

@@ -84,12 +84,10 @@ test('the token comes from the environment, the helper for that server, or the f
     ['other', { ...bao, BAO_CONFIG_PATH: '~/other' }, ofHelper],
     ['.bao', bao, ofHelper],
     ['.bao', {}, ofFile],
-    ['.bao', { BAO_ADDR: `${addr}/other` }, ofFile],
   ] as const) {
     const home = homeWith(`echo ${ofHelper}`, config);
     home.write('.vault-token', ofFile);
-    const token = (await logIn(home, variables)).replace(/^.*BAO_ADDR differ.*\n/, '');
-    assert.equal(token, expected, JSON.stringify([config, variables]));
+    assert.equal(await logIn(home, variables), expected, JSON.stringify([config, variables]));
   }
   const home = homeWith('', 'unused');
   assert.equal(await logIn(home, { ...bao, BAO_TOKEN_PATH: home.write('t', ofFile) }), ofFile);

@@ -10,12 +10,14 @@ import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import { ask, createVaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
+  saysBadCertificate,
   saysSealed,
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
 import { readVaultAddress } from '../../../shared/wire/vault-address.ts';
 import { InputError } from '../manifests/input-error.ts';
+import { readCaPath } from './ca-path.ts';
 import { findServer, type Server } from './server.ts';
 import { storedTokens, tokenIn } from './token-sources.ts';
 
@@ -38,8 +40,7 @@ type Connection = Omit<Caller['access'], 'login'>;
 
 /** @throws InputError */
 export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
-  const server = findServer(deps.variables, { needsToken: true });
-  if (server.warning) deps.complain(`kubernetes-vault: warning: ${server.warning}\n`);
+  const server = findServer(deps.variables);
   const connection = connect(deps, server);
   const close = () => connection.vault.close();
   try {
@@ -63,13 +64,13 @@ export async function logInAsCaller(deps: VaultDeps): Promise<Caller> {
 /** Returns the first token that Vault accepts. A token in an environment variable is the only one that is tried. */
 async function findToken(
   connection: Connection,
-  { readFile, complain }: VaultDeps,
+  { variables, readFile, complain }: VaultDeps,
   server: Server,
 ): Promise<{ token: Secret; visibleMounts: string[] }> {
   const [variable, given] = [server.nameOf('TOKEN'), server.get('TOKEN')];
   const sources = given
     ? [{ name: variable, read: async () => tokenIn(given) }]
-    : storedTokens(server, readFile);
+    : storedTokens(variables, readFile);
   const problems: string[] = [];
   for (const source of sources) {
     const token = await source.read();
@@ -101,7 +102,7 @@ function connect({ variables, readFile, clock }: VaultDeps, server: Server): Con
     const options = {
       address: address.text,
       namespace: server.get('NAMESPACE'),
-      ca: ca ?? server.get('CACERT_BYTES'),
+      ca: ca ?? server.get('CACERT_BYTES') ?? readCaPath(server, readFile),
       clientCertificate: chain && key ? { chain, key: new Secret(key) } : undefined,
       serverName: server.get('TLS_SERVER_NAME'),
       routes: routesOf(variables),
@@ -146,10 +147,13 @@ async function listVisibleMounts(
   }
 }
 
-function remedyFor(error: VaultError, { nameOf }: Server): string {
+function remedyFor(error: VaultError, { nameOf, get }: Server): string {
   const { kind, detail } = error;
   if (saysSealed(detail)) return 'have a Vault administrator unseal it';
   if (detail.includes('namespace not found')) return `correct ${nameOf('NAMESPACE')}`;
+  if (saysBadCertificate(detail) && get('SKIP_VERIFY')) {
+    return `this command ignores ${nameOf('SKIP_VERIFY')}, because it sends your token to the server. Set ${nameOf('CACERT')} to a file with the certificate of Vault's CA. If Vault's certificate is for another host name, as with a port forward, set ${nameOf('TLS_SERVER_NAME')} to that name`;
+  }
   // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.
   return isTemporary(error) && kind !== 'unreachable'
     ? 'try again later'

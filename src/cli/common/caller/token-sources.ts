@@ -9,7 +9,6 @@ import {
   type ReadFile,
 } from '../../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../../shared/config/files.ts';
-import type { Server } from './server.ts';
 
 export interface TokenSource {
   /** For messages, such as `the token helper /usr/local/bin/keychain`. */
@@ -22,7 +21,7 @@ export interface TokenSource {
  * Lists the sources in the order in which they are tried. Vault's CLI ignores ~/.vault-token if it has a helper. Here,
  * the file remains a fallback, because scripts may rely on versions that read only that file.
  */
-export function storedTokens({ variables, prefixes }: Server, readFile: ReadFile): TokenSource[] {
+export function storedTokens(variables: Environment, readFile: ReadFile): TokenSource[] {
   const { VAULT_ADDR, VAULT_CONFIG_PATH, BAO_ADDR, BAO_CONFIG_PATH, BAO_TOKEN_PATH } = variables;
   const home = variables['HOME'] ?? variables['USERPROFILE'] ?? '';
   const helperIn = (config: string): TokenSource | undefined => {
@@ -39,8 +38,6 @@ export function storedTokens({ variables, prefixes }: Server, readFile: ReadFile
   const file = tokenFile(join(home, '.vault-token'), readFile);
   const ofVault = VAULT_ADDR && helperIn(VAULT_CONFIG_PATH || '~/.vault');
   if (ofVault) return [ofVault, file];
-  // Vault must not receive the token for another server.
-  if (!prefixes.includes('BAO')) return [file];
   const ofBao =
     helperIn(BAO_CONFIG_PATH || VAULT_CONFIG_PATH || '~/.bao') ??
     (BAO_TOKEN_PATH && tokenFile(BAO_TOKEN_PATH, readFile));

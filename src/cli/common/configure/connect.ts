@@ -23,7 +23,7 @@ export async function connectAsAdministrator(
   { address, namespace = '' }: SetupPlan['vault'],
   deps: VaultDeps,
 ): Promise<Administrator> {
-  const { program } = findServer(deps.variables, { needsToken: true });
+  const { program } = findServer(deps.variables);
   const { VAULT_NAMESPACE: _, BAO_NAMESPACE: __, ...rest } = deps.variables;
   const variables = {
     ...rest,

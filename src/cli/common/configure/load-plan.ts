@@ -41,7 +41,7 @@ export async function loadPlan(
 ): Promise<{ plan: SetupPlan; installation: Installation | undefined }> {
   const { variables, readFile, clock, complain } = deps;
   const say = (line: string) => complain(printable([`kubernetes-vault: ${line}`]));
-  const vault = findVault(options, findServer(variables, { needsToken: false }), readFile);
+  const vault = findVault(options, findServer(variables), readFile);
   const client = options.remove ? undefined : deps.connect();
   const { version, ...cluster } = client
     ? await readCluster(client)

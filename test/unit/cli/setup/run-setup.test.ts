@@ -92,17 +92,11 @@ test('the variables of OpenBao count too', async () => {
   assert.match(script, /NAMESPACE_IN_VAULT='a\/b'/);
 });
 
-test("with two servers, nothing of OpenBao's goes with Vault's address", async () => {
-  const ofBao = {
-    BAO_ADDR: 'https://me:hunter2@bao',
-    BAO_TOKEN: 'hunter3',
-    BAO_NAMESPACE: 'team',
-    BAO_CACERT: 'other.crt',
-  };
-  const alone = await setUp([FOR_PODS], FORWARDED);
-  const { script, said } = await setUp([FOR_PODS], { ...FORWARDED, ...ofBao });
-  assert.equal(script, alone.script);
-  assert.match(said, /warning: VAULT_ADDR and BAO_ADDR differ.* uses VAULT_ADDR.*BAO_NAMESPACE/);
+test('with two servers, it exits with 2, and names the variables of each without their values', async () => {
+  const ofBao = { BAO_ADDR: 'https://me:hunter2@bao', BAO_TOKEN: 'hunter3', BAO_NAMESPACE: 'team' };
+  const { code, script, said } = await setUp([FOR_PODS], { ...FORWARDED, ...ofBao });
+  assert.deepEqual({ code, script }, { code: 2, script: '' });
+  assert.match(said, /unset BAO_ADDR BAO_NAMESPACE BAO_TOKEN\n.*unset VAULT_ADDR\n/);
   assert.doesNotMatch(said, /hunter/);
 });
 
