@@ -24,6 +24,8 @@ const DEFAULTED: readonly string[] = [
   'rollouts',
   'rollouts.interval',
   'status',
+  'upgradeCheck',
+  'upgradeCheck.enabled',
 ];
 
 /** The defaults that null removes, and what is left of each. No protection belongs here. */

@@ -61,7 +61,7 @@ imagePullSecrets: []
 # docs/reference/chart.md#the-upgrade-check.
 upgradeCheck:
   # Start each new image once, in a pod in the namespace of the release, before the upgrade.
-  enabled: false
+  enabled: true
 
 # How the controllers connect and authenticate to Vault. See docs/reference/controller-logins.md.
 vault:

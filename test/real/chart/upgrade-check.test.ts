@@ -31,7 +31,6 @@ const INSTALLED = {
   watchNamespace: 'shop',
   injection: { enabled: true, agentAnnotations: false },
 };
-const CHECK = { upgradeCheck: { enabled: true } };
 const NEW_IMAGES = { image: { tag: '2.0.0' }, initImage: { tag: '2.0.0' } };
 
 const kube = await shared(startControlPlane());
@@ -55,7 +54,7 @@ function flagsFor(...changes: readonly object[]): string[] {
 
 const install = (...changes: object[]) => helm.run('install', CHART, ...flagsFor(...changes));
 const upgrade = (...changes: object[]) =>
-  helm.run('upgrade', CHART, '--timeout=30s', ...flagsFor(CHECK, ...changes));
+  helm.run('upgrade', CHART, '--timeout=30s', ...flagsFor(...changes));
 
 /** The check's pods, their images, and the notes of an upgrade with these arguments. */
 async function dryRun(...args: readonly string[]) {
@@ -67,7 +66,7 @@ async function dryRun(...args: readonly string[]) {
   return { pods, images: pods.map(({ spec }) => spec.containers[0].image), notes: info.notes };
 }
 
-const planned = (...changes: object[]) => dryRun(CHART, ...flagsFor(CHECK, ...changes));
+const planned = (...changes: object[]) => dryRun(CHART, ...flagsFor(...changes));
 
 /** Waits for the pod with this image, and ends it as the kubelet would. */
 async function endPull(image: string, phase: 'Succeeded' | 'Failed'): Promise<void> {
@@ -124,8 +123,8 @@ test('a failed pull names its image and leaves nothing, the retry pulls again, a
   assert.deepEqual(await imagesInUse(), [`${CONTROLLER}:1.0.0`, `${INIT}:1.0.0`]);
 });
 
-test('only an upgrade with the value pulls, and only the images that it changes', async () => {
-  await install(CHECK);
+test('an upgrade pulls only the images that it changes, and none if the check is disabled', async () => {
+  await install();
   const imagesOf = async (...changes: object[]) => (await planned(...changes)).images;
   assert.deepEqual(await imagesOf({ logLevel: 'debug' }), []);
   assert.deepEqual(await imagesOf({ image: { tag: '2' } }), [`${CONTROLLER}:2`]);
@@ -133,13 +132,19 @@ test('only an upgrade with the value pulls, and only the images that it changes'
   assert.deepEqual(await imagesOf(NEW_IMAGES, { injection: { enabled: false } }), [
     `${CONTROLLER}:2.0.0`,
   ]);
-  assert.deepEqual(await imagesOf(NEW_IMAGES, { upgradeCheck: null }), []);
-  assert.deepEqual((await dryRun(CHART, ...flagsFor(NEW_IMAGES))).images, []);
+  assert.deepEqual(await imagesOf(NEW_IMAGES, { upgradeCheck: { enabled: false } }), []);
+});
+
+test('the check stays enabled with --reuse-values, and if its value is null', async () => {
+  await install();
+  for (const flags of [[], ['--set=upgradeCheck=null'], ['--set=upgradeCheck.enabled=null']]) {
+    const { images } = await dryRun(CHART, '--reuse-values', '--set=image.tag=v2', ...flags);
+    assert.deepEqual(images, [`${CONTROLLER}:v2`], String(flags));
+  }
 });
 
 test('without a cluster, as under Argo CD, there is no check', async () => {
-  const flags = ['--is-upgrade', '--set=upgradeCheck.enabled=true'];
-  assert.doesNotMatch(await renderedText('injection', ...flags), /upgrade-check/);
+  assert.doesNotMatch(await renderedText('injection', '--is-upgrade'), /upgrade-check/);
 });
 
 test('with injection.manual, the init image is compared with the stored policy', async () => {
@@ -215,7 +220,7 @@ test('a subchart pulls nothing while a new pull secret is missing, because its p
   cpSync(CHART, folder.file('parent/charts/kubernetes-vault'), { recursive: true });
   folder.write('parent/Chart.yaml', stringify({ apiVersion: 'v2', name: 'a', version: '1.0.0' }));
   const parentWith = (changes: object) => {
-    const values = { 'kubernetes-vault': { ...INSTALLED, ...CHECK, ...changes } };
+    const values = { 'kubernetes-vault': { ...INSTALLED, ...changes } };
     return [folder.file('parent'), `--values=${folder.write('parent.yaml', stringify(values))}`];
   };
   await helm.run('install', ...parentWith({}));

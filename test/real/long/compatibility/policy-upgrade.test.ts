@@ -98,7 +98,8 @@ test('during and after a rollback, both kinds of pods are what they were', async
 });
 
 test("injection.agentAnnotations=false removes the injector's policy and its warnings, and no other", async () => {
-  await helm.run('upgrade', CHART, ...values);
+  // No kubelet would run the pods of the upgrade check.
+  await helm.run('upgrade', CHART, ...values, '--set=upgradeCheck.enabled=false');
   assert.deepEqual(await namesAt(BINDINGS), [NAME, AGENT_NAME, ...OTHER_NAMES]);
   await helm.run('upgrade', CHART, '--reuse-values', '--set=injection.agentAnnotations=false');
   assert.deepEqual(

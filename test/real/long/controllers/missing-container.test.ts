@@ -29,7 +29,8 @@ const OFF = [
   `--set-json=authorization.rules=${JSON.stringify(RULES)}`,
   '--set=watchNamespace={shop,kube-system}',
 ];
-const ON = [...OFF, '--set=injection.enabled=true'];
+/** No kubelet would run the pod in which the upgrade check pulls the init image. */
+const ON = [...OFF, '--set=injection.enabled=true,upgradeCheck.enabled=false'];
 const ENV = 'KEY = secret/shop/api#key';
 const ASKING = { approle: 'web', env: ENV };
 const NAMES_DB = withApp({ env: [keyRef('PASSWORD', 'password')] });
