@@ -16,7 +16,8 @@ secrets: {}
 shared: false
 # If an entry lists a namespace that is missing or terminating, fail before anything is changed, and name the entries to remove.
 # Requires permission to list namespaces. Has no effect in `helm template` or Argo CD, which render without the cluster.
-checkNamespaces: false
+# With null, the check runs if this chart installs its guard and isn't a subchart.
+checkNamespaces: null
 # How often each Secret is compared with Vault. The minimum is injection.minRefresh in the kubernetes-vault chart.
 refresh: 1m
 # If any Secret is written to another namespace, install an admission policy that prevents the writer from creating a

@@ -1,5 +1,6 @@
 /** The value checkNamespaces of the chart vault-secrets. There is no controller, so a deleted namespace stays terminating. */
 import assert from 'node:assert/strict';
+import { cpSync } from 'node:fs';
 import { afterEach, test } from 'node:test';
 import { stringify } from 'yaml';
 import { helmOn, isAllowed } from '../../support/chart/chart-cluster.ts';
@@ -52,7 +53,7 @@ await create('shop', 'web');
 // The other tests use the namespace that this one creates.
 test("Helm can create the release's own namespace", async () => {
   const values = valuesWith({ a: { from: 'secret/db' }, b: entryFor(RELEASE.namespace, 'shop') });
-  await run('install', WRITER_CHART, values, CHECK, '--create-namespace');
+  await run('install', WRITER_CHART, values, '--create-namespace');
 });
 
 test('an upgrade names each deleted or terminating namespace, changes nothing, and succeeds after its advice', async () => {
@@ -64,13 +65,13 @@ test('an upgrade names each deleted or terminating namespace, changes nothing, a
     removed: null,
     'web.db': entryFor('web'),
   };
-  await run('install', WRITER_CHART, valuesWith(secrets), CHECK);
+  await run('install', WRITER_CHART, valuesWith(secrets));
   await deleteCompletely('gone');
   await kube.request('DELETE', `${NAMESPACES}/leaving`);
   const before = await stored();
 
   const changed = { 'web.db': { ...entryFor('web'), from: 'secret/changed' } };
-  const upgrade = run('upgrade', WRITER_CHART, valuesWith({ ...secrets, ...changed }), CHECK);
+  const upgrade = run('upgrade', WRITER_CHART, valuesWith({ ...secrets, ...changed }));
   await assert.rejects(upgrade, ({ message }: Error) => {
     assert.match(message, /namespaces: gone \(not found\), leaving \(terminating\)\.\n/);
     assert.deepEqual(message.match(/(?<=^ {2}- ).*/gm), [
@@ -82,18 +83,37 @@ test('an upgrade names each deleted or terminating namespace, changes nothing, a
   });
   assert.deepEqual(await stored(), before);
 
-  await run('upgrade', WRITER_CHART, valuesWith({ ...changed, registry: entryFor('shop') }), CHECK);
+  await run('upgrade', WRITER_CHART, valuesWith({ ...changed, registry: entryFor('shop') }));
   assert.match(JSON.stringify(await stored()), /secret\/changed/);
 });
 
 test('without a cluster, no namespace counts as missing', async () => {
-  const args = [WRITER_CHART, valuesWith({ db: entryFor('missing') }), CHECK];
+  const args = [WRITER_CHART, valuesWith({ db: entryFor('missing') })];
   await helmSucceeds('template', ...args, '--kube-version=1.37.0');
   await run('install', ...args, '--dry-run=client');
   await assert.rejects(run('install', ...args, '--dry-run=server'), /missing \(not found\)/);
 });
 
-test('only checkNamespaces requires permission to list namespaces, so a released installation upgrades without it', async () => {
+test('the check is off without the guard, and in a subchart, unless the value enables it', async () => {
+  const secrets = { db: entryFor('missing') };
+  const plan = (...args: string[]) => run('install', ...args, '--dry-run=server');
+  const direct = [WRITER_CHART, valuesWith(secrets)];
+  await plan(...direct, '--set=checkNamespaces=false');
+  await plan(...direct, '--set=guard=false');
+  await assert.rejects(plan(...direct, '--set=guard=false', CHECK), /missing \(not found\)/);
+
+  // A parent chart may create the namespace in the same release.
+  cpSync(WRITER_CHART, folder.file('parent/charts/vault-secrets'), { recursive: true });
+  folder.write('parent/Chart.yaml', stringify({ apiVersion: 'v2', name: 'a', version: '1.0.0' }));
+  folder.write('parent/values.yaml', stringify({ 'vault-secrets': { image: 'init', secrets } }));
+  await plan(folder.file('parent'));
+  await assert.rejects(
+    plan(folder.file('parent'), '--set=vault-secrets.checkNamespaces=true'),
+    /missing \(not found\)/,
+  );
+});
+
+test("a team's own writer upgrades without permission to list namespaces", async () => {
   const { namespace } = RELEASE;
   const rbac = 'rbac.authorization.k8s.io';
   const metadata = { name: 'installer' };

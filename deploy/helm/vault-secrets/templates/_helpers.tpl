@@ -86,6 +86,11 @@ app.kubernetes.io/instance: {{ include "vault-secrets.instance" . | quote }}
 {{- toJson $byNamespace -}}
 {{- end -}}
 
+{{- /* Not empty if the release includes the admission policy of guard.yaml. */ -}}
+{{- define "vault-secrets.hasGuard" -}}
+{{- if and .Values.guard (omit (include "vault-secrets.byNamespace" . | fromJson) .Release.Namespace) }}yes{{ end -}}
+{{- end -}}
+
 {{- /* Removes the nulls that Helm has left in a map. The API server would read a limit of null as 0. */ -}}
 {{- define "vault-secrets.dropNulls" -}}
 {{- range $key, $value := . -}}

@@ -1,4 +1,16 @@
 {{- /*
+Not empty if the namespaces are checked. An installer who may create the guard has cluster-wide permissions, and so can usually
+list namespaces. A parent chart may create the namespaces in the same release.
+*/ -}}
+{{- define "vault-secrets.checksNamespaces" -}}
+{{- if kindIs "bool" .Values.checkNamespaces -}}
+{{- if .Values.checkNamespaces }}yes{{ end -}}
+{{- else if .Chart.IsRoot -}}
+{{- include "vault-secrets.hasGuard" . -}}
+{{- end -}}
+{{- end -}}
+
+{{- /*
 Fails if an entry lists a namespace that is missing or terminating. Helm would otherwise apply the other objects, and then fail
 at that namespace's Role. If the installer may not list namespaces, Helm's error shows this template's name, which is the value's.
 */ -}}

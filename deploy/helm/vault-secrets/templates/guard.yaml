@@ -1,6 +1,6 @@
 {{- $account := include "vault-secrets.name" . -}}
 {{- $name := printf "%s.%s" $account .Release.Namespace -}}
-{{- if and .Values.guard (omit (include "vault-secrets.byNamespace" . | fromJson) .Release.Namespace) -}}
+{{- if include "vault-secrets.hasGuard" . -}}
 # Kubernetes fills a Secret of this type with the token of any service account in its namespace. So without this policy, the
 # right to create one Secret in kube-system would be enough to take over the cluster.
 apiVersion: admissionregistration.k8s.io/v1

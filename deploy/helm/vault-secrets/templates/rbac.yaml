@@ -1,4 +1,4 @@
-{{- if .Values.checkNamespaces }}{{ include "vault-secrets.checkNamespaces" . }}{{ end -}}
+{{- if include "vault-secrets.checksNamespaces" . }}{{ include "vault-secrets.checkNamespaces" . }}{{ end -}}
 {{- $account := include "vault-secrets.name" . -}}
 {{- $name := printf "%s.%s" $account .Release.Namespace -}}
 {{- $byNamespace := include "vault-secrets.byNamespace" . | fromJson -}}
