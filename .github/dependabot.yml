@@ -13,13 +13,13 @@ updates:
     ignore:
       - dependency-name: node-linux-*
         update-types: [version-update:semver-major]
-      - dependency-name: node-*darwin-*
+      - dependency-name: node-bin-darwin-*
         update-types: [version-update:semver-major]
       - dependency-name: '@types/node'
         update-types: [version-update:semver-major]
     groups:
       node:
-        patterns: [node-linux-*, node-*darwin-*, '@types/node']
+        patterns: [node-linux-*, node-bin-darwin-*, '@types/node']
       compatible:
         update-types: [minor, patch]
   - package-ecosystem: github-actions

@@ -10,9 +10,11 @@ import type { Place } from './place.ts';
 
 export type CliPlatform = Required<NodePlatform>;
 
-const CLI_PLATFORMS: readonly CliPlatform[] = (['linux', 'darwin'] as const).flatMap((os) =>
-  PLATFORMS.map((platform) => ({ ...platform, os })),
-);
+/** Intel Macs have no archive, because npm's package of Node for them no longer gets security releases. */
+const CLI_PLATFORMS: readonly CliPlatform[] = [
+  ...PLATFORMS.map((platform) => ({ ...platform, os: 'linux' as const })),
+  { architecture: 'arm64', node: 'arm64', os: 'darwin' },
+];
 
 /** tools/install lays out the same files in the same way, so that either installation can replace the other. */
 const FILES = [

@@ -17,7 +17,6 @@ const scratch = new ScratchFolder('cli-builds');
 const HEADERS: Readonly<Record<string, RegExp>> = {
   'linux-amd64': /^7f454c46.{28}3e00/,
   'linux-arm64': /^7f454c46.{28}b700/,
-  'darwin-amd64': /^cffaedfe07000001/,
   'darwin-arm64': /^cffaedfe0c000001/,
 };
 
@@ -39,8 +38,8 @@ async function build(cwd: string, shellSetup: string): Promise<string> {
 const one = await checkout('one');
 const sums = await build(one, 'umask 022');
 
-test('another directory, umask and time zone give the same four archives', async () => {
-  assert.equal(sums.match(/\.tar\.gz$/gm)?.length, 4);
+test('another directory, umask and time zone give the same three archives', async () => {
+  assert.equal(sums.match(/\.tar\.gz$/gm)?.length, 3);
   const other = await checkout('another/checkout');
   assert.equal(await build(other, 'umask 077; export TZ=Pacific/Kiritimati'), sums);
 });

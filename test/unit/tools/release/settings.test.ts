@@ -20,7 +20,7 @@ test('a release is by default for every architecture, and built by buildah', asy
 test("a release has the command line's archives for all platforms, or for those of PLATFORM", async () => {
   const names = async (env: NodeJS.ProcessEnv) =>
     (await read(env)).cli.map(({ os, architecture }) => `${os}/${architecture}`);
-  assert.deepEqual(await names({}), ['linux/amd64', 'linux/arm64', 'darwin/amd64', 'darwin/arm64']);
+  assert.deepEqual(await names({}), ['linux/amd64', 'linux/arm64', 'darwin/arm64']);
   assert.deepEqual(await names({ PLATFORM: 'linux/arm64' }), ['linux/arm64']);
 });
 
