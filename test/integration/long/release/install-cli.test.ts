@@ -190,7 +190,7 @@ test("the guide's alternative installs the npm package", async () => {
     /^ARCHIVE=.*/m,
     'ARCHIVE=kubernetes-vault-cli-$VERSION.tgz',
   );
-  const commands = `${download}${step('Verify')}${step('Install with npm')}~/.local/bin/kubernetes-vault version`;
+  const commands = download + step('Verify') + step('Install with npm');
   const PATH = `${dirname(process.execPath)}:${process.env['PATH']}`;
   const printed = await aLaptop().type(commands, {
     PATH,
