@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Failure } from '../servers/failure.ts';
 import { step } from '../servers/step.ts';
 import { bundledPackages } from './bundled-packages.ts';
+import { CODE_LABEL, codeDigest } from './code-digest.ts';
 import { type Layer, unpackArchive } from './engine/archive.ts';
 import {
   type Build,
@@ -45,7 +46,7 @@ export interface Built {
 }
 
 /** What every step of a build needs. */
-interface Workshop {
+export interface Workshop {
   readonly settings: Settings;
   readonly folders: Folders;
   readonly engine: Engine;
@@ -170,7 +171,10 @@ async function buildProgram(
   const { name, target } = image;
   const { version } = lock;
   const tag = `${settings.prefix}${name}:${version}`;
-  const labels = labelsOf({ version, revision, ...(source === undefined ? {} : { source }) });
+  const labels = {
+    ...labelsOf({ version, revision, ...(source === undefined ? {} : { source }) }),
+    [CODE_LABEL]: codeDigest(checkout, image, platform, lock),
+  };
   const build = { checkout, target, platform, contexts, tag, labels, time };
   return { ...image, tag, id: await buildImage(engine, build, scratch) };
 }

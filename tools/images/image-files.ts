@@ -93,9 +93,7 @@ function listPackages(root: string): System {
 function writeProgram(root: string, { name, bundles }: ImageOfProgram, checkout: string): void {
   const [program] = bundles;
   const dist = join(checkout, 'dist');
-  // Parts that are loaded on demand have the name PROGRAM.PART-HASH.mjs.
-  const files = bundles.flatMap((bundle) => globSync(`${bundle}{,.*}.mjs`, { cwd: dist }));
-  for (const file of files) {
+  for (const file of filesOfBundles(dist, bundles)) {
     const text = readFileSync(join(dist, file), 'utf8');
     const mode = file === `${program}.mjs` ? 0o755 : 0o644;
     writeFileSync(place(root, 'app', file), withFirstLine(text), { mode });
@@ -104,6 +102,11 @@ function writeProgram(root: string, { name, bundles }: ImageOfProgram, checkout:
   const own = readFileSync(join(checkout, 'LICENSE'), 'utf8');
   const others = licencesOf(checkout, bundledPackages(checkout, bundles));
   writeFileSync(place(root, 'usr/share/doc', name, 'copyright'), `${own}\n${others}`);
+}
+
+/** Parts that are loaded on demand have the name PROGRAM.PART-HASH.mjs. */
+export function filesOfBundles(dist: string, bundles: readonly string[]): string[] {
+  return bundles.flatMap((bundle) => globSync(`${bundle}{,.*}.mjs`, { cwd: dist }));
 }
 
 /** The program with a first line for the image's path of Node. */

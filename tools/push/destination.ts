@@ -16,7 +16,7 @@ const EXAMPLE = 'make push REGISTRY=registry.example/team';
 const PREFIX = new RegExp(`^${IMAGE_PATH}$`);
 /** Docker takes any other first part of a name for an account on Docker Hub. */
 const HOST = /[.:]|^localhost$/;
-const DOCKER_HUB = /(?:^|\.)docker\.io$/;
+export const DOCKER_HUB = /(?:^|\.)docker\.io$/;
 
 /**
  * Reads REGISTRY, PLAIN_HTTP and WITHOUT.

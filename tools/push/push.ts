@@ -1,32 +1,25 @@
 /**
  * Builds the images, and pushes them and the charts to a registry: docs/start/install.md. Settings come from the
- * environment: those of destination.ts, and those of `make images`.
+ * environment: ASSUME_NEW, those of destination.ts, and those of `make images`.
  */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildIntoStore, type Stored } from '../images/build-all.ts';
-import { type Engine, findEngine } from '../images/engine/engine.ts';
+import { buildIntoStore } from '../images/build-all.ts';
+import { findEngine } from '../images/engine/engine.ts';
 import { readLock } from '../images/lock.ts';
+import { IMAGES } from '../images/programs.ts';
 import { removeFolder } from '../images/remove-folder.ts';
 import { readSettings } from '../images/settings.ts';
-import { CHARTS, copyChart } from '../release/charts.ts';
-import { policyFlag } from '../servers/buildah.ts';
+import { CHARTS } from '../release/charts.ts';
 import { pathOfInstalled } from '../servers/cache.ts';
 import { Failure, runTool } from '../servers/failure.ts';
-import { run } from '../servers/run.ts';
 import { step } from '../servers/step.ts';
-import { adviceFor } from './advice.ts';
-import { type Destination, readDestination } from './destination.ts';
-import { findLogin, type Login } from './login.ts';
+import { adviceFor, adviceForConflicts, saysAbsent, saysOtherPlatform } from './advice.ts';
+import { readDestination } from './destination.ts';
+import { findLogin } from './login.ts';
+import { chartUpload, imageUpload, type Push, type Upload } from './uploads.ts';
 
 const CHECKOUT = join(import.meta.dirname, '..', '..');
-
-interface Push extends Destination {
-  readonly engine: Engine;
-  readonly login: Login;
-  readonly version: string;
-  readonly scratch: string;
-}
 
 await runTool('push', async () => {
   const { env } = process;
@@ -42,66 +35,71 @@ await runTool('push', async () => {
   const engine = await findEngine(env, scratch);
   const login = findLogin(engine.name, destination.host, env, scratch);
   const lock = readLock(CHECKOUT);
-  const push: Push = { ...destination, engine, login, version: lock.version, scratch };
+  const folders = { checkout: CHECKOUT, output: scratch, scratch };
+  const push: Push = { ...destination, settings, folders, engine, lock, login };
+
+  const { charts: folder } = destination;
+  const charts = folder
+    ? await Promise.all(CHARTS.map((name) => chartUpload(push, folder, name)))
+    : [];
+  const images = IMAGES.map((image) => imageUpload(push, image));
+  const missing = await step('Comparing with the tags in the registry', 'comparison', () =>
+    findMissing(push, [...charts, ...images], env['ASSUME_NEW'] === '1'),
+  );
+  const isMissing = (upload: Upload) => missing.has(upload);
 
   // Only a write proves that the login may push. The charts take a second, so they go before the build.
-  const charts = await pushCharts(push);
-  const folders = { checkout: CHECKOUT, output: scratch, scratch };
-  const { images } = await buildIntoStore({ settings, folders, engine, lock });
-  for (const image of images) {
-    await step(`Pushing ${image.tag}`, image.name, () => pushImage(push, image));
-  }
+  for (const chart of charts.filter(isMissing)) await send(push, chart);
+  if (images.some(isMissing)) await buildIntoStore(push);
+  for (const image of images.filter(isMissing)) await send(push, image);
+
   console.log(`\nPushed, for nodes with linux/${settings.platform.architecture}:`);
-  for (const name of [...images.map(({ tag }) => tag), ...charts]) console.log(`  ${name}`);
-  console.log(
-    '\nA node that already has an image of the same name and tag keeps running the old code. ' +
-      'To upgrade within one version, push to a new path: docs/how-to/upgrading.md#get-the-new-version',
-  );
+  for (const upload of [...images, ...charts]) {
+    console.log(`  ${upload.address}${isMissing(upload) ? '' : ' (already there)'}`);
+  }
 });
 
-/** @returns their addresses */
-async function pushCharts({
-  charts,
-  images,
-  isPlainHttp,
-  login,
-  version,
-  scratch,
-}: Push): Promise<string[]> {
-  if (charts === undefined) return [];
-  await step(`Pushing the charts to ${charts}`, 'charts', async () => {
-    for (const name of CHARTS) {
-      const helm = (...args: string[]) => send(`the chart ${name}`, ['helm', ...args], login);
-      const copy = join(scratch, 'charts', name);
-      copyChart(join(CHECKOUT, 'deploy', 'helm', name), copy, images);
-      await helm('package', copy, '--destination', scratch);
-      const archive = join(scratch, `${name}-${version}.tgz`);
-      await helm('push', archive, charts, ...(isPlainHttp ? ['--plain-http'] : []));
+/**
+ * Returns what the registry doesn't have yet. A tag that has the same code is left alone, so an interrupted push can be
+ * repeated, even if the registry's tags are immutable.
+ * @param assumesNew whether a tag that can't be pulled counts as missing
+ * @throws Failure if a tag has other content, or if that can't be determined
+ */
+async function findMissing(
+  { images, login }: Push,
+  uploads: readonly Upload[],
+  assumesNew: boolean,
+): Promise<Set<Upload>> {
+  const missing = new Set<Upload>();
+  const conflicts: string[] = [];
+  for (const upload of uploads) {
+    const { ok, tail } = await upload.pull();
+    if (ok) {
+      const difference = await upload.difference();
+      if (difference) conflicts.push(`${upload.address} ${difference}`);
+    } else if (saysOtherPlatform(tail)) {
+      conflicts.push(`${upload.address} is for another PLATFORM`);
+    } else if (assumesNew || saysAbsent(tail)) {
+      missing.add(upload);
+    } else {
+      const advice =
+        adviceFor(tail, login.command) ?? 'Correct the cause, and run the same command again.';
+      throw new Failure(
+        `nothing was pushed, because it is unknown whether ${upload.address} already has other code:\n${tail}\n\n` +
+          `${advice}\nIf this registry allows a push but no pull, and you know that the tag doesn't exist, add ASSUME_NEW=1.`,
+      );
     }
-  });
-  return CHARTS.map((name) => `${charts}/${name}:${version}`);
-}
-
-async function pushImage({ engine, isPlainHttp, login }: Push, { tag }: Stored): Promise<void> {
-  const flags = ['--quiet'];
-  // Docker's daemon decides by itself which registries need TLS.
-  if (isPlainHttp && engine.name !== 'docker') flags.push('--tls-verify=false');
-  // Buildah has built with a HOME of its own, but credential helpers need the user's.
-  const { HOME = '', ...variables } = engine.env;
-  if (engine.name === 'buildah') flags.push(policyFlag(HOME));
-  await send(tag, [...engine.command, 'push', ...flags, tag], login, variables);
+  }
+  if (conflicts.length > 0) throw new Failure(adviceForConflicts(conflicts, images));
+  return missing;
 }
 
 /** @throws Failure with the program's message, and then the remedy if one is known */
-async function send(
-  what: string,
-  [program, ...args]: readonly [string, ...string[]],
-  login: Login,
-  variables: NodeJS.ProcessEnv = {},
-): Promise<void> {
-  const env = { ...process.env, ...variables, ...login.variables };
-  const { ok, tail } = await run(program, args, { env });
-  if (ok) return;
-  const advice = adviceFor(tail, login.command);
-  throw new Failure(`${what} was not pushed:\n${tail}${advice ? `\n\n${advice}` : ''}`);
+function send({ login }: Push, { name, address, push }: Upload): Promise<void> {
+  return step(`Pushing ${address}`, name, async () => {
+    const { ok, tail } = await push();
+    if (ok) return;
+    const advice = adviceFor(tail, login.command);
+    throw new Failure(`${address} was not pushed:\n${tail}${advice ? `\n\n${advice}` : ''}`);
+  });
 }

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CODE_LABEL } from '../../../tools/images/code-digest.ts';
 import { ENGINES } from '../../../tools/images/engine/engine.ts';
-import { adviceFor } from '../../../tools/push/advice.ts';
+import { adviceFor, adviceForConflicts, saysAbsent } from '../../../tools/push/advice.ts';
 import { readDestination } from '../../../tools/push/destination.ts';
 import { findLogin } from '../../../tools/push/login.ts';
+import { readInspection } from '../../../tools/push/uploads.ts';
 import { execute } from '../../support/execute.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 
@@ -77,5 +79,42 @@ test('only a refusal by the registry is blamed on the login', () => {
   }
   for (const message of ['open /a: permission denied', 'connection refused']) {
     assert.equal(adviceFor(message, 'docker login'), undefined);
+  }
+});
+
+test('a failed pull shows that a tag is free only if the registry says so, or would deny the push too', () => {
+  const absent = [
+    'Error response from daemon: manifest for r.example/a:1 not found: manifest unknown',
+    'Error: r.example/charts/a:1: not found',
+    "name unknown: The repository with name 'a' does not exist in the registry",
+    "pull access denied for team/a, repository does not exist or may require 'docker login'",
+  ];
+  const unknown = [
+    'dial tcp 127.0.0.1:5000: connect: connection refused',
+    'toomanyrequests: You have reached your pull rate limit',
+    'denied: User: ci is not authorized to perform: ecr:GetDownloadUrlForLayer',
+    'no match for platform in manifest: not found',
+    'exec: "docker-credential-desktop": executable file not found in $PATH',
+  ];
+  assert.deepEqual([...absent, ...unknown].filter(saysAbsent), absent);
+});
+
+test('the advised path is the next build, except on Docker Hub, which has no nested repositories', () => {
+  const advised = (images: string) => /REGISTRY=(\S+)/.exec(adviceForConflicts([], images))?.[1];
+  assert.deepEqual(['r.example/team', 'r.example/team/build-9', 'docker.io/team'].map(advised), [
+    'r.example/team/build-2',
+    'r.example/team/build-10',
+    'docker.io/ANOTHER-ACCOUNT',
+  ]);
+});
+
+test("an image's platform and code are read from the format of Docker and Podman, and from buildah's", () => {
+  const config = { Labels: { [CODE_LABEL]: 'sha256:1' } };
+  for (const printed of [
+    [{ Architecture: 'arm64', Config: config }],
+    { Config: '{}', OCIv1: { architecture: 'arm64', config } },
+  ]) {
+    const found = readInspection(JSON.stringify(printed));
+    assert.deepEqual(found, { architecture: 'arm64', code: 'sha256:1' });
   }
 });

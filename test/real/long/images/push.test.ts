@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { chmodSync, readFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { version } from '../../../../src/shared/base/version.ts';
@@ -7,6 +7,7 @@ import { FILE_TIME } from '../../../../tools/images/image-files.ts';
 import { platformOf } from '../../../../tools/images/platform.ts';
 import { IMAGES } from '../../../../tools/images/programs.ts';
 import { makeDebianRoot } from '../../../../tools/images/runtime/debian-root.ts';
+import { copyPackages, copySources } from '../../../../tools/release/copied-checkout.ts';
 import { buildahEnvironment } from '../../../../tools/servers/buildah.ts';
 import { obtained } from '../../../../tools/servers/obtained.ts';
 import { execute, type Output } from '../../../support/execute.ts';
@@ -95,20 +96,43 @@ test('a missing or expired login stops it before the build, and the advised comm
     quoting(
       ['tools/images/build-all.ts', 'tools/push/push.ts'],
       /^/,
-      'Pushing the charts',
-      /.*^/,
+      'Pushing',
+      / oci:.*^/,
       'Building',
       /.*^Pushing \S+-init:.*^/ms,
       'Pushed,',
       / /,
     ),
   );
-  assert.match(
-    stdout,
-    quoting('tools/push/push.ts', 'same name and tag keeps running the old code'),
-  );
   assert.ok(!`${stdout}${stderr}`.includes(password));
   await assertPushed(registry, 'team', OWN);
+});
+
+test('the same code can be pushed again, other code or another platform is refused, and the advice works', async () => {
+  const person = new User();
+  person.hasDockerLogin(password);
+  const settings = `REGISTRY=${host}/again`;
+  await person.types(`${PUSH} ${settings} WITHOUT=charts`);
+  const pushed = await configOf(registry, 'again/kubernetes-vault-init');
+  // A commit that changes only the manual has another revision, and the same code.
+  const { stdout } = await person.types(`${PUSH} ${settings} REVISION=later`);
+  assert.doesNotMatch(stdout, /Building/);
+  await assertPushed(registry, 'again', OWN);
+
+  const foreign = `PLATFORM=linux/${OWN === 'amd64' ? 'arm64' : 'amd64'}`;
+  assert.match(await person.failsEarly(`${settings} ${foreign}`), new RegExp(`for linux/${OWN}`));
+
+  const newer = person.home.file('newer');
+  await copySources(CHECKOUT, newer);
+  await copyPackages(CHECKOUT, newer);
+  appendFileSync(join(newer, 'src/bin/kubernetes-vault-init.ts'), 'process.title = "newer";');
+  const inNewer = `make --silent -C '${newer}' --old-file=node_modules/.package-lock.json`;
+  const { stderr } = await person.types(`! ${inNewer} push ${settings}`);
+  assert.deepEqual(stderr.match(/[\w-]+(?=:[^\s/]+ has other code)/g), ['kubernetes-vault-init']);
+  const [advised] = /REGISTRY=\S+/.exec(stderr) ?? assert.fail(stderr);
+  await person.types(`${inNewer} push ${advised}`);
+  await assertPushed(registry, 'again/build-2', OWN);
+  assert.deepEqual(await configOf(registry, 'again/kubernetes-vault-init'), pushed);
 });
 
 test('buildah gets a login from a credential store, and WITHOUT=charts pushes only the images', async () => {
