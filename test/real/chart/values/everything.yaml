@@ -131,4 +131,4 @@ tokens:
   keepAlive: true
 status:
   port: 0
-upgradeCheck: { enabled: true }
+upgradeCheck: { enabled: false }
