@@ -111,7 +111,7 @@ test("injection.agentAnnotations=false removes the injector's policy and its war
   );
   await until('the pod is left alone', async () => !(await isServed(SERVED.agent, 'shop')));
   await until('there is no warning', async () => (await warningsOf(UNSUPPORTED)) === '');
-  assert.deepEqual(await admitted(SERVED.variables), before[0]);
+  assert.deepEqual(withoutLivenessProbe(await admitted(SERVED.variables)), before[0]);
   assert.match(
     await warningsOf(ourPod({ env: 'A' })),
     quoting('deploy/policies/pieces/workload-errors.yaml', 'has the line', / "A"/),
@@ -151,7 +151,15 @@ async function bothPods(namespace: string): Promise<KubeObject[]> {
     [SERVED.variables, SERVED.agent].map((pod) => admitted(pod, namespace)),
   );
   for (const { spec } of pods) assert.equal(spec.initContainers[0].name, 'kubernetes-vault');
-  return pods;
+  return pods.map(withoutLivenessProbe);
+}
+
+/** The one intended difference: the last release's sidecar has no liveness probe. */
+function withoutLivenessProbe(pod: KubeObject): KubeObject {
+  const [ours] = pod.spec.initContainers;
+  delete ours.livenessProbe;
+  ours.env = ours.env.filter(({ name }: KubeObject) => name !== 'LIVENESS_PERIOD');
+  return pod;
 }
 
 /** Admits both pods again and again while `change` runs, and once more afterwards. */
