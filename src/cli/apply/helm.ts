@@ -5,7 +5,6 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { codeOf } from '../../shared/base/errors.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
 import { choiceIn, currentContextName } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
@@ -21,6 +20,9 @@ export interface HelmResult {
 /** These could send Helm to another cluster than the kubeconfig's, or make its errors quote the manifests. */
 const IGNORED_VARIABLES = /^HELM_(?:KUBE|DEBUG)/;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** A terminal that closes sends SIGHUP to Helm too, which would end at once and leave the release locked. */
+const START = ['-c', 'trap "" HUP; exec helm "$@"', 'sh'];
+const NOT_FOUND = 127;
 
 export class Helm implements Disposable {
   readonly #folder = mkdtempSync(join(tmpdir(), 'kubernetes-vault-apply-'));
@@ -58,9 +60,11 @@ export class Helm implements Disposable {
     return join(this.#folder, name);
   }
 
-  /** The same command, for the user to run. */
+  /** The same command, for the user to run on the same cluster. */
   advice(words: string): string {
-    return `  helm ${words} -n ${this.#namespace}${choiceFlags(choiceIn(this.#variables), '--kube-context')}`;
+    const ignored = Object.keys(this.#variables).filter((name) => IGNORED_VARIABLES.test(name));
+    const env = ignored.length > 0 ? `env -u ${ignored.join(' -u ')} ` : '';
+    return `  ${env}helm ${words} -n ${this.#namespace}${choiceFlags(choiceIn(this.#variables), '--kube-context')}`;
   }
 
   /** @throws Refusal if Helm is not installed */
@@ -69,7 +73,7 @@ export class Helm implements Disposable {
       Object.entries(this.#variables).filter(([name]) => !IGNORED_VARIABLES.test(name)),
     );
     const all = [...args, `--namespace=${this.#namespace}`, ...this.#cluster];
-    const helm = spawn('helm', all, {
+    const helm = spawn('/bin/sh', [...START, ...all], {
       env,
       cwd: this.#directory,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -81,16 +85,17 @@ export class Helm implements Disposable {
         text(helm.stdout),
         text(helm.stderr),
       ]);
-      const message = errors.trim() || `Helm ended with ${signal ?? `exit code ${code}`}`;
+      if (code === NOT_FOUND) {
+        throw new Refusal(
+          'Found no helm on the PATH. Install Helm 3.15 or later, or pass --skip-helm to stop after the values.',
+        );
+      }
+      const message =
+        withoutValues(errors).trim() || `Helm ended with ${signal ?? `exit code ${code}`}`;
       return {
         output,
         failure: code === 0 ? undefined : linesOf(message).map((line) => `  ${line}`),
       };
-    } catch (error) {
-      if (codeOf(error) !== 'ENOENT') throw error;
-      throw new Refusal(
-        'Found no helm on the PATH. Install Helm 3.15 or later, or pass --skip-helm to stop after the values.',
-      );
     } finally {
       this.#running.delete(helm);
     }
@@ -105,4 +110,14 @@ export class Helm implements Disposable {
       process.kill(process.pid, signal);
     });
   };
+}
+
+/**
+ * The API server quotes the whole object if it can't decode a patch, and any value in it may be a secret.
+ * Helm 4 logs each error before it prints it, with one more level of quotes.
+ */
+function withoutValues(errors: string): string {
+  return errors
+    .replace(/^level=\w+ .* error=.*\n/gm, '')
+    .replace(/Invalid value: "(?:[^"\\]|\\.)*"/g, 'Invalid value');
 }
