@@ -14,16 +14,36 @@ export interface Installation {
 
 const APP = 'kubernetes-vault';
 
-/** Prefers the controllers in `namespace`. What the user may not read counts as missing. */
+type OnError = (error: unknown) => undefined;
+
+/** Prefers the controllers in `namespace`. What the user may not read counts as missing, with a warning. */
 export async function findInstallation(
   client: KubeClient,
   namespace: string,
+  warn: (line: string) => void,
+): Promise<Installation | undefined> {
+  let isDenied = false;
+  const found = await search(client, namespace, (error) => {
+    isDenied ||= isKubeError(error) && error.kind === 'forbidden';
+    return ignoreUnreadable(error);
+  });
+  if (found === undefined && isDenied) {
+    warn(
+      "cannot check whether the cluster already uses another Vault or name, because you may not list Deployments or get the controllers' ConfigMap",
+    );
+  }
+  return found;
+}
+
+async function search(
+  client: KubeClient,
+  namespace: string,
+  onError: OnError,
 ): Promise<Installation | undefined> {
   const list = async (path: string, selectors = {}) =>
-    (await listAll(collectionAt<Deployment>(client, path), selectors).catch(ignoreUnreadable)) ??
-    [];
+    (await listAll(collectionAt<Deployment>(client, path), selectors).catch(onError)) ?? [];
   const withSettings = async (deployments: readonly Deployment[]) =>
-    (await Promise.all(deployments.map((one) => readSettings(client, one)))).filter(
+    (await Promise.all(deployments.map((one) => readSettings(client, one, onError)))).filter(
       (one) => one !== undefined,
     );
   const hasSetup = ({ settings }: Installation) => settings.cluster !== undefined;
@@ -44,6 +64,7 @@ export async function findInstallation(
 async function readSettings(
   client: KubeClient,
   deployment: Deployment,
+  onError: OnError,
 ): Promise<Installation | undefined> {
   const namespace = deployment.metadata?.namespace ?? '';
   const volumes = deployment.spec?.template.spec?.volumes ?? [];
@@ -53,7 +74,7 @@ async function readSettings(
     name: `get the ConfigMap ${name}`,
     path: `/api/v1/namespaces/${namespace}/configmaps/${name}`,
   };
-  const configMap = await client.json<ConfigMap>(request).catch(ignoreUnreadable);
+  const configMap = await client.json<ConfigMap>(request).catch(onError);
   const config = parseValues(configMap?.data?.['kubernetes-vault.yml'] ?? '');
   const setting = (key: string) => text(valueAt(config, key)) || undefined;
   const [address, vaultNamespace] = [setting('vault.addr'), setting('vault.namespace')];

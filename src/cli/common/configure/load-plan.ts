@@ -46,7 +46,8 @@ export async function loadPlan(
   const { version, ...cluster } = client
     ? await readCluster(client)
     : await clusterToRemove(options, deps, say);
-  const installation = client && (await findInstallation(client, options.namespace));
+  const warn = (line: string) => say(`warning: ${line}`);
+  const installation = client && (await findInstallation(client, options.namespace, warn));
   const name =
     options.cluster ?? shortClusterName(ofCurrentContext(variables, 'cluster') ?? '', cluster.id);
   const plan = {
@@ -58,7 +59,7 @@ export async function loadPlan(
   };
   if (!options.remove) {
     const tooLarge = policySizeWarnings(plan, options.output === 'terraform');
-    for (const warning of [...optionWarnings(options), ...tooLarge]) say(`warning: ${warning}`);
+    for (const warning of [...optionWarnings(options), ...tooLarge]) warn(warning);
     for (const limit of clusterLimits(version, cluster.policyApi)) say(`note: ${limit}`);
     const finding = await checkPodConnection(vault, variables, clock);
     if (finding !== undefined) say(finding);
