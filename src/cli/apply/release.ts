@@ -9,6 +9,8 @@ export interface Release {
   readonly name: string;
   /** Undefined for a first installation. */
   readonly current: Revision | undefined;
+  /** The controllers name this release, but Helm has no record of it. */
+  readonly isLost: boolean;
 }
 
 /** The last revision that has worked, or else the last one. */
@@ -19,6 +21,8 @@ export interface Revision {
   readonly chart: string;
   /** The values that the user has given. They may hold secrets. */
   readonly values: Fields;
+  /** The command that prints them, indented for a message. */
+  readonly showValues: string;
 }
 
 /** Undefined for another chart, which has ours as a dependency. */
@@ -28,43 +32,65 @@ export function versionOf({ chart }: Pick<Revision, 'chart'>): string | undefine
 
 /**
  * @param known the release that owns the controllers
+ * @returns the name of the chart instead, if the controllers are a part of another one
  * @throws Refusal
  */
-export async function readRelease(helm: Helm, known: string | undefined): Promise<Release> {
-  const ask = async (...args: string[]): Promise<unknown> => {
-    const { output, failure } = await helm.run(...args, '--output=json');
+export async function readRelease(
+  helm: Helm,
+  known: string | undefined,
+): Promise<Release | { readonly parent: string }> {
+  const read = async (...args: string[]): Promise<string> => {
+    const { output, failure } = await helm.run(...args);
     if (failure) throw new Refusal(`Cannot read the Helm release:`, ...failure);
-    return valueIn(output);
+    return output;
   };
+  const ask = async (...args: string[]) => valueIn(await read(...args, '--output=json'));
   // Helm 4 has no --all, and Helm 3 leaves pending releases out by default.
   const states = ['--deployed', '--failed', '--pending', '--uninstalling', '--max=0'];
   const listed = elements(await ask('list', ...states)).map(fields);
   const ofChart = listed.find(({ chart }) => versionOf({ chart: String(chart) }));
   const name = known ?? (ofChart ? String(ofChart['name']) : CHART);
-  if (!listed.some((one) => one['name'] === name)) return { name, current: undefined };
+  if (!listed.some((one) => one['name'] === name))
+    return { name, current: undefined, isLost: known !== undefined };
 
   const history = elements(await ask('history', name)).map(fields);
-  const last = history.at(-1) ?? {};
   const worked = history.findLast(({ status }) => status === 'deployed');
-  refuseLocked(helm, name, String(last['status']), worked && Number(worked['revision']));
-  const { revision, chart } = worked ?? last;
-  const values = fields(await ask('get', 'values', name, `--revision=${String(revision)}`));
+  const chosen = worked ?? history.at(-1) ?? {};
+  const [number, chart] = [Number(chosen['revision']), String(chosen['chart'])];
+  const get = (part: string) => ['get', part, name, `--revision=${number}`];
+  if (!versionOf({ chart }) || OF_SUBCHART.test(await read(...get('manifest')))) {
+    if (known !== undefined) return { parent: chart };
+    throw new Refusal(
+      `The namespace already has a Helm release named ${name}, of another chart: ${chart}.`,
+      'Choose another namespace in the access file. Or pass --skip-helm, and install the chart under another name.',
+    );
+  }
+  refuseLocked(helm, name, String(history.at(-1)?.['status']), worked ?? history.at(-2));
   const current = {
-    number: Number(revision),
+    number,
     hasWorked: worked !== undefined,
-    chart: String(chart),
-    values,
+    chart,
+    values: fields(await ask(...get('values'))),
+    showValues: helm.advice(get('values').join(' ')),
   };
-  return { name, current };
+  return { name, current, isLost: false };
 }
 
-/** Only the user can tell a Helm that was killed from one that is still running. */
-function refuseLocked(helm: Helm, name: string, status: string, worked: number | undefined): void {
+/** A parent chart often has the name of its dependency. Our chart has no dependencies. */
+const OF_SUBCHART = /^# Source: [^/\n]+\/charts\//m;
+
+/**
+ * Only the user can tell a Helm that was killed from one that is still running.
+ * @param earlier the revision to return to. Even one that has failed may be serving pods, as after a timeout.
+ */
+function refuseLocked(helm: Helm, name: string, status: string, earlier: Fields | undefined): void {
   if (!status.startsWith('pending') && status !== 'uninstalling') return;
-  const canReturn = worked !== undefined && status !== 'uninstalling';
+  const canReturn = earlier && status !== 'uninstalling' && status !== 'pending-install';
   throw new Refusal(
     `The Helm release ${name} is in the state ${status}. If another Helm command is still running, wait for it.`,
     'Otherwise, that command was killed. Unlock the release with this command, and then try again:',
-    helm.advice(canReturn ? `rollback ${name} ${worked}` : `uninstall ${name}`),
+    helm.advice(
+      canReturn ? `rollback ${name} ${String(earlier['revision'])}` : `uninstall ${name}`,
+    ),
   );
 }

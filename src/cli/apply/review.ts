@@ -4,7 +4,7 @@ import { type Fields, isObject } from '../../shared/base/json.ts';
 import type { Objection } from '../common/configure/refusal.ts';
 import type { Situation } from '../common/configure/situation.ts';
 import { valueAt } from '../common/configure/values-files.ts';
-import { type Revision, versionOf } from './release.ts';
+import { type Release, type Revision, versionOf } from './release.ts';
 
 type Key = readonly string[];
 
@@ -43,6 +43,7 @@ export function droppedValues(
   current: Revision,
   next: Fields,
 ): Objection[] {
+  const isOwn = (key: Key) => valueAt(files.own?.values, key) !== undefined;
   const isExplained = (key: Key) => {
     const name = key.join('.');
     const [had, will] = [valueAt(current.values, key), valueAt(next, key)];
@@ -50,7 +51,7 @@ export function droppedValues(
       OF_ACCESS_FILE.test(name) ||
       (IF_GENERATED.test(name) && will !== undefined) ||
       (name === 'namespaceRoles.namespaces' && plan.namespaces !== undefined) ||
-      valueAt(files.own?.values, key) !== undefined ||
+      (isOwn(key) && will !== undefined) ||
       isDeepStrictEqual(had, valueAt(files.generated?.values, key)) ||
       (will !== undefined && isDeepStrictEqual(will, valueAt(files.legacy?.values, key)))
     );
@@ -58,11 +59,25 @@ export function droppedValues(
   const dropped = changed(current.values, next).filter((key) => !isExplained(key));
   if (dropped.length === 0) return [];
   const lines = [
-    'This run would drop or replace these values of the Helm release, which values.own.yaml in this directory does not have:',
+    'This run would drop or replace these values of the Helm release, which Helm does not find in values.own.yaml in this directory:',
     ...dropped.map((key) => `  ${key.join('.')}`),
-    'They were given with --set, or in another directory. To keep them, add them to values.own.yaml.',
+    ...(dropped.some(isOwn)
+      ? ['Your Helm reads only the first document of that file. Join the documents into one.']
+      : [
+          'They were given with --set or in another directory, or have been deleted from that file. To keep them, copy them there from:',
+          current.showValues,
+        ]),
   ];
   return [{ risk: 'values', lines }];
+}
+
+/** Helm would take the running objects over as a first installation, without the values that they were made with. */
+export function lostValues({ name, isLost }: Release): Objection[] {
+  const lines = [
+    `The controllers belong to the Helm release ${name}, but Helm has no record of it. This run would drop any value that was given with --set.`,
+    'If the release was installed with another HELM_DRIVER, set that variable as it was then.',
+  ];
+  return isLost ? [{ risk: 'values', lines }] : [];
 }
 
 /** A colleague with an older CLI who adds a grant would otherwise downgrade the controllers. */

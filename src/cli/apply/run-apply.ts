@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
 import { version } from '../../shared/base/version.ts';
+import { currentContextName } from '../../shared/kube/api/kubeconfig.ts';
 import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { ALL_OPTIONS, type SetupCommand, SetupError } from '../common/access/options/options.ts';
@@ -18,7 +19,8 @@ import { commandLine, type RunFlags } from '../common/configure/situation.ts';
 import { Helm } from './helm.ts';
 import { type HelmFlags, installRelease, previewRelease, runDoctor } from './install.ts';
 import { findManager, type Manager } from './manager.ts';
-import { type Release, readRelease, versionOf } from './release.ts';
+import { type Release, readRelease } from './release.ts';
+import { lostValues } from './review.ts';
 
 export interface ApplyCommand extends SetupCommand, RunFlags, HelmFlags {
   readonly yes?: boolean | undefined;
@@ -65,14 +67,14 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   const { release, managedBy } = await releaseToChange(helm, manager, command.skipHelm);
   const installer = release && { helm, release, flags: command, client, clock, progress };
   const preview = installer && (await previewRelease(installer, planned));
-  requireConsent(preview?.objections ?? [], run);
+  requireConsent([...(release ? lostValues(release) : []), ...(preview?.objections ?? [])], run);
 
   const changes = describeChanges(
     [...planned.steps, preview ? [preview] : []],
     run.dryRun ? 'Would' : 'Will',
   );
   print([
-    describeTarget(plan),
+    describeTarget(plan, currentContextName(variables)),
     ...(changes.length > 0 ? changes : ['Vault and the values are up to date.']),
   ]);
   complain(printable(planned.warnings));
@@ -80,6 +82,8 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
   if (changes.length > 0 && !command.yes) {
     await confirm(deps);
     requireUnchanged(planned, await planChanges(session, plan, run, directory));
+    if (release && !isDeepStrictEqual({ release }, await releaseToChange(helm, manager)))
+      throw new Refusal(RELEASE_CHANGED);
   }
 
   if (planned.steps.length > 0) progress('configuring Vault and writing the values');
@@ -102,6 +106,8 @@ async function apply(command: ApplyCommand, deps: ApplyDeps): Promise<number> {
 
 const NOT_FOR_TERRAFORM =
   'the access file has "output: terraform", and apply would configure Vault by itself. Follow docs/how-to/terraform.md instead';
+const RELEASE_CHANGED =
+  'The Helm release has changed while the question waited. Run the same command again.';
 const FAILED_DOCTOR =
   'The changes were made, but the doctor has failed. Follow its advice, and run the same command again.';
 
@@ -114,8 +120,7 @@ async function releaseToChange(
   if (manager.kind === 'other') return { managedBy: manager.name };
   if (skipsHelm) return {};
   const release = await readRelease(helm, manager.release);
-  const { current } = release;
-  return current && !versionOf(current) ? { managedBy: `The chart ${current.chart}` } : { release };
+  return 'parent' in release ? { managedBy: `The chart ${release.parent}` } : { release };
 }
 
 /** The question may have waited for a long time, and a policy is written as a whole. */
@@ -134,9 +139,11 @@ function success({ cluster }: SetupPlan): string[] {
   ];
 }
 
-function describeTarget({ cluster, vault }: SetupPlan): string {
+/** The name may come from the access file, so only the context shows which cluster the run has reached. */
+function describeTarget({ cluster, vault }: SetupPlan, context: string | undefined): string {
+  const reached = context ? `, in the context ${context}` : '';
   const namespace = vault.namespace ? `, in the Vault namespace ${vault.namespace}` : '';
-  return `The cluster is ${cluster.name}, and Vault is at ${vault.address}${namespace}.`;
+  return `The cluster is ${cluster.name}${reached}, and Vault is at ${vault.address}${namespace}.`;
 }
 
 /** The end of the input counts as "no". */
