@@ -18,7 +18,8 @@ const [plane, vault, otherVault] = await Promise.all([
 ]);
 await Promise.all([kvOn(vault), kvOn(otherVault)]);
 
-const ACCESS = 'cluster: prod\npod-vault-addr: https://vault.vault:8200\n';
+/** Without TLS, the command does not try the pods' address. */
+const ACCESS = 'cluster: prod\npod-vault-addr: http://vault.vault:8200\n';
 const GRANT = 'grants: [{ namespaces: [shop], read: [secret/shared/mail] }]\n';
 const NAMESPACE = '/namespaces/kubernetes-vault';
 const user = new Applier(vault, plane, ACCESS);
@@ -91,7 +92,7 @@ test("in a colleague's directory, a removed grant doesn't count as a dropped val
 test('another Vault and another name are refused in any directory, and each needs its own flag', async () => {
   const stranger = new Applier(otherVault, plane, ACCESS);
   assert.match((await stranger.applies()).output, /doesn't have.*--as-given=vault\n/s);
-  stranger.folder.write('access.yaml', 'cluster: staging\npod-vault-addr: https://other:8200\n');
+  stranger.folder.write('access.yaml', 'cluster: staging\npod-vault-addr: http://other:8200\n');
   const risksAfter = async (flags: string) =>
     (await stranger.applies(`--yes --skip-helm ${flags}`)).output.match(
       /\w+$(?<=--as-given=\w+)/gm,

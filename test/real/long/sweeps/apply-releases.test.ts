@@ -12,7 +12,7 @@ const [plane, vault] = await Promise.all([shared(startControlPlane()), shared(st
 await kvOn(vault);
 
 const NAME = 'kubernetes-vault';
-const user = new Applier(vault, plane, 'cluster: prod\npod-vault-addr: https://vault.vault:8200\n');
+const user = new Applier(vault, plane, 'cluster: prod\npod-vault-addr: http://vault.vault:8200\n');
 const helm = (words: string) => user.types(`helm ${words} -n ${NAME}`);
 const commandIn = (output: string) => /^ {2}((?:env|helm) .*)/m.exec(output)?.[1] ?? 'false';
 const UPGRADE = `upgrade --install ${NAME} ${CHART} -f values.setup.yaml --no-hooks --create-namespace`;
