@@ -1,6 +1,7 @@
 /** The roles. None is ever deleted. One that exists keeps its role_id, its limits, and whatever else the user has added. */
 import { isDeepStrictEqual } from 'node:util';
 import { elements, type Fields, fields } from '../../../shared/base/json.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
 import { prefixCovers } from '../../../shared/wire/grant.ts';
 import { namespaceOfRole } from '../../../shared/wire/role-name.ts';
 import { CONTROLLERS_ACCOUNT, CONTROLLERS_ROLE } from '../access/plan.ts';
@@ -11,16 +12,19 @@ import { Refusal } from './refusal.ts';
 import { refuseToUndo, type Situation } from './situation.ts';
 
 /** The list of namespaces guards only the fetching of a role_id, so it doesn't stop a namespace that already has tokens. */
-export function refuseUnlistedRoles({ plan, vault }: Situation): void {
-  const { namespaces = ['*'] } = plan;
+export function refuseUnlistedRoles({ plan, vault, run }: Situation): void {
+  const { namespaces = ['*'], cluster } = plan;
   const unlisted = [...new Set(vault.namespaceRoles.map(namespaceOfRole))]
     .filter((name) => !namespaces.some((pattern) => prefixCovers(pattern, name)))
     .join(' ');
   if (unlisted === '') return;
+  // The user's shell may be set up for another Vault or cluster, in which these namespaces are in use.
+  const program = run.vaultCli.replace(/\w+$/, 'kubernetes-vault');
+  const target = `--cluster ${cluster.name}${choiceFlags(cluster.choice ?? {})}`;
   throw new Refusal(
     `These namespaces have roles in Vault, but are not listed: ${unlisted}`,
     'Add them to "namespaces". Or stop their pods, and then remove their roles and tokens:',
-    `  kubernetes-vault cleanup ${unlisted} --include-custom-roles`,
+    `  ${program} cleanup ${unlisted} --include-custom-roles ${target}`,
   );
 }
 
