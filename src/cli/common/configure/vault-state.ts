@@ -27,7 +27,7 @@ export interface VaultState {
   readonly policies: ReadonlyMap<string, string>;
   /** The settings of those wanted roles that exist, by their paths. */
   readonly roles: ReadonlyMap<string, Fields>;
-  /** All roles of the namespaces. They are read only if the access file lists namespaces. */
+  /** All roles of the namespaces. They are read only if the access file leaves some namespaces out. */
   readonly namespaceRoles: readonly string[];
   /** Where the JWT mount gets its keys. */
   readonly keyConfig: Fields;
@@ -46,6 +46,7 @@ export async function readVault(
     names.controllers,
     ...grantedNamespaces(plan).map((name) => names.grantsPrefix + name),
   ]);
+  const limitsNamespaces = plan.namespaces !== undefined && !plan.namespaces.includes('*');
   const writable = [...rolePaths, ...[...wanted].map(policyPath)];
   await requirePermissions(vault, isDryRun, [
     ['sys/auth', 'read'],
@@ -55,7 +56,7 @@ export async function readVault(
     [`sys/auth/${names.accounts}`, 'update', 'sudo'],
     [`sys/auth/${names.pods}`, 'update', 'sudo'],
     [`sys/auth/${names.pods}/tune`, 'update', 'sudo'],
-    ...(plan.namespaces ? [[`auth/${names.pods}/role/`, 'list'] as const] : []),
+    ...(limitsNamespaces ? [[`auth/${names.pods}/role/`, 'list'] as const] : []),
     ...writable.map((path): Permission => [path, 'create', 'read', 'update']),
   ]);
   const [mounts, engines, { keys: policyNames }] = await Promise.all([
@@ -81,7 +82,7 @@ export async function readVault(
     readOtherFolderPolicies(vault, otherClusters(mounts, plan), policyNames),
     readAll(vault, 'reading roles', inMounts),
     mounts.has(names.accounts) ? vault.read(`auth/${names.accounts}/config`) : undefined,
-    plan.namespaces && mounts.has(names.pods) ? vault.list(`auth/${names.pods}/role`) : undefined,
+    limitsNamespaces && mounts.has(names.pods) ? vault.list(`auth/${names.pods}/role`) : undefined,
   ]);
   return {
     mounts,
