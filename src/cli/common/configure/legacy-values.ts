@@ -10,6 +10,7 @@ const HEADER =
 /** The oldest copies have no checksum, so they must have no line that the generated values lack. */
 export function isUneditedCopy(text: string, generated: string): boolean {
   const lines = linesOf(text).filter((line) => line !== '---');
+  if (lines.length === 0) return true;
   const [, checksum] = HEADER.exec(lines[0] ?? '') ?? [];
   if (checksum !== undefined) return Number(checksum) === cksum(`${lines.slice(1).join('\n')}\n`);
   const known = new Set(linesOf(generated));
