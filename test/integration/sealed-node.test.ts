@@ -80,11 +80,11 @@ for (const first of [0, 1]) {
   });
 }
 
-test('the script of setup finishes, although every third command meets a sealed node', async () => {
+test('the script of setup finishes, although every third connection meets a sealed node', async () => {
   await kvOn(vault, 'teams');
   const plan = planFor(vault, tokenIssuer(), 'balanced');
-  // The command line would repeat each refusal twice, with pauses, on the same connection.
-  const administrator = new Administrator(vault, 'vault', { VAULT_MAX_RETRIES: '0' });
+  const administrator = new Administrator(vault);
+  front.turnTo(0);
   const before = front.chosen.length;
   const printed = await administrator.setsUp({
     ...plan,
@@ -92,7 +92,7 @@ test('the script of setup finishes, although every third command meets a sealed 
     vault: { ...plan.vault, address: front.origin },
   });
   assert.match(printed, /^Vault is ready/m);
-  assert.ok(front.chosen.slice(before).filter((node) => node === 0).length >= 5);
+  assert.ok(front.chosen.slice(before).includes(0));
   assert.match(
     await administrator.types('vault policy read balanced-own-folder'),
     /teams\/data\/apps/,

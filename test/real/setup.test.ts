@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logIn } from '../support/cleanup.ts';
-import { builtProgram } from '../support/installation/programs.ts';
 import { startControlPlane } from '../support/real/control-plane.ts';
 import { startOpenBao } from '../support/real/openbao.ts';
 import { Administrator, kvOn } from '../support/setup.ts';
@@ -11,8 +10,9 @@ test('after setup and its script, Vault accepts the tokens of a real API server,
   await using vault = await startOpenBao({ tls: true });
   await kvOn(vault);
   const administrator = new Administrator(vault, 'vault', plane.laptop());
-  const program = `'${process.execPath}' '${builtProgram('kubernetes-vault')}'`;
-  await administrator.types(`${program} setup --pod-vault-addr https://vault.vault:8200 >setup.sh`);
+  await administrator.types(
+    'kubernetes-vault setup --pod-vault-addr https://vault.vault:8200 >setup.sh',
+  );
   await administrator.types('sh setup.sh');
   const { loginMount, audience } = administrator.values().namespaceRoles;
   const account = { metadata: { name: 'web' } };
@@ -22,7 +22,7 @@ test('after setup and its script, Vault accepts the tokens of a real API server,
   // The kubeconfig calls its cluster `k`.
   assert.partialDeepStrictEqual(login, { auth: { policies: ['k-own-role-id'] } });
 
-  const cleanup = (args: string) => administrator.types(`${program} cleanup --yes ${args}`);
+  const cleanup = (args: string) => administrator.types(`kubernetes-vault cleanup --yes ${args}`);
   for (const role of ['default', 'deleted']) await logIn(vault, role, 'k');
   assert.match(await cleanup(''), /^deleted .*Removed 1 role, 1 token and 1 entity/ms);
   const pods = '/api/v1/namespaces/default/pods';

@@ -1,10 +1,8 @@
 /** What the tests of `cleanup` share: a cluster that has only namespaces and pods, and the logins that fill Vault. */
 import { once } from 'node:events';
-import { chmodSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { summary } from '../../src/cli/cleanup/report.ts';
-import { builtProgram } from './installation/programs.ts';
 import { quoting } from './quoting.ts';
 import type { OpenBao } from './real/openbao.ts';
 import type { Administrator } from './setup.ts';
@@ -51,8 +49,6 @@ export async function clusterFor({ folder, environment }: Administrator) {
     users: [{ name, user: {} }],
   };
   environment['KUBECONFIG'] = folder.write('kubeconfig', JSON.stringify(kubeconfig));
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${builtProgram('kubernetes-vault')}' "$@"\n`;
-  chmodSync(folder.write('bin/kubernetes-vault', program), 0o755);
   return Object.assign(state, { [Symbol.dispose]: () => server.close().closeAllConnections() });
 }
 

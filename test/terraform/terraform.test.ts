@@ -212,22 +212,18 @@ test('a grant adopts the controllers’ role, and is taken away without it; the 
   const administrator = new Administrator(vault);
   await assert.rejects(
     administrator.removes(planOf('life')),
-    quoting('src/cli/setup/script/vault.sh', 'Terraform manages'),
+    quoting('src/cli/common/configure/vault-state.ts', 'Terraform manages'),
   );
   await administrator.types(fromGuide('Remove everything', 'sh', 'life'));
   await assert.rejects(
     administrator.removes(planOf('life')),
-    quoting('src/cli/setup/script/remove.sh', 'pods still have tokens'),
+    quoting('src/cli/setup/removal.ts', 'pods still have tokens'),
   );
   await pod.renew();
   await administrator.types('vault lease revoke -prefix -sync auth/life-pods/login');
   assert.match(
     await administrator.removes(planOf('life')),
-    quoting(
-      ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/remove.sh'],
-      'Will ',
-      'delete the entities',
-    ),
+    quoting('src/cli/setup/removal.ts', /Will /, 'delete the entities'),
   );
   await tofu.apply('', rights);
   await assert.rejects(pod.read('secret/data/teams/shop/prod/db'), DENIED);
@@ -308,6 +304,7 @@ test('the imports stop at whatever would cut pods off, or leave a grant behind',
     ...plan,
     engines: ACCESS.engines,
     grants: ACCESS.grants,
+    copyKeys: true,
   });
   for (const name of ['own-folder', 'grants.shop']) {
     const path = `sys/policies/acl/unfit-${name}`;

@@ -100,10 +100,14 @@ async function logIn(cluster: string, namespace: string): Promise<string> {
 const optionsOf = (accessFile: string) =>
   loadOptions({ filename: 'access.yaml' }, () => accessFile);
 
+const installed: string[] = [];
+
 /** Runs the real script, for a cluster of this name in the one Vault. */
 async function install(name: string, options: SetupOptions) {
   const { cluster, vault: connection } = planFor(vault, issuer, name);
-  const plan = { ...options, cluster, vault: connection };
+  // Many examples have the same folder.
+  const plan = { ...options, cluster, vault: connection, shareFoldersWith: [...installed] };
+  installed.push(name);
   await enableEngines(plan);
   await new Administrator(vault).setsUp(plan);
   const tokenOf = once((namespace) => logIn(name, namespace));

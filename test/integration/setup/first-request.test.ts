@@ -8,41 +8,36 @@ test('the script names the cause when its first request fails', async () => {
   await using vault = await startOpenBao({ tls: true });
   const plan = planFor(vault, tokenIssuer());
   const refusal = async (variables = {}, changes = {}) => {
-    const administrator = new Administrator(vault, 'vault', {
-      VAULT_MAX_RETRIES: '0',
-      ...variables,
-    });
+    const administrator = new Administrator(vault, 'vault', variables);
     const run = administrator.setsUp({ ...plan, vault: { ...plan.vault, ...changes } });
-    const { stderr } = await run.then(assert.fail, (error) => error);
+    const { stdout, stderr } = await run.then(assert.fail, (error) => error);
+    assert.equal(stdout, '');
     assert.match(stderr, /Nothing was changed/);
     return stderr;
   };
 
-  assert.match(await refusal({ VAULT_TOKEN: 'expired' }), /rejects your token.*expired/);
-  assert.match(await refusal({ VAULT_CACERT: '' }), /x509.*Correct VAULT_CACERT/s);
+  assert.match(await refusal({ VAULT_TOKEN: 'expired' }), /rejects the token from VAULT_TOKEN/);
+  assert.match(await refusal({ VAULT_CACERT: '' }), /certificate.*VAULT_CACERT/s);
   // The community edition of Vault ignores the namespace of a request.
   if (await vault.hasNamespaces())
-    assert.match(await refusal({}, { namespace: 'taem' }), /no namespace taem/);
+    assert.match(await refusal({}, { namespace: 'taem' }), /correct VAULT_NAMESPACE/);
   await vault.seal();
-  assert.match(await refusal(), /Unseal it/);
+  assert.match(await refusal(), /unseal it/);
   await vault.stop();
-  assert.match(await refusal(), /refused.*Check that Vault is running/s);
+  assert.match(await refusal(), /refused.*check VAULT_ADDR/is);
 });
 
-test("with two servers in the shell, the script uses only its own server's token and CA", async () => {
+test('with two servers in the shell, the scripts exit with 2, and OpenBao’s variables alone work', async () => {
   await using vault = await startOpenBao({ tls: true });
   await kvOn(vault);
-  const own = { ADDR: vault.addr, TOKEN: vault.rootToken, CACERT: vault.caFile };
-  const other = { ADDR: `${vault.addr}/other`, TOKEN: 'other', CACERT: 'other.crt' };
-  const named = (prefix: string, settings: object) =>
-    Object.fromEntries(Object.entries(settings).map(([name, value]) => [prefix + name, value]));
-  const shells = [{ ...named('VAULT_', own), ...named('BAO_', other) }];
-  // Vault's CLI doesn't read OpenBao's variables.
-  if ((await new Administrator(vault).types('vault version')).startsWith('OpenBao'))
-    shells.push({ ...named('BAO_', own), ...named('VAULT_', other), VAULT_CAPATH: 'other' });
-  for (const shell of shells) {
-    const administrator = new Administrator(vault, 'bao', shell);
-    const printed = await administrator.setsUp(planFor(vault, tokenIssuer()), '--dry-run 2>&1');
-    assert.match(printed, /^Warning: VAULT_ADDR and BAO_ADDR differ/);
+  const plan = planFor(vault, tokenIssuer());
+  const torn = new Administrator(vault, 'bao', { BAO_ADDR: `${vault.addr}/other` });
+  for (const run of [torn.setsUp, torn.removes]) {
+    const printed = await run.call(torn, plan, '2>&1 || echo exit $?');
+    assert.match(printed, /^.*VAULT_ADDR and BAO_ADDR.*\nexit 2\n$/s);
   }
+  const ofBao = { BAO_ADDR: vault.addr, BAO_TOKEN: vault.rootToken, BAO_CACERT: vault.caFile };
+  const unset = { VAULT_ADDR: undefined, VAULT_TOKEN: undefined, VAULT_CACERT: undefined };
+  const administrator = new Administrator(vault, 'bao', { ...ofBao, ...unset });
+  assert.match(await administrator.setsUp(plan), /^Will enable auth\/prod-accounts/);
 });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { stringify } from 'yaml';
 import { systemClock } from '../../../src/shared/base/clock.ts';
-import { answering } from '../../support/doctor/answering-client.ts';
+import { answeringWithoutLists } from '../../support/doctor/answering-client.ts';
 import {
   assertOnlyDeliberate,
   checkOutLastRelease,
@@ -188,7 +188,7 @@ test('setup', async (t) => {
           // Without TLS, `setup` does not try the address.
           variables: { VAULT_ADDR: 'http://vault.invalid:8200' },
           readFile: () => stringify(input),
-          connect: () => answering(...cluster),
+          connect: () => answeringWithoutLists(...cluster),
           clock: systemClock,
           print: () => {},
           complain: (text) => (said += text),

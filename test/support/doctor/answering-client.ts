@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { KubeClient, KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
+import { FinalKubeError } from '../../../src/shared/kube/api/kube-error.ts';
 
 /** An API server that gives these answers or errors in turn, and then repeats the last one. */
 export function answering(...answers: unknown[]): KubeClient & { requests: KubeRequest[] } {
@@ -10,4 +11,12 @@ export function answering(...answers: unknown[]): KubeClient & { requests: KubeR
     return answer as T;
   };
   return { json, requests, stream: () => assert.fail('nothing is streamed'), close: () => {} };
+}
+
+/** The same, in a cluster that has none of the objects that are listed. */
+export function answeringWithoutLists(...answers: unknown[]): KubeClient {
+  const stream = () => {
+    throw new FinalKubeError('notFound', 'list', 'HTTP 404');
+  };
+  return { ...answering(...answers), stream };
 }

@@ -15,7 +15,7 @@ const proxy = await shared(faultyProxy(vault.addr));
 const rig = await cleanupRig(vault, proxy.url);
 const { issuer, write, startPod, cleanup, changesNothing } = rig;
 const renew = (token: string) => vault.requestAs(token, 'POST', 'auth/token/renew-self');
-await new Administrator(vault).setsUp(planFor(vault, issuer, 'preprod'));
+await new Administrator(vault).setsUp({ ...planFor(vault, issuer, 'preprod'), folder: 'preprod' });
 
 // All of this has to survive every test.
 for (const name of ['busy', 'idle']) await startPod(name);

@@ -61,7 +61,7 @@ test(`the uninstall removes the leftovers of ${COUNT} namespaces`, LONG, async (
   const start = performance.now();
   assert.match(
     await administrator.removes(planFor(vault, issuer)),
-    quoting('src/cli/setup/script/remove.sh', 'Vault has nothing left'),
+    quoting('src/cli/setup/run-script.ts', 'Vault has nothing left'),
   );
   t.diagnostic(`${Math.round(performance.now() - start)} ms`);
   await assertHasOnlyRootTokens(vault);
@@ -79,6 +79,11 @@ test('the uninstall goes on after a timeout while Vault deletes the roles', asyn
   const throughProxy = { ...plan, vault: { ...plan.vault, address: proxy.url } };
   assert.match(
     await administrator.removes(throughProxy, '2>&1'),
-    quoting('src/cli/setup/script/remove.sh', 'not finished', /.*/s, 'nothing left'),
+    quoting(
+      ['src/cli/common/configure/make-changes.ts', 'src/cli/setup/run-script.ts'],
+      'not finished',
+      /.*/s,
+      'nothing left',
+    ),
   );
 });

@@ -40,6 +40,7 @@ for (const hasList of [false, true]) {
     const planWith = (...shop: string[]): SetupPlan => ({
       ...planFor(vault, issuer),
       ...(hasList && { namespaces: [...shop, 'billing', 'shop-*', 'shops', 'workshop'] }),
+      shareFoldersWith: ['preprod'],
       grants: [
         {
           namespaces: [...shop, 'shop-eu'],

@@ -1,6 +1,6 @@
 /** Types remove-role.md for a namespace with a grant. */
 import assert from 'node:assert/strict';
-import { chmodSync, readFileSync } from 'node:fs';
+import { chmodSync, readFileSync, renameSync } from 'node:fs';
 import { test } from 'node:test';
 import { setupScript } from '../../../../src/cli/setup/script.ts';
 import { contentsOf, logIn } from '../../../support/cleanup.ts';
@@ -22,9 +22,11 @@ test('a removed role returns with its grant, even if the controllers have create
   const read = (token: string) => vault.requestAs(token, 'GET', 'secret/data/shared/mail');
   const grants = [{ namespaces: ['shop'], read: ['secret/shared/mail'], write: [] }];
   const plan = { ...planFor(vault, tokenIssuer()), grants };
-  // There is no cluster for `setup` to read, so a stand-in prints its script.
+  // There is no cluster to read, so a stand-in has the script for it.
   folder.write('printed', setupScript(plan));
-  chmodSync(folder.write('bin/kubernetes-vault', '#!/bin/sh\ncat printed\n'), 0o755);
+  renameSync(folder.file('bin/kubernetes-vault'), folder.file('bin/real'));
+  const standIn = 'case $1 in setup) cat printed ;; apply) sh printed ;; *) real "$@" ;; esac';
+  chmodSync(folder.write('bin/kubernetes-vault', `#!/bin/sh\n${standIn}\n`), 0o755);
   await kvOn(vault);
   await administrator.setsUp(plan);
   await vault.request('POST', 'secret/data/shared/mail', { data: { password: 'example' } });

@@ -1,41 +1,26 @@
 /** From one random access file to the next, the dry run names exactly what the real run then changes. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync, symlinkSync } from 'node:fs';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { invocationOf } from '../../../../src/cli/common/access/invocation.ts';
 import { loadOptions } from '../../../../src/cli/common/access/options/load-options.ts';
 import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
 import type { Random } from '../../../../src/shared/base/clock.ts';
-import { obtained } from '../../../../tools/servers/obtained.ts';
 import { forEachSeed } from '../../../simulation/seeds.ts';
 import { shared } from '../../../support/installation/shared.ts';
 import { quoting } from '../../../support/quoting.ts';
 import { startOpenBao } from '../../../support/real/openbao.ts';
 import { pick, seededRandom } from '../../../support/seeded-random.ts';
 import { Administrator, kvOn, planFor } from '../../../support/setup.ts';
+import { stateInVault, valuesFilesOf } from '../../../support/setup-state.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
-const SEEDS = Number(process.env['SEEDS'] ?? 4);
-const SHELLS = ['dash', 'bash', 'busybox'];
-const TOOLS = 'awk cat cut grep mkdir mktemp paste rm sed tr'.split(' ');
+const SEEDS = Number(process.env['SEEDS'] ?? 12);
 
 const vault = await shared(startOpenBao());
 const issuers = [tokenIssuer(), tokenIssuer()];
 await Promise.all([kvOn(vault), kvOn(vault, 'old', 1)]);
 await vault.request('POST', 'sys/mounts/pki', { type: 'pki' });
-const busybox = await obtained('busybox-static', process.env);
-
-/** Its PATH has only the shell, the programs that the manual names, and `vault`. */
-function administratorWith(shell: string): Administrator {
-  const administrator = new Administrator(vault);
-  const link = (name: string, usual: string) =>
-    symlinkSync(shell === 'busybox' ? busybox : usual, administrator.folder.file(`bin/${name}`));
-  link('sh', `/bin/${shell}`);
-  for (const tool of TOOLS) link(tool, `/usr/bin/${tool}`);
-  administrator.environment['PATH'] = administrator.folder.file('bin');
-  return administrator;
-}
 
 function randomPlan(name: string, random: Random): SetupPlan {
   const some = (all: string[]) => [...new Set([0, 1].map(() => pick(all, random())))];
@@ -49,36 +34,21 @@ function randomPlan(name: string, random: Random): SetupPlan {
   ];
   const file = {
     grants,
-    engines: { old: 1 },
+    ...(random() < 0.5 && { engines: { old: 1 } }),
     registry: pick(['a.example', 'b.example'], random()),
     ...(random() < 0.4 && { namespaces: listed }),
   };
   const flags = { filename: 'access.yaml' };
   const options = loadOptions(flags, () => JSON.stringify(file));
   const found = planFor(vault, pick(issuers, random()), name);
-  return { ...options, ...found, invocation: invocationOf(flags, options) };
+  return { ...options, ...found, folder: name, invocation: invocationOf(flags, options) };
 }
 
-/** All auth mounts and policies in Vault, the cluster's roles and keys, and the files, by the names that the script uses. */
-async function stateOf(name: string, { folder }: Administrator): Promise<Map<string, unknown>> {
-  const read = (path: string) =>
-    vault.request<{ data: Record<string, unknown> }>('GET', path).then(
-      ({ data }) => data,
-      (error) => (error.status === 404 ? undefined : Promise.reject(error)),
-    );
-  const list = async (path: string) =>
-    ((await read(`${path}?list=true`))?.['keys'] ?? []) as string[];
-  const state = new Map<string, unknown>();
-  for (const [path, mount] of Object.entries((await read('sys/auth')) ?? {}))
-    state.set(`auth/${path.slice(0, -1)}`, mount);
-  for (const policy of await list('sys/policies/acl'))
-    state.set(policy, (await read(`sys/policies/acl/${policy}`))?.['policy']);
-  const paths = [`auth/${name}-accounts/config`];
-  for (const roles of [`auth/${name}-accounts/role`, `auth/${name}-pods/role`])
-    paths.push(...(await list(roles)).map((role) => `${roles}/${role}`));
-  for (const path of paths) state.set(path, await read(path));
-  for (const file of globSync('*', { cwd: folder.path, exclude: ['bin', 'setup.sh'] }))
-    state.set(file, readFileSync(folder.file(file), 'utf8').replace(/^#.*\n/, ''));
+/** The objects in Vault and the files, by the names that the script uses. */
+async function stateOf(name: string, administrator: Administrator): Promise<Map<string, unknown>> {
+  const state = await stateInVault(vault, name);
+  for (const [file, text] of valuesFilesOf(administrator))
+    state.set(file, text.replace(/^#.*\n/, ''));
   return state;
 }
 
@@ -101,7 +71,12 @@ async function checkRun(administrator: Administrator, plan: SetupPlan): Promise<
   const after = await state();
 
   if (/stopped: /.test(shown + done)) {
-    const reason = quoting('src/cli/setup/script/roles.sh', 'not listed', /|/, 'was given no list');
+    const reason = quoting(
+      'src/cli/common/configure/roles.ts',
+      'not listed',
+      /|/,
+      'was given no list',
+    );
     assert.match(shown, new RegExp(`^stopped: .*(${reason.source})`, 's'));
     assert.equal(done, shown);
   }
@@ -129,49 +104,19 @@ function checkDetails(change: string, before: unknown, after: unknown): void {
   );
 }
 
-for (const shell of SHELLS) {
-  test(`under ${shell}, the dry run names exactly what then changes`, () =>
-    forEachSeed(SEEDS, async (seed) => {
-      const [administrator, random] = [administratorWith(shell), seededRandom(seed)];
-      for (const _ of ['first', 'second'])
-        await checkRun(administrator, randomPlan(`${shell}-${seed}`, random));
-    }));
-}
+test('the dry run names exactly what then changes', () =>
+  forEachSeed(SEEDS, async (seed) => {
+    const [administrator, random] = [new Administrator(vault), seededRandom(seed)];
+    for (const _ of ['first', 'second'])
+      await checkRun(administrator, randomPlan(`seed${seed}`, random));
+  }));
 
-test('under each shell, the checksum in values.yaml is that of cksum, which 1.0.0-alpha.6 used', async () => {
-  for (const shell of SHELLS) {
-    const administrator = administratorWith(shell);
-    await administrator.setsUp({
-      ...planFor(vault, tokenIssuer(), `sum-${shell}`),
-      registry: 'büro',
-    });
-    const [sum] = (await administrator.types('sed 1d values.yaml | /usr/bin/cksum')).split(' ');
-    assert.match(await administrator.types('sed 1q values.yaml'), new RegExp(`Checksum: ${sum}\n`));
-  }
-});
-
-test('a grant for 1,500 namespaces can be planned, with progress', async () => {
+test('a grant for 1,500 namespaces can be planned', async () => {
   const namespaces = Array.from({ length: 1_500 }, (_, at) => `team-${at}-production`);
   const plan = {
     ...planFor(vault, tokenIssuer(), 'large'),
     grants: [{ namespaces, read: ['secret/mail'], write: [] }],
   };
-  const printed = await new Administrator(vault).setsUp(plan, '--dry-run 2>&1 | cut -c -40');
-  assert.match(
-    printed,
-    quoting('src/cli/setup/script/text.sh', /^/, 'Comparing with Vault', /: 50 /),
-  );
-  assert.equal(
-    printed.match(
-      quoting(
-        ['src/cli/setup/script/changes.sh', 'src/cli/setup/script/policies.sh'],
-        /^/gm,
-        'Would',
-        / /,
-        'write the policy',
-        / large-grants/,
-      ),
-    )?.length,
-    1_500,
-  );
+  const printed = await new Administrator(vault).setsUp(plan, '--dry-run');
+  assert.equal(printed.match(/^Would write the policy large-grants/gm)?.length, 1_500);
 });

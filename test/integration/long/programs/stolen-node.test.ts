@@ -28,7 +28,10 @@ const administrator = new Administrator(vault);
 const issuer = tokenIssuer();
 await kvOn(vault);
 for (const cluster of ['prod', 'staging']) {
-  await new Administrator(vault).setsUp(planFor(vault, issuer, cluster));
+  await new Administrator(vault).setsUp({
+    ...planFor(vault, issuer, cluster),
+    shareFoldersWith: ['prod'],
+  });
 }
 // Certificates with leases stand in for database users, which would need a database.
 await administrator.types(`vault secrets enable pki

@@ -1,6 +1,6 @@
 /** `setup`, the chart and `inject` on the API servers of older clusters, and through their upgrades. */
 import assert from 'node:assert/strict';
-import { chmodSync, symlinkSync } from 'node:fs';
+import { symlinkSync } from 'node:fs';
 import { after, test } from 'node:test';
 import { parse, stringify } from 'yaml';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
@@ -11,7 +11,6 @@ import { CHART } from '../../../support/chart/helm.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { agentPod, podAskingFor, workload } from '../../../support/inject/pods.ts';
 import { DB, mounting } from '../../../support/inject/references.ts';
-import { builtProgram } from '../../../support/installation/programs.ts';
 import { quoting } from '../../../support/quoting.ts';
 import {
   type ApiServer,
@@ -44,7 +43,7 @@ const ROLLOUT = podAskingFor({
   secrets: 'password = secret/apps/shop/db#password',
   'on-change': 'rollout',
 });
-const RELEASE = `kubernetes-vault '${CHART}' -n kubernetes-vault -f values.yaml`;
+const RELEASE = `kubernetes-vault '${CHART}' -n kubernetes-vault -f values.setup.yaml`;
 const INSTALL = `helm upgrade --install ${RELEASE} --create-namespace`;
 
 const vault = await startOpenBao({ tls: true });
@@ -55,8 +54,6 @@ await kvOn(vault);
 async function userOf(plane: ControlPlane, cluster: string, helm: 'helm' | 'older-helm') {
   await plane.request('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   const user = new Administrator(vault, 'vault', plane.laptop());
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${builtProgram('kubernetes-vault')}' "$@"\n`;
-  chmodSync(user.folder.write('bin/kubernetes-vault', program), 0o755);
   symlinkSync(findBinary(helm), user.folder.file('bin/helm'));
   symlinkSync(findBinary('kubectl'), user.folder.file('bin/kubectl'));
   const types = (commands: string) => user.types(`{ ${commands}\n} 2>&1`);

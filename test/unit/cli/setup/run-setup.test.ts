@@ -6,11 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { after, test } from 'node:test';
 import { parseCommandLine } from '../../../../src/bin/command-line/parse.ts';
 import { addSubcommands } from '../../../../src/bin/command-line/subcommands.ts';
+import type { SetupPlan } from '../../../../src/cli/common/access/plan.ts';
+import { valuesText } from '../../../../src/cli/common/access/values.ts';
 import { shortClusterName } from '../../../../src/cli/common/configure/load-plan.ts';
+import { deployAdvice } from '../../../../src/cli/common/configure/next-steps.ts';
 import { runSetup } from '../../../../src/cli/setup/run-setup.ts';
 import type { Environment } from '../../../../src/shared/base/user-text.ts';
 import { FinalKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
-import { answering } from '../../../support/doctor/answering-client.ts';
+import { answeringWithoutLists } from '../../../support/doctor/answering-client.ts';
 import { createTestCa } from '../../../support/real/test-ca.ts';
 import { webProxyTo } from '../../../support/servers/web-proxy.ts';
 import { tokenIssuer } from '../../../support/vault/service-accounts.ts';
@@ -67,7 +70,7 @@ async function setUp(
   const code = await runSetup(line.options, {
     variables,
     readFile,
-    connect: () => answering(...cluster),
+    connect: () => answeringWithoutLists(...cluster),
     clock: virtualClock(),
     print: (text) => (script += text),
     complain: (text) => (said += text),
@@ -75,13 +78,23 @@ async function setUp(
   return { code, script, said };
 }
 
+/** The data that a script hands to the command line. */
+function planIn(script: string): SetupPlan {
+  return JSON.parse(/printf %s '(.*)' \|/s.exec(script)?.[1] ?? assert.fail(script));
+}
+
+const valuesOf = (script: string) => valuesText(planIn(script), true);
+
 test('through a port-forward, the script uses that address, and the values that of the pods', async () => {
   const { code, script, said } = await setUp([FOR_PODS], { ...FORWARDED, VAULT_CACERT: 'ca.crt' });
   assert.deepEqual([code, said], [0, '']);
-  assert.ok(script.includes(`\nADDRESS='${FORWARDED.VAULT_ADDR}'`));
-  assert.match(script, /^ {2}addr: https:\/\/vault\.vault:8200$/m);
-  assert.ok(script.includes(JSON.stringify(publicKeyPem.trim())));
-  assert.match(script, /^ {6}-----BEGIN CERTIFICATE-----$/m);
+  assert.equal(planIn(script).vault.address, FORWARDED.VAULT_ADDR);
+  assert.match(valuesOf(script), /^ {2}addr: https:\/\/vault\.vault:8200$/m);
+  assert.deepEqual(
+    planIn(script).cluster.keys.map((one) => one.trim()),
+    [publicKeyPem.trim()],
+  );
+  assert.match(valuesOf(script), /^ {6}-----BEGIN CERTIFICATE-----$/m);
   assert.doesNotMatch(script, /PRIVATE KEY/);
 });
 
@@ -89,7 +102,7 @@ test('the variables of OpenBao count too', async () => {
   const variables = { BAO_ADDR: FORWARDED.VAULT_ADDR, BAO_CACERT: 'ca.crt', BAO_NAMESPACE: 'a/b/' };
   const { script, said } = await setUp([FOR_PODS], variables);
   assert.equal(said, '');
-  assert.match(script, /NAMESPACE_IN_VAULT='a\/b'/);
+  assert.equal(planIn(script).vault.namespace, 'a/b');
 });
 
 test('with two servers, it exits with 2, and names the variables of each without their values', async () => {
@@ -142,10 +155,10 @@ test('the pods get the administrator’s server name, unless a flag names anothe
   const variables = { ...FORWARDED, VAULT_CACERT: 'ca.crt', VAULT_TLS_SERVER_NAME: 'vault.vault' };
   const inherited = await setUp([SERVICE], variables);
   assert.equal(inherited.said, '');
-  assert.match(inherited.script, /^ {2}tlsServerName: vault\.vault$/m);
+  assert.match(valuesOf(inherited.script), /^ {2}tlsServerName: vault\.vault$/m);
   const wrong = await setUp([SERVICE, '--pod-vault-server-name=bao.bao'], variables);
   assert.match(wrong.said, /warning: .* for bao\.bao .*other names \(DNS:vault\.vault\)/);
-  assert.doesNotMatch(wrong.script, /tlsServerName:/);
+  assert.doesNotMatch(valuesOf(wrong.script), /tlsServerName:/);
 });
 
 test('with one CA for people and another for pods, setup checks the pods’ CA at the pods’ address', async () => {
@@ -186,8 +199,10 @@ test('the layout and the grants of a file reach the script, and a mistake begins
     VAULT_CACERT: 'ca.crt',
   });
   assert.equal(said, '');
-  assert.match(script, /folder: '?secret\/\{namespace\}/);
-  assert.match(script, /path "\S+\/shared\/mail"/);
+  assert.partialDeepStrictEqual(planIn(script), {
+    folder: '{namespace}',
+    grants: [{ namespaces: ['shop'], read: ['secret/shared/mail'] }],
+  });
   const wrong = await setUp(['-f', 'wrong.yaml'], FORWARDED);
   assert.deepEqual([wrong.code, wrong.script], [2, '']);
   assert.match(wrong.said, /^wrong\.yaml:2:1: folders: .*did you mean `folder`/);
@@ -197,8 +212,7 @@ test('--remove prints the removal, and needs no address for pods', async () => {
   const { code, script, said } = await setUp(['--remove'], FORWARDED, CLUSTER.slice(1));
   assert.ok(script.includes(UID));
   assert.deepEqual([code, said], [0, '']);
-  assert.match(script, /auth disable/);
-  assert.doesNotMatch(script, /auth enable/);
+  assert.match(script, /\| kubernetes-vault __remove-script /);
 });
 
 test('--remove needs only the name of a cluster that is gone', async () => {
@@ -206,7 +220,7 @@ test('--remove needs only the name of a cluster that is gone', async () => {
   const named = await setUp(['--remove', '--cluster=prod'], FORWARDED, gone);
   assert.equal(named.code, 0);
   assert.match(named.said, /note: cannot read the cluster \(ECONNREFUSED/);
-  assert.match(named.script, /prod-pods/);
+  assert.partialDeepStrictEqual(planIn(named.script), { cluster: { name: 'prod', id: '' } });
   const unnamed = await setUp(['--remove'], FORWARDED, gone);
   assert.deepEqual([unnamed.code, unnamed.script], [1, '']);
   assert.match(unnamed.said, /pass --cluster NAME/);
@@ -278,8 +292,12 @@ test('the values, the notes and the last commands follow what the cluster serves
       const environment = { ...FORWARDED, VAULT_CACERT: 'ca.crt' };
       const { code, script, said } = await setUp([FOR_PODS, '-o', output], environment, cluster);
       assert.equal(code, 0, said);
-      assert.equal(/enabled *[:=] false\s+manual *[:=] true/.test(script), manual);
-      assert.equal(script.includes('kubernetes-vault inject -f app.yaml'), manual);
+      const result =
+        output === 'script'
+          ? valuesOf(script) + deployAdvice(planIn(script).cluster).join()
+          : script;
+      assert.equal(/enabled *[:=] false\s+manual *[:=] true/.test(result), manual);
+      assert.equal(result.includes('kubernetes-vault inject -f app.yaml'), manual);
       assert.match(said, manual ? /v1\.3\d\S* cannot run our/ : /as v1beta1\. Keep that API on/);
       assert.equal(/need Kubernetes 1\.35, and this cluster has v1\.3/.test(said), !variables);
     }
