@@ -13,7 +13,7 @@ const folder = new ScratchFolder('stored-values');
 const PLACE = [`--namespace=${RELEASE.namespace}`, '--kube-version=1.37.0'];
 const ENVIRONMENT = { KUBERNETES_NAMESPACE: RELEASE.namespace };
 
-for (const name of ['alpha.5', 'alpha.6-grants']) {
+for (const name of ['alpha.5', 'alpha.6-grants', '1.0.0']) {
   test(`the values of ${name} give the controllers their mounts, their folder and their grants`, async () => {
     const file = `setup/${name}.values.yaml`;
     const values = `--values=${folder.write('values.yaml', storedText(file))}`;

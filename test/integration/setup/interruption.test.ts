@@ -1,0 +1,102 @@
+/** Wherever a run ends, the same command completes it. The runs are in this process, because there are about a hundred. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { Readable } from 'node:stream';
+import { test } from 'node:test';
+import type { SetupPlan } from '../../../src/cli/common/access/plan.ts';
+import { runScript, type ScriptCommand } from '../../../src/cli/setup/run-script.ts';
+import { systemClock } from '../../../src/shared/base/clock.ts';
+import { shared } from '../../support/installation/shared.ts';
+import { startOpenBao } from '../../support/real/openbao.ts';
+import { faultyProxy } from '../../support/servers/faulty-proxy.ts';
+import { Administrator, kvOn, planFor, publishingIssuer } from '../../support/setup.ts';
+import { portableState, valuesFilesOf } from '../../support/setup-state.ts';
+import { tokenIssuer } from '../../support/vault/service-accounts.ts';
+
+const vault = await shared(startOpenBao());
+const proxy = await shared(faultyProxy(vault.addr));
+await kvOn(vault);
+const cluster = tokenIssuer();
+const LOST = { status: 400, body: '{"errors": ["the run has ended"]}' };
+
+type Flags = Partial<ScriptCommand>;
+type Run = readonly [changes: (plan: SetupPlan) => SetupPlan, flags?: Flags];
+
+/** Vault gets only the first `limit` changes. Returns the output if the run fails. */
+async function run(administrator: Administrator, plan: SetupPlan, flags: Flags, limit: number) {
+  let [changes, said] = [0, ''];
+  proxy.insteadOf(({ method, url }) => {
+    if (method !== 'GET' && !url.endsWith('/capabilities-self')) changes += 1;
+    return changes > limit ? LOST : undefined;
+  });
+  const code = await runScript(
+    { removes: false, script: 'setup.sh', ...flags },
+    {
+      args: [],
+      stdin: Readable.from([
+        JSON.stringify({ ...plan, vault: { ...plan.vault, address: proxy.url } }),
+      ]),
+      directory: administrator.folder.path,
+      variables: administrator.environment,
+      readFile: (path) => readFileSync(path, 'utf8'),
+      clock: systemClock,
+      print: () => {},
+      complain: (text) => (said += text),
+    },
+  );
+  return code === 0 ? undefined : said;
+}
+
+/** Interrupts the last run after each number of changes, each time in a new cluster. */
+async function assertResumable(topic: string, earlier: readonly Run[], last: Run): Promise<void> {
+  const results: string[] = [];
+  for (let limit = 0, isWhole = false; !isWhole; limit += 1) {
+    const [administrator, name] = [new Administrator(vault), `${topic}${limit}`];
+    const plan = { ...planFor(vault, cluster, name), folder: `${name}/apps` };
+    const start = ([change, flags = {}]: Run, most = Infinity) =>
+      run(administrator, change(plan), flags, most);
+    for (const one of earlier) assert.equal(await start(one), undefined);
+    isWhole = (await start(last, limit)) === undefined;
+    if (!isWhole) assert.equal(await start(last), undefined, `after ${limit} changes`);
+    proxy.insteadOf(undefined);
+    const state = [await portableState(vault, name), [...valuesFilesOf(administrator)]];
+    results.push(JSON.stringify(state, null, 1).replaceAll(name, topic));
+  }
+  assert.ok(results.length > 5);
+  for (const result of results) assert.equal(result, results.at(-1));
+}
+
+const withGrant = (namespace: string) => (plan: SetupPlan) => ({
+  ...plan,
+  namespaces: ['shop', 'blog'],
+  grants: [{ namespaces: [namespace], read: ['secret/mail'], write: [] }],
+});
+
+test('a first installation', () => assertResumable('first', [], [withGrant('shop')]));
+
+test('a first installation whose keys Vault fetches', async () => {
+  using published = await publishingIssuer();
+  const { issuer } = published;
+  await assertResumable(
+    'fetched',
+    [],
+    [(plan) => ({ ...plan, cluster: { ...plan.cluster, issuer } })],
+  );
+});
+
+test('a rebuilt cluster with new keys, another folder and another grant', () => {
+  const rebuilt = { id: 'rebuilt', keys: [tokenIssuer().publicKeyPem] };
+  const changed = (plan: SetupPlan) => ({
+    ...withGrant('blog')(plan),
+    cluster: { ...plan.cluster, ...rebuilt },
+    folder: `${plan.cluster.name}/new`,
+  });
+  return assertResumable(
+    'moved',
+    [[withGrant('shop')]],
+    [changed, { asGiven: ['cluster', 'folder'] }],
+  );
+});
+
+test('a removal', () =>
+  assertResumable('removed', [[withGrant('shop')]], [(plan) => plan, { removes: true }]));
