@@ -4,8 +4,17 @@ import { test } from 'node:test';
 import { Administrator, kvOn } from '../../support/setup.ts';
 import { setupRig } from '../../support/setup-rig.ts';
 
-const { vault, planOf, changesNothing, refusal, administratorWith, podOf, store } =
-  await setupRig();
+const {
+  vault,
+  planOf,
+  policy,
+  writePolicy,
+  changesNothing,
+  refusal,
+  administratorWith,
+  podOf,
+  store,
+} = await setupRig();
 
 test('a second cluster is refused the folder of the first, one inside it, and one around it', async () => {
   await new Administrator(vault).setsUp(planOf('inner', { folder: 'apps/prod' }));
@@ -49,6 +58,21 @@ test('clusters that share a folder can run again, and one can move away without 
   assert.match(await ofStaging.setsUp({ ...staging, folder }, '2>&1'), /an earlier folder/);
   assert.match(
     await refusal(() => ofStaging.setsUp(staging, '--as-given=folder')),
+    /would overlap/,
+  );
+});
+
+test('a rule that only lets pods write into the other cluster’s folder does not count as sharing it', async () => {
+  await new Administrator(vault).setsUp(planOf('inbox'));
+  const administrator = new Administrator(vault);
+  await administrator.setsUp(planOf('sender'));
+  const text = await policy('sender-own-folder');
+  const [generated = ''] = /^path .*/m.exec(text) ?? [];
+  const own = generated.replace('/sender/', '/inbox/').replace('"read"', '"create"');
+  await writePolicy('sender-own-folder', text + own);
+  const moved = planOf('sender', { folder: 'inbox' });
+  assert.match(
+    await refusal(() => administrator.setsUp(moved, '--as-given=folder')),
     /would overlap/,
   );
 });

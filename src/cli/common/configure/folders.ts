@@ -28,10 +28,11 @@ function wantedLayout({ kv, folder }: SetupPlan): Layout {
   return layoutOf(`${kv}/${folder}`);
 }
 
-/** Whether the cluster's policy lacks the wanted folder. A new accessor or version of KV doesn't make it another folder. */
+/** Whether the cluster's policy doesn't let pods read the wanted folder yet. A new accessor or version of KV doesn't make it another folder. */
 function opensNewFolder({ plan, names, vault }: Situation): boolean {
   const below = `${namespaceFolder(plan.folder, NAMESPACE_PLACEHOLDER)}/*`;
   return !rulesIn(vault.policies.get(names.ownFolder)?.replace(EARLIER_RULE, ''))
+    .filter((rule) => rule.includes('"read"'))
     .map((rule) => pathOf(rule).replace(ROLE_TEMPLATE, NAMESPACE_PLACEHOLDER))
     .some((path) => path === `${plan.kv}/${below}` || path === `${plan.kv}/data/${below}`);
 }
