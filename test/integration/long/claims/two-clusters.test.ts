@@ -13,10 +13,9 @@ type Answer = { data: object; auth: { client_token: string } };
 const PASSWORD = 'secret/data/apps/shop/db';
 const issuer = tokenIssuer();
 
-async function startWithPassword(): Promise<OpenBao> {
+async function startWithKv(): Promise<OpenBao> {
   const vault = await startOpenBao();
   await kvOn(vault);
-  await vault.request('POST', PASSWORD, { data: { password: 'of production' } });
   return vault;
 }
 
@@ -60,7 +59,7 @@ const closingCommand = (text: string): string =>
   /vault policy read .* -$/m.exec(text)?.[0] ?? 'false';
 
 test('the scripts of both clusters end with a warning, until staging is denied production’s password', async () => {
-  await using vault = await startWithPassword();
+  await using vault = await startWithKv();
   const [ofProd, ofStaging] = [new Administrator(vault), new Administrator(vault)];
   const [prod, staging] = [planFor(vault, issuer), planFor(vault, issuer, 'staging')];
   assert.equal(await lastWords(ofProd, prod), '');
@@ -82,6 +81,7 @@ test('the scripts of both clusters end with a warning, until staging is denied p
       / staging/,
     ),
   );
+  await vault.request('POST', PASSWORD, { data: { password: 'of production' } });
   const readPassword = await stagingReader(vault);
 
   const moved = { ...staging, folder: advisedFolder(warning) };
@@ -109,7 +109,7 @@ test('the scripts of both clusters end with a warning, until staging is denied p
 });
 
 test('in the wrong context, the script refuses, and a name that was taken anyway can go to the right cluster', async () => {
-  await using vault = await startWithPassword();
+  await using vault = await startWithKv();
   const prod = planFor(vault, issuer);
   await new Administrator(vault).setsUp(prod);
   const inProd = (name: string) => ({ ...prod, folder: name, cluster: { ...prod.cluster, name } });
