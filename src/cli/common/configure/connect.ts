@@ -1,4 +1,6 @@
 /** Logs in to the Vault that a plan is for, whichever Vault the shell's variables name. */
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
 import { messageOf } from '../../../shared/base/errors.ts';
 import { quoted } from '../../../shared/base/shell-quote.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
@@ -41,9 +43,21 @@ export async function connectAsAdministrator(
   const progress = (line: string) => deps.complain(`kubernetes-vault: ${line}\n`);
   return {
     session: new AdminSession(caller, progress, { concurrency: CONCURRENCY, provesReads: false }),
-    vaultCli: inUsersShell(program, deps.variables, address, namespace),
+    vaultCli: inUsersShell(
+      installedCli(program, deps.variables),
+      deps.variables,
+      address,
+      namespace,
+    ),
     [Symbol.dispose]: () => caller[Symbol.dispose](),
   };
+}
+
+/** OpenBao's CLI also reads VAULT_ADDR, so many of its users have no `vault`. */
+function installedCli(program: string, { PATH = '' }: Environment): string {
+  const isInstalled = (name: string) =>
+    PATH.split(delimiter).some((folder) => existsSync(join(folder, name)));
+  return [program, 'bao'].find(isInstalled) ?? program;
 }
 
 /** Each of these would override the address or the namespace, or change the form of Vault's answers. */

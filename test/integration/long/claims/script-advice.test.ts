@@ -25,7 +25,7 @@ test('the advised command keeps the earlier flags, so a dry run stays one, and t
 test('the advised commands reach the script’s Vault from a shell that is set up for another', async () => {
   using other = await publishingIssuer();
   other.state.refused = /./;
-  const administrator = new Administrator(vault, 'vault', {
+  const administrator = new Administrator(vault, 'bao', {
     VAULT_ADDR: other.issuer,
     VAULT_AGENT_ADDR: other.issuer,
     VAULT_NAMESPACE: 'other',
