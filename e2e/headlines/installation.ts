@@ -1,9 +1,9 @@
 /** The platform team's side: a Vault, a registry that wants a login, and the controllers in a namespace that denies all traffic. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse, parseAllDocuments, stringify } from 'yaml';
-import { blocksIn } from '../../test/support/docs/markdown.ts';
+import { blocksIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import {
   FORMER_VERSION,
   formerCheckout,
@@ -24,14 +24,14 @@ import { CRASHING, REVOKED } from '../support/rotation/ending-leases.ts';
 import { PAIR, SINGLE } from '../support/rotation/lost-leases.ts';
 import { leasePath } from '../support/rotation/rig.ts';
 import { LEASED } from '../support/rotation/under-load.ts';
-import { existingVault, guide, tagImages, uninstall } from '../support/shop.ts';
+import { APPLY, existingVault, guide, tagImages, UPGRADE, uninstall } from '../support/shop.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const { architecture } = platformOf(undefined, process.arch);
 /** The node's network reaches no packages, so the build takes those that `make images` has fetched. */
 const BASE = join(ROOT, 'dist', 'images', `base-${architecture}`);
 
-export const [ACCESS_FILE = '', FIVE_COMMANDS = ''] = blocksIn(
+export const [ACCESS_FILE = '', INSTALL_COMMANDS = ''] = blocksIn(
   passage({ page: 'README.md', heading: 'Install' }),
   'sh',
 );
@@ -80,9 +80,7 @@ export class Installation implements AsyncDisposable {
     );
     for (const archive of await formerImages()) await importImages(archive);
     await tagImages(this.registry, FORMER_VERSION);
-    await admin.typed(
-      FIVE_COMMANDS.replace(/^make .*\n/gm, '').replace('deploy/', `${this.lastRelease}/$&`),
-    );
+    await admin.typed(installCommandsOf(this.lastRelease));
     await admin.typed('rm bin/kubernetes-vault');
   }
 
@@ -102,9 +100,8 @@ export class Installation implements AsyncDisposable {
       rollouts: { interval: '5s', minLifetime: '1m' },
       injection: { env: { SECRETS_REFRESH: '2s' }, imagePullSecrets: [{ name: 'registry' }] },
     });
-    await admin.types(guide('how-to/upgrading', 'Update Vault'));
-    const [install = ''] = /^helm upgrade.*(?=^helm test)/ms.exec(FIVE_COMMANDS) ?? [];
-    await admin.typed(install.replace('deploy/helm/kubernetes-vault', pushedChart()));
+    await admin.typed(`${APPLY} --skip-helm
+      ${UPGRADE.replace('deploy/helm/kubernetes-vault', pushedChart())} --install`);
     await untilPolicyIsInEffect(true);
   }
 
@@ -113,7 +110,7 @@ export class Installation implements AsyncDisposable {
     await untilPolicyIsInEffect(false);
   }
 
-  /** Replaces these top-level keys of values.own.yaml, for the next `helm upgrade`. */
+  /** Replaces these top-level keys of values.own.yaml, for the next upgrade. */
   async #setValues(values: object): Promise<void> {
     const before = parse(await this.admin.typed('cat values.own.yaml'));
     this.admin.writes('values.own.yaml', stringify({ ...before, ...values }));
@@ -143,8 +140,6 @@ export class Installation implements AsyncDisposable {
     );
     admin.substitutes(/=(USER|PASSWORD)\b/g, '=$$LOGIN_$1');
     admin.substitutes(/linux\/amd64/g, `linux/${architecture}`);
-    // The shell would go on after a failure before &&.
-    admin.substitutes(/ && sh /g, '\nsh ');
     admin.exports({
       REGISTRY: this.registry,
       LOGIN_USER: user,
@@ -160,6 +155,17 @@ export class Installation implements AsyncDisposable {
       `helm registry login ${host} -u "$LOGIN_USER" --password-stdin <<< "$LOGIN_PASSWORD"`,
     );
   }
+}
+
+/** The commands that follow those of make in the README of that checkout, for use in another folder. */
+export function installCommandsOf(checkout: string): string {
+  const readme = readFileSync(join(checkout, 'README.md'), 'utf8');
+  const [, commands = ''] = blocksIn(sectionOf(readme, 'Install'), 'sh');
+  // The shell would go on after a failure before &&.
+  return commands
+    .replace(/^make .*\n/gm, '')
+    .replace(' && ', '\n')
+    .replace('deploy/', `${checkout}/$&`);
 }
 
 /** The chart that the manifests for Flux and Argo CD name, as arguments for Helm. */

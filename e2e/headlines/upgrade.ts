@@ -13,7 +13,7 @@ import { podsOf, readyPods } from '../support/pods.ts';
 import { passage } from '../support/reader.ts';
 import { environmentOf, guide } from '../support/shop.ts';
 import { TeamApp } from '../support/team-app.ts';
-import { FIVE_COMMANDS } from './installation.ts';
+import { INSTALL_COMMANDS } from './installation.ts';
 import type { Team } from './team.ts';
 
 const WRITER = 'app.kubernetes.io/name=vault-secrets';
@@ -38,16 +38,16 @@ export function upgrade(team: Team): void {
     }),
   );
 
-  test('the README’s commands work with a private registry, each prints the next, and new pods are served meanwhile', async () => {
+  test('the README’s commands work with a private registry, and new pods are served meanwhile', async (t) => {
     const pods = async () => (await podsOf(namespace, '')).map(({ metadata }) => metadata.uid);
     const running = await pods();
-    const [prepare = '', install = ''] = FIVE_COMMANDS.split(/^(?=helm upgrade)/m);
-    let printed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
-    printed += await whileNewPodsAreServed(team, installation.admin.typed(install));
+    const [prepare = '', install = ''] = INSTALL_COMMANDS.split(/^(?=kubernetes-vault apply)/m);
+    const pushed = await installation.admin.typed(`exec 2>&1\n${prepare}`);
+    const applying = installation.admin.typed(`exec 2>&1\n${install}`);
+    const printed = await whileNewPodsAreServed(team, applying);
+    t.diagnostic(pushed + printed);
+    assert.ok(printed.includes(`from ${FORMER_VERSION} to ${version()}`), printed);
     assert.match(printed, /\D0 failed/);
-    for (const command of install.replace(/\\\n */, '').match(/^helm .*\n/gm) ?? assert.fail()) {
-      assert.ok(printed.includes(command), command);
-    }
     assert.equal(await runningVersion(), version());
     const pulls = await kubectl('events', '-n', CONTROLLERS);
     for (const image of ['controller', 'init'])

@@ -68,7 +68,7 @@ export class GitOpsCluster implements AsyncDisposable {
     return new GitOpsCluster(tool, reader, [git, registry], stack.move());
   }
 
-  /** The files of the page and of `setup`, with this registry and repository, and these versions of the two charts. */
+  /** The files of the page and of `apply`, with this registry and repository, and these versions of the two charts. */
   files(main = version(), writer = version()): Files {
     const blocks = ['Add the sample app', `Configure ${this.#tool.name}`].flatMap((one) =>
       blocksIn(sectionOfPage(one), 'yaml'),

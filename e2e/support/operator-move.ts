@@ -33,8 +33,7 @@ export class OperatorMove {
   async grant(access: object): Promise<void> {
     const grants = parse(readFileSync(this.#reader.path('converted/_grants.yaml'), 'utf8'));
     this.#reader.writes('access.yaml', stringify({ ...access, ...grants }));
-    // The shell would go on after a failure before &&.
-    await this.#reader.typed(this.commandsOf('Grant').replace(' && ', '\n'));
+    await this.follow('Grant');
   }
 
   /** As `NAMESPACE/NAME`, the Secrets that would be deleted with an operator's objects. */

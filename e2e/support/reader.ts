@@ -1,6 +1,6 @@
 import { cpSync, globSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { blocksIn, filesIn, sectionOf } from '../../test/support/docs/markdown.ts';
+import { blocksIn, commandsIn, filesIn, sectionOf } from '../../test/support/docs/markdown.ts';
 import { execute } from '../../test/support/execute.ts';
 import { ScratchFolder } from '../../test/support/real/scratch-folder.ts';
 
@@ -10,6 +10,7 @@ const COMMAND_LINE = `'${process.execPath}' '${join(ROOT, 'dist', 'kubernetes-va
 /** Some pages wait in a loop without an end, as a person can. */
 const PATIENCE_MS = 900_000;
 const FILES_OF_SETUP = /(?:values\.setup\.yaml -f )?values\.own\.yaml/g;
+const ASKS_FOR_CONFIRMATION = /\bkubernetes-vault (?:apply|cleanup)\b/g;
 
 /** A section of a page, or the whole page without a heading. */
 export interface Passage {
@@ -23,13 +24,21 @@ export function passage({ page, heading }: Passage): string {
   return heading === undefined ? whole : sectionOf(whole, heading);
 }
 
-/** A user with a shell, in a folder with the project's deploy/, who types the guides' commands. */
+function withOneValuesFile(commands: string): string {
+  const page = 'docs/how-to/named-approles.md';
+  const helm = commandsIn(passage({ page, heading: 'Change values or upgrade' }));
+  return commands
+    .replaceAll('kubernetes-vault apply -f access.yaml\n', helm)
+    .replace(FILES_OF_SETUP, 'values.yaml');
+}
+
+/** A user with a shell, in a folder with the project's deploy/, who types the guides' commands and confirms their changes. */
 export class Reader {
   readonly #folder = new ScratchFolder('reader').path;
   readonly #environment: NodeJS.ProcessEnv;
   readonly #colleague: Reader | undefined;
   readonly #substitutions: [example: RegExp, own: string][] = [];
-  /** Types values.yaml in place of the two files of `setup`, as named-approles.md says to. */
+  /** Runs Helm with values.yaml, in place of `apply` and its two files, as named-approles.md says to. */
   hasOneValuesFile = false;
   /** A kubeconfig that this reader shares with no colleague. */
   kubeconfig: string | undefined;
@@ -93,15 +102,9 @@ export class Reader {
   /** Like `types`, for commands outside of code blocks. */
   async typed(commands: string): Promise<string> {
     if (commands.trim() === '') throw new Error('there is no command');
-    const adapted = this.hasOneValuesFile
-      ? commands.replace(FILES_OF_SETUP, 'values.yaml')
-      : commands;
-    const args = [
-      '-euo',
-      'pipefail',
-      '-c',
-      `PATH='${this.path('bin')}':$PATH\n${this.#substituted(adapted)}`,
-    ];
+    const adapted = this.hasOneValuesFile ? withOneValuesFile(commands) : commands;
+    const confirmed = this.#substituted(adapted).replace(ASKS_FOR_CONFIRMATION, '$& <<< y');
+    const args = ['-euo', 'pipefail', '-c', `PATH='${this.path('bin')}':$PATH\n${confirmed}`];
     const env = {
       ...this.#environment,
       ...(this.kubeconfig && { KUBECONFIG: this.kubeconfig }),

@@ -20,7 +20,11 @@ import { type Passage, passage, type Reader } from './reader.ts';
 import { deleteNamespaces } from './users.ts';
 
 export const SHOP = '--namespace=shop';
+export const APPLY = 'kubernetes-vault apply -f access.yaml';
+/** Helm alone, for a test that passes values with --set. `APPLY` refuses to drop those. */
 export const UPGRADE = `helm upgrade kubernetes-vault deploy/helm/kubernetes-vault -n ${CONTROLLERS} --wait -f values.setup.yaml -f values.own.yaml`;
+/** The flag for an installation whose folder already has secrets. */
+export const ALL_NAMESPACES = "--namespaces '*'";
 const REGISTRY = 'registry.example/team';
 
 /** A container that only waits for its end. */
@@ -121,18 +125,16 @@ export async function installWithPolicy(reader: Reader): Promise<void> {
 }
 
 /** The commands of install.md that follow those of make. A flag names the registry, so that a test can bring its own access file, or none. */
-export function installCommands(): string {
-  const five = commandsIn(passage(guide('start/install', 'Run the installation commands')));
-  return five.replace(/^make .*\n/gm, '').replace('-f access.yaml', '--registry "$REGISTRY"');
+function installCommands(): string {
+  const all = commandsIn(passage(guide('start/install', 'Run the installation commands')));
+  return all.replace(/^make .*\n/gm, '').replace('-f access.yaml', '--registry "$REGISTRY"');
 }
 
 /** Types `installCommands`, and returns what the commands print. */
 export async function installBySetup(reader: Reader, flags = ''): Promise<string> {
   reader.hasOneValuesFile = false;
   await pushImages(reader);
-  // The shell would go on after a failure before &&.
-  const commands = installCommands().replace(' && ', '\n');
-  return await reader.typed(`exec 2>&1\n${commands.replace(' > setup.sh', ` ${flags}$&`)}`);
+  return await reader.typed(`exec 2>&1\n${installCommands().trim()} ${flags}`);
 }
 
 /** Also cleans up after an installation that failed halfway. */

@@ -168,7 +168,7 @@ rollouts:
   # prefixes: [secret/shop]}].
   paths: []
   # Secrets engines, such as [database], in which rollouts track each namespace's leases from MOUNT/creds/NAMESPACE.*. The
-  # access file's key database-roles sets this value. See docs/how-to/database-roles.md.
+  # access file's key database-roles sets this value. See docs/how-to/database.md#give-every-namespace-its-database-roles.
   leaseMounts: []
 
 # Replaces four kinds of pods: those created before the admission policy took effect, those that are stuck with an earlier

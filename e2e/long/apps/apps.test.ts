@@ -76,7 +76,7 @@ async function prepare(): Promise<void> {
   const grants = sections.flatMap((section) => shownIn(section).grants);
   addTo('access.yaml', { grants });
   for (const commands of new Set(sections.map((section) => commandsIn(passage(section))))) {
-    await admin.typed(commands.replace(' && ', '\n'));
+    await admin.typed(commands);
   }
   const login = howTo('preview-namespaces', 'Configure authentication');
   addTo('values.own.yaml', { ...shownIn(login), rollouts: { interval: '5s' } });
@@ -223,7 +223,7 @@ async function secondCluster(): Promise<void> {
   assert.match(installed, /\D0 failed/);
   assert.doesNotMatch(
     installed,
-    quoting('src/cli/setup/script/folders.sh', 'Warning: ', /.*/, 'the cluster', / prod/),
+    quoting('src/cli/common/configure/folders.ts', 'overlap those of the cluster'),
   );
   assert.match(await typeInStaging('Check with an app'), /This is staging\n$/);
 

@@ -52,7 +52,7 @@ describe('check, compared with the node', {
       await vault.request('POST', 'secret/data/shared/db', { data: SECRETS.db });
       await vault.request('POST', 'secret/data/apps/billing/db', { data: SECRETS.db });
       const grants = [{ namespaces: ['default'], read: ['secret/shared/db'] }];
-      administrator.writes('access.yaml', JSON.stringify({ grants }));
+      administrator.writes('access.yaml', JSON.stringify({ namespaces: ['*'], grants }));
       await installBySetup(administrator, '-f access.yaml');
       await administrator.typed(`${UPGRADE} --set injection.env.CLUSTER=prod`);
     }),

@@ -20,7 +20,7 @@ import { SecretWatch } from '../../support/secret-watch.ts';
 import { existingVault, guide, installBySetup, uninstall } from '../../support/shop.ts';
 import { deleteNamespaces } from '../../support/users.ts';
 
-const ACCESS = { registry: 'registry.example/team' };
+const ACCESS = { registry: 'registry.example/team', namespaces: ['*'] };
 const STORE = { kind: 'ClusterSecretStore', name: 'vault' };
 
 afterEach(reportIfFailed);

@@ -33,7 +33,7 @@ const STEPS = [
   'Check the result',
   'Delete the objects',
 ];
-const ACCESS = { registry: 'registry.example/team' };
+const ACCESS = { registry: 'registry.example/team', namespaces: ['*'] };
 const given = parse(
   readFileSync(new URL('../../values/external-secrets.yaml', import.meta.url), 'utf8'),
 );

@@ -24,10 +24,10 @@ import { isReady, podsOf } from '../../support/pods.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import { ROLLBACK, stuckOn } from '../../support/rollout-advice.ts';
 import {
+  APPLY,
   environmentOf,
   existingVault,
   guide,
-  installCommands,
   pushImages,
   SHOP,
   uninstall,
@@ -43,12 +43,11 @@ const NEXT = `99.0.${Date.now()}`;
 
 afterEach(reportIfFailed);
 
-/** Runs `setup` as install.md does, and stores the page's secrets. */
+/** Prepares Vault, and stores the page's secrets. */
 async function prepare(reader: Reader): Promise<void> {
   await pushImages(reader);
-  const commands = installCommands();
-  const [setup] = /^kubernetes-vault setup .*/m.exec(commands) ?? assert.fail(commands);
-  await reader.typed(setup.replace(' && ', '\n'));
+  await reader.types(guide('start/install', 'The access file'));
+  await reader.typed(commandsIn(sectionOfPage('Push the charts and set up Vault')));
   reader.writes('values.own.yaml', stringify(QUICK));
   await reader.typed(commandsIn(sectionOfPage('Add the sample app')));
 }
@@ -184,6 +183,14 @@ for (const tool of [FLUX, ARGO_CD]) {
       assert.deepEqual(await healed(), []);
       const printed = await reader.typed(commandsIn(sectionOfPage('Check the result')));
       assert.match(printed, /^DB_PASSWORD: {2}7 characters$.*\D0 failed/ms);
+    });
+
+    test('apply recognizes the tool, and leaves the release to it', async () => {
+      const releases = () => namesOf('secrets', '--selector=owner=helm');
+      const earlier = await releases();
+      const printed = await reader.typed(APPLY);
+      assert.ok(printed.includes(`${tool.name} manages this installation`), printed);
+      assert.deepEqual(await releases(), earlier);
     });
 
     test('a changed secret rolls out, a wrong one stops, and a rollback in Vault ends that', async () => {

@@ -5,7 +5,7 @@ import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
 import type { KubeObject } from '../../../test/support/chart/rendered-chart.ts';
 import { formerDist } from '../../../test/support/former/former-dist.ts';
 import { podAskingFor } from '../../../test/support/inject/pods.ts';
-import { FIVE_COMMANDS, Installation } from '../../headlines/installation.ts';
+import { INSTALL_COMMANDS, Installation } from '../../headlines/installation.ts';
 import { Team } from '../../headlines/team.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
 import { diagnosed, reportIfFailed } from '../../support/diagnostics.ts';
@@ -114,7 +114,7 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
   });
 
   test('the check before the upgrade finds each error', async () => {
-    const report = await admin.typed(`${FIVE_COMMANDS.match(/^make install.*/m)?.[0]}
+    const report = await admin.typed(`${INSTALL_COMMANDS.match(/^make install.*/m)?.[0]}
       kubectl get deployments,configmaps -n ${namespace} -o yaml > live.yaml
       ! kubernetes-vault check --vault -o json live.yaml`);
     const { workloads } = JSON.parse(report.slice(report.indexOf('{\n')));
@@ -128,7 +128,7 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
     const before = await running();
     assert.equal(before.length, ALL.length);
     // The doctor fails for the pod in kube-system, as it does in the last release.
-    const printed = await admin.typed(`${FIVE_COMMANDS.trim()} || true`);
+    const printed = await admin.typed(`${INSTALL_COMMANDS.trim()} || true`);
     assert.match(printed, /✗ pods.waiting kube-system\/.*\D1 failed/s);
     assert.deepEqual(await running(), before);
     for (const one of [...STARTING, WRONG_VALUE]) {

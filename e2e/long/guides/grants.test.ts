@@ -1,4 +1,4 @@
-/** Secrets at secret/NAMESPACE/ and in secret/shared/, on an installation by `setup -f access.yaml`. */
+/** Secrets at secret/NAMESPACE/ and in secret/shared/, on an installation by `apply`. */
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -11,17 +11,18 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { logOf, type PodSeen, podsOf, readyPods } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import {
+  APPLY,
   environmentOf,
   existingVault,
   IDLE_APP,
   installBySetup,
-  UPGRADE,
   uninstall,
 } from '../../support/shop.ts';
 import { deleteNamespaces, restart } from '../../support/users.ts';
 
 const NAMESPACES = ['shop', 'billing', 'reports'];
-const ACCESS = `folder: '{namespace}'
+const ACCESS = `registry: registry.example/team
+folder: '{namespace}'
 namespaces: [${NAMESPACES.join(', ')}]
 grants:
   - namespaces: [shop, billing]
@@ -45,9 +46,8 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
         await kubectl('create', 'namespace', namespace);
       }
       reader.writes('access.yaml', ACCESS);
-      assert.match(await installBySetup(reader, '-f access.yaml'), /\D0 failed/);
       reader.writes('values.own.yaml', QUICK_VALUES);
-      await reader.typed(UPGRADE);
+      assert.match(await installBySetup(reader, '-f access.yaml'), /\D0 failed/);
     }),
   );
   after(async () => {
@@ -93,7 +93,7 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
     assert.equal(grant, '- {namespaces: [reports], read: [secret/shared/mail]}', advice);
 
     reader.writes('access.yaml', `${ACCESS}  ${grant}\n`);
-    await reader.typed(`${command} --registry "$REGISTRY" --yes`);
+    await reader.typed(command);
     const started = await readyPods('reports', 'app in (web, files)', 2);
     assert.deepEqual(started.map(uidOf), waiting.map(uidOf));
     assert.equal((await environmentOf(await onlyPod('reports', 'web'))).MAIL, 'second');
@@ -111,16 +111,15 @@ describe('a layout with grants', { skip: !isOwnCluster() && 'runs Vault on the n
   });
 
   test('a running pod loses a grant that is taken away, and recovers by itself when it is back', async () => {
-    const apply = 'kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes --skip-helm';
     await deploy('billing', 'files', MAIL_FILE);
     const pod = await onlyPod('billing', 'files');
     reader.writes('access.yaml', ACCESS.replace('[shop, billing]', '[shop]'));
-    await reader.typed(apply);
+    await reader.typed(APPLY);
     await eventWith('billing', 'VaultSecretStale', /grant/, pod);
     const [grant] = /- \{namespaces: .*?\}/.exec(await initLogOf(pod)) ?? [];
     assert.equal(grant, '- {namespaces: [billing], read: [secret/shared/mail]}');
 
-    await reader.typed(`echo '  ${grant}' >> access.yaml; ${apply}`);
+    await reader.typed(`echo '  ${grant}' >> access.yaml; ${APPLY}`);
     await eventWith('billing', 'VaultSecretCurrent', /./, pod);
   });
 });

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { commandsIn } from '../../../test/support/docs/markdown.ts';
 import { podAskingFor, workload } from '../../../test/support/inject/pods.ts';
 import { adviceFor } from '../../../test/support/messages.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
@@ -13,7 +12,7 @@ import { eventually } from '../../support/eventually.ts';
 import { applyObjects, kubectl } from '../../support/kubectl.ts';
 import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, podsOf, readyPods } from '../../support/pods.ts';
-import { passage, Reader } from '../../support/reader.ts';
+import { Reader } from '../../support/reader.ts';
 import {
   environmentOf,
   existingVault,
@@ -112,7 +111,10 @@ async function recovers() {
     );
   }
 
-  await reader.typed(commandsIn(passage(DROP_THE_OLD_CA)).replace(HELM_TEST, ''));
+  // The doctor fails while those pods wait.
+  await reader
+    .types(DROP_THE_OLD_CA)
+    .catch((error) => assert.match(String(error), /✗ pods\.waiting/));
   await kubectl('rollout', 'restart', SHOP, 'deployment/web', 'statefulset/web');
   await kubectl('delete', SHOP, 'pod/web-0');
   for (const pod of [await readyPod(), ...(await readyPods('shop', 'app=set', 1))])

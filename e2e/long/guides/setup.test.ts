@@ -16,6 +16,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type PodSeen, readyPods } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import {
+  APPLY,
   environmentOf,
   existingVault,
   guide,
@@ -37,7 +38,7 @@ const reader = new Reader();
 afterEach(reportIfFailed);
 let vault: OpenBao;
 
-describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
+describe('the installation by apply', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
   before(async () => {
     vault = await existingVault(reader);
   });
@@ -48,7 +49,7 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
     await vault[Symbol.asyncDispose]();
   });
 
-  test('after two commands, an app in a new namespace gets its variable with one annotation', async () => {
+  test('after one command, an app in a new namespace gets its variable with one annotation', async () => {
     const printed = await installBySetup(reader);
     assert.match(printed, /\D0 failed/);
     assert.match(
@@ -142,13 +143,15 @@ describe('the installation by setup', { skip: !isOwnCluster() && 'runs Vault on 
 
   test('the settings for production survive an upgrade, and a new pod is served', async () => {
     const type = (heading: string) => reader.types(guide('start/production', heading));
+    await reader.types(guide('start/install', 'The access file'));
+    // An earlier test has given the release values with --set.
+    const refusal = await reader.typed(`! ${APPLY} 2>&1`);
+    assert.match(refusal, /^ {2}rollouts\.interval$.*--as-given=values/ms);
+    await reader.typed(`${APPLY} --as-given=values`);
     await applyObjects(...OPERATOR_KINDS.map(definitionOf));
     await type('Keep the controllers running');
     await reader.types(guide('how-to/monitoring', 'With the Prometheus Operator'));
-    await reader.types(guide('start/install', 'The access file'));
     await type('Configure access control');
-    for (const heading of ['Update Vault', 'Upgrade the controllers'])
-      await reader.types(guide('how-to/upgrading', heading));
     assert.match(await type('The checklist'), /\b0 failed/);
     await kubectl('get', '-n', CONTROLLERS, 'prometheusrule/kubernetes-vault');
     await restart('shop', 'deployment/web');

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { version } from '../../../src/shared/base/version.ts';
+import { quoting } from '../../../test/support/quoting.ts';
 import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { onEachNode } from '../../cluster/workers.ts';
 import { CONTROLLERS, readyControllers } from '../../support/controllers.ts';
@@ -12,8 +13,8 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import {
+  APPLY,
   existingVault,
-  guide,
   installBySetup,
   tagImages,
   UPGRADE,
@@ -44,12 +45,27 @@ async function imagesInUse(): Promise<string[]> {
   ];
 }
 
-async function assertStopped(flags: string, error: RegExp, image: string): Promise<void> {
-  assert.match(await reader.typed(`! ${UPGRADE} ${flags} 2>&1`), error);
-  const events = await reader.types(guide('how-to/upgrading', "If an image can't be pulled"));
-  assert.ok(events.includes(`Failed to pull image "${image}"`), events);
+const saying = (...parts: (string | RegExp)[]) => quoting('src/cli/apply/install.ts', ...parts);
+
+/** Returns all that a failing `apply` prints. */
+function failedApply(flags = ''): Promise<string> {
+  return reader.typed(`! ${APPLY} ${flags} 2>&1`);
+}
+
+/** The command in a message that has this word. */
+function commandIn(message: string, word: string): string {
+  const command = new RegExp(`(?:helm|kubernetes-vault) ${word} .*--(?:wait|force-conflicts).*`);
+  return command.exec(message)?.[0] ?? assert.fail(message);
+}
+
+async function assertStopped(printed: string, error: RegExp, image: string): Promise<void> {
+  assert.match(printed, error);
+  assert.ok(printed.includes(`Failed to pull image "${image}"`), printed);
+  assert.equal(saying('The cluster still runs version', / (\S+),/).exec(printed)?.[1], version());
+  assert.doesNotMatch(printed, /doctor|helm rollback/);
   assert.deepEqual(await imagesInUse(), installed);
   assert.deepEqual(await podsOf(CONTROLLERS, 'app=kubernetes-vault-upgrade-check'), []);
+  assert.deepEqual(await podsOf(CONTROLLERS, 'app.kubernetes.io/name=kubernetes-vault-doctor'), []);
 }
 
 describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node' }, () => {
@@ -60,7 +76,6 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
       await installBySetup(reader);
       installed = await imagesInUse();
       reader.writes('access.yaml', `registry: ${NEW_PATH}\n`);
-      await reader.types(guide('how-to/upgrading', 'Update Vault'));
     }),
   );
   after(async () => {
@@ -69,20 +84,21 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
   });
 
   // Only the next test waits for the pod's own deadline.
-  test('a missing controller image stops the upgrade', () =>
-    assertStopped(
-      '--timeout=20s --rollback-on-failure',
-      /pre-upgrade hooks failed.*-pull-controller-image-/,
-      CONTROLLER,
-    ));
-
-  test("a missing init image stops the upgrade, before Helm's timeout", async () => {
-    const built = `docker.io/library/kubernetes-vault:${version()}`;
-    await onEachNode(['ctr', '--namespace=k8s.io', 'images', 'tag', built, CONTROLLER]);
-    await assertStopped('', /pre-upgrade hooks failed.*-pull-init-image-\S+ failed/, INIT);
+  test('a missing controller image stops the upgrade', async (t) => {
+    const printed = await failedApply('--timeout=20s');
+    t.diagnostic(printed);
+    await assertStopped(printed, /pre-upgrade hooks failed.*-pull-controller-image-/s, CONTROLLER);
   });
 
-  test('once both images exist, the upgrade passes, even while Vault is down', async () => {
+  test("a missing init image stops the upgrade, before Helm's timeout", async (t) => {
+    const built = `docker.io/library/kubernetes-vault:${version()}`;
+    await onEachNode(['ctr', '--namespace=k8s.io', 'images', 'tag', built, CONTROLLER]);
+    const printed = await failedApply();
+    t.diagnostic(printed);
+    await assertStopped(printed, /pre-upgrade hooks failed.*-pull-init-image-\S+ failed/s, INIT);
+  });
+
+  test('once both images exist, Helm alone upgrades, even while Vault is down', async () => {
     await tagImages(NEW_PATH, version());
     await vault.seal();
     // A new controller isn't ready without Vault.
@@ -98,18 +114,30 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
     await readyControllers(1);
   });
 
-  test('a change by hand leaves half an upgrade, which can be undone or completed', async () => {
+  test('if the new controllers are not ready, the message has their reason and the way back', async (t) => {
+    reader.writes('values.own.yaml', 'replicas: 1\nvault: { addr: "https://127.0.0.1:1" }\n');
+    const printed = await failedApply('--timeout=40s');
+    t.diagnostic(printed);
+    assert.match(printed, /is not ready: .*127\.0\.0\.1:1\b/);
+    await reader.typed(commandIn(printed, 'rollback'));
+    assert.deepEqual(await imagesInUse(), installed);
+    await readyControllers(1);
+    reader.writes('values.own.yaml', 'replicas: 1\n');
+  });
+
+  test('a change by hand leaves half an upgrade, which the message’s commands undo or complete', async (t) => {
     const upgradeAfterScaling = async () => {
       await kubectl('scale', '-n', CONTROLLERS, 'deployment/kubernetes-vault', '--replicas=2');
-      assert.match(await reader.typed(`! ${UPGRADE} 2>&1`), /conflict occurred while applying/);
+      const printed = await failedApply();
+      t.diagnostic(printed);
+      assert.match(printed, /conflict occurred while applying/);
       assert.deepEqual(await imagesInUse(), [installed[0], INIT]);
+      return printed;
     };
-    await upgradeAfterScaling();
-    await reader.typed(`helm rollback kubernetes-vault -n ${CONTROLLERS} --wait --force-conflicts`);
+    await reader.typed(commandIn(await upgradeAfterScaling(), 'rollback'));
     assert.deepEqual(await imagesInUse(), installed);
 
-    await upgradeAfterScaling();
-    await reader.types(guide('how-to/upgrading', 'If Helm reports a conflict'));
+    await reader.typed(commandIn(await upgradeAfterScaling(), 'apply'));
     assert.deepEqual(await imagesInUse(), [CONTROLLER, INIT]);
     await readyControllers(1);
   });

@@ -13,6 +13,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type PodSeen, podsOf, readyPods, runIn } from '../../support/pods.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import {
+  ALL_NAMESPACES,
   environmentOf,
   existingVault,
   guide,
@@ -82,7 +83,7 @@ describe('under kube-router and a newer runc', SIDE_BY_SIDE, () => {
         await reader.typed(`kubectl create namespace ${name}`);
         await reader.typed(`vault kv put secret/apps/${name}/db password=first`);
       }
-      assert.match(await installBySetup(reader), /\D0 failed/);
+      assert.match(await installBySetup(reader, ALL_NAMESPACES), /\D0 failed/);
     }),
   );
   after(async () => {

@@ -94,7 +94,6 @@ async function comeAndGo(admin: Reader, vault: OpenBao, postgres: Postgres) {
     operator.typed('kubernetes-vault cleanup shop --yes'),
     quoting('src/cli/cleanup/run-cleanup.ts', 'have pods'),
   );
-  operator.substitutes(/^kubernetes-vault cleanup$/m, 'echo y | $&');
   const cleanUp = () => operator.types(guide('how-to/access', 'Clean up after deleted namespaces'));
   assert.match(await cleanUp(), removalOf({ roles: 20, tokens: 5, entities: 40, namespaces: 20 }));
   assert.match(

@@ -13,6 +13,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { isReady, type PodSeen, podsOf } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import {
+  APPLY,
   environmentOf,
   existingVault,
   installBySetup,
@@ -68,7 +69,7 @@ describe('apps with only KV secrets', { skip: !isOwnCluster() && 'runs Vault on 
     await vault[Symbol.asyncDispose]();
   });
 
-  test('keep serving while Vault has lost their tokens and roles, and recover after setup', async () => {
+  test('keep serving while Vault has lost their tokens and roles, and recover after apply', async () => {
     const pod = readingPod({ 'on-change': 'restart', refresh: '30s' });
     const [steady] = await Promise.all([
       runPod('shop', 'steady', pod),
@@ -93,7 +94,8 @@ describe('apps with only KV secrets', { skip: !isOwnCluster() && 'runs Vault on 
     await readyAfter('steady', '0 0');
     assert.equal(await readySince('steady'), since);
 
-    await admin.typed(`vault kv put ${SECRET} password=changed; sh setup.sh`);
+    await admin.typed(`vault kv put ${SECRET} password=changed
+      ${APPLY} --registry "$REGISTRY" --as-given=vault --skip-helm`);
     assert.equal((await environmentOf(await readyAfter('steady', '1 1'))).PASSWORD, 'changed');
   });
 });

@@ -14,6 +14,7 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import { type PodSeen, podsOf, readyPods } from '../../support/pods.ts';
 import { Reader } from '../../support/reader.ts';
 import {
+  ALL_NAMESPACES,
   existingVault,
   guide,
   IDLE_APP,
@@ -63,7 +64,9 @@ describe('healing', { skip: !isOwnCluster() && 'runs Vault on the node' }, () =>
       );
       [held] = (await readyPods('shop', 'app=held', 1)) as [PodSeen];
       // The doctor fails while a missed pod is left.
-      await installBySetup(reader).catch((error) => assert.match(String(error), /pods\.waiting/));
+      await installBySetup(reader, ALL_NAMESPACES).catch((error) =>
+        assert.match(String(error), /pods\.waiting/),
+      );
     }),
   );
   after(async () => {

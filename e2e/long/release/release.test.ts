@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { stringify } from 'yaml';
 import { version } from '../../../src/shared/base/version.ts';
 import { blocksIn, commandsIn } from '../../../test/support/docs/markdown.ts';
 import {
@@ -17,6 +18,7 @@ import type { OpenBao } from '../../../test/support/real/openbao.ts';
 import { type Registry, startRegistry } from '../../../test/support/real/registry.ts';
 import { IMAGES } from '../../../tools/images/programs.ts';
 import { importImages } from '../../cluster/import-images.ts';
+import { installCommandsOf } from '../../headlines/installation.ts';
 import { CONTROLLERS } from '../../support/controllers.ts';
 import { reportIfFailed } from '../../support/diagnostics.ts';
 import { kubectl } from '../../support/kubectl.ts';
@@ -25,11 +27,13 @@ import { isOwnCluster } from '../../support/own-cluster.ts';
 import type { PodSeen } from '../../support/pods.ts';
 import { passage, Reader } from '../../support/reader.ts';
 import {
+  APPLY,
   environmentOf,
   existingVault,
   guide,
   readyPod,
   SHOP,
+  shownIn,
   tagImages,
   uninstall,
 } from '../../support/shop.ts';
@@ -161,13 +165,20 @@ async function installLastRelease(): Promise<void> {
     'kubernetes-vault',
     `'${process.execPath}' '${await formerDist()}/kubernetes-vault.mjs'`,
   );
-  await type(`cd ${clone}\n${login}${INSTALL}cp access.yaml values.own.yaml values.setup.yaml ..`);
+  await type(`cd ${clone}
+    echo "registry: $REGISTRY" > access.yaml
+    ${login}${installCommandsOf(clone)}
+    cp access.yaml values*.yaml ..`);
   await reader.typed('rm bin/kubernetes-vault');
 }
 
 function controllersImage(): Promise<string> {
   const image = '--output=jsonpath={.spec.template.spec.containers[0].image}';
   return kubectl('get', 'deployment/kubernetes-vault', '-n', CONTROLLERS, image);
+}
+
+async function clusterName(): Promise<string> {
+  return /^(\S+)-pods\//m.exec(await type('vault auth list'))?.[1] ?? assert.fail();
 }
 
 async function initVersionOf({ metadata }: PodSeen): Promise<string | undefined> {
@@ -202,16 +213,14 @@ describe('a user without a clone', {
     await vault[Symbol.asyncDispose]();
   });
 
-  test('installs the signed images, with the commands that the script and the notes print too', async () => {
+  test('installs the signed images', async (t) => {
     await follow('how-to/from-release', 'Get the files');
     await follow('how-to/install-cli', 'Verify');
     await follow('how-to/install-cli', 'Install');
     await follow('start/install', 'Your registry requires authentication');
     const printed = await type(INSTALL);
     assert.match(printed, /\D0 failed/);
-    for (const command of INSTALL.replace(/\\\n */, '').match(/^helm .*\n/gm) ?? assert.fail()) {
-      assert.ok(printed.includes(command), command);
-    }
+    t.diagnostic(printed);
     const id = '--output=jsonpath={.items[0].status.containerStatuses[0].imageID}';
     const [name, digest] = (await kubectl('get', 'pods', '-n', CONTROLLERS, id)).split('@sha256:');
     assert.ok(signed.includes(`${digest}  ${name}\n`), `${name} ${digest}`);
@@ -241,8 +250,37 @@ describe('a user without a clone', {
     }
   });
 
-  test('uninstalls, which leaves nothing in the cluster, and only the secrets in Vault', async () => {
+  test('shares a secret by a grant', async () => {
+    await follow('how-to/access', 'Store the secret');
+    const { grants } = shownIn(guide('how-to/access', 'Add a grant'));
+    reader.writes('access.yaml', stringify({ registry: `${registry.host}/team`, grants }));
+    assert.match(await follow('how-to/access', 'Apply a change'), /\D0 failed/);
+    const metadata = shownIn(guide('how-to/access', 'Use the secret'));
+    const patch = JSON.stringify({ spec: { template: { metadata } } });
+    await kubectl('patch', SHOP, 'deployment/web', '--patch', patch);
+    assert.equal((await environmentOf(await readyPod())).MAIL_PASSWORD, 'example');
+  });
+
+  test('removes a team, whose name then has no role, policy or secret', async () => {
+    const cluster = await clusterName();
+    const [variables = ''] = blocksIn(passage(guide('how-to/access', 'Remove a namespace')), 'sh');
+    const step = (heading: string) =>
+      type(
+        variables.replace('prod', cluster) + commandsIn(passage(guide('how-to/access', heading))),
+      );
     await type(`helm uninstall secrets ${SHOP}`);
+    await step('3. Delete the namespace, its roles and its tokens');
+    await type(`sed -i '/- shop$/d' access.yaml`);
+    assert.match(await follow('how-to/access', 'Apply a change'), /\D0 failed/);
+    await step('4. Remove its grants');
+    await assert.rejects(step('5. Destroy its secrets'), /No value found at \S+\s*$/);
+    const left = await type(`vault policy list; vault list auth/${cluster}-pods/role
+      ! vault kv list secret/apps`);
+    assert.match(left, /billing/);
+    assert.doesNotMatch(left, /shop/);
+  });
+
+  test('uninstalls, which leaves nothing in the cluster, and only the secrets in Vault', async () => {
     await deleteNamespaces('shop');
     await follow('how-to/uninstall', 'Remove the chart');
     await follow('reference/rollouts', 'Remove the guard');
@@ -253,17 +291,33 @@ describe('a user without a clone', {
       'token/',
     ]);
     assert.equal(await type('vault policy list'), 'default\nroot\n');
-    assert.equal(await type('vault kv get -field=password secret/apps/shop/db'), 'example');
+    assert.equal(await type('vault kv get -field=password secret/shared/mail'), 'example');
   });
 
-  test('upgrades the last release, whose app keeps its pod, and gets the new init container with its next one', async () => {
+  test('upgrades the last release, and keeps the user’s own rules and values, and the app’s pod', async (t) => {
     await installLastRelease();
     await deployFirstApp();
     const former = await readyPod();
     assert.equal(await initVersionOf(former), FORMER_VERSION);
 
-    await follow('how-to/upgrading', 'Update Vault');
-    assert.match(await follow('how-to/upgrading', 'Upgrade the controllers'), /\D0 failed/);
+    const policy = `${await clusterName()}-own-folder`;
+    const rule = 'path "secret/data/shared/mail" { capabilities = ["read"] }';
+    await type(`{ vault policy read ${policy}; echo '${rule}'; } | vault policy write ${policy} -
+      helm upgrade kubernetes-vault checkout/deploy/helm/kubernetes-vault -n ${CONTROLLERS} --reuse-values --set replicas=2`);
+    assert.match(await type(`! ${APPLY}`), /^ {2}replicas$/m);
+    await type(`echo 'replicas: 2' >> values.own.yaml`);
+
+    assert.match(await follow('how-to/upgrading', 'Test the installation'), /\D0 failed/);
+    const printed = await follow('how-to/upgrading', 'Upgrade the controllers');
+    t.diagnostic(printed);
+    assert.match(printed, /\D0 failed/);
+    assert.ok((await type(`vault policy read ${policy}`)).includes(rule));
+    const values = await type(`helm get values kubernetes-vault -n ${CONTROLLERS} -o json`);
+    assert.partialDeepStrictEqual(JSON.parse(values), {
+      replicas: 2,
+      imagePullSecrets: [{ name: 'registry' }],
+    });
+    assert.ok(!existsSync(reader.path('values.yaml')));
     assert.equal(await controllersImage(), `${registry.host}/team/kubernetes-vault:${VERSION}`);
     assert.equal((await readyPod()).metadata.uid, former.metadata.uid);
 

@@ -73,7 +73,7 @@ describe('database users', { skip: !isOwnCluster() && 'runs programs on the node
   test('with database-roles, the guide’s app gets a user that can log in', async () => {
     await reader.types(guide('how-to/database', 'Connect Vault to the database'));
     reader.writes('access.yaml', 'database-roles: [database]\n');
-    await reader.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes');
+    await reader.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY"');
     await reader.types(EACH_POD);
     await logIn(await environmentOf(await readyPod()));
   });

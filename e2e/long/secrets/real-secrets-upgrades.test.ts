@@ -93,7 +93,13 @@ describe('upgrades of real Secrets', { skip: !isOwnCluster() && 'runs Vault on t
   before(
     diagnosed(async () => {
       [vault, formerChart] = await Promise.all([existingVault(reader), formerWriterChart()]);
-      reader.writes('access.yaml', 'grants: [{ namespaces: [shop], write: [pki/issue/shop.web] }]');
+      reader.writes(
+        'access.yaml',
+        stringify({
+          namespaces: ['*'],
+          grants: [{ namespaces: ['shop'], write: ['pki/issue/shop.web'] }],
+        }),
+      );
       reader.writes('secrets.yaml', stringify(VALUES));
       await reader.typed(`vault secrets enable pki
         vault write pki/root/generate/internal common_name=test key_type=ec

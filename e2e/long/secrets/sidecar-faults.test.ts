@@ -127,7 +127,7 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
       await installBySetup(admin, '-f access.yaml');
       await admin.types(guide('how-to/database', 'Connect Vault to the database'));
       admin.writes('access.yaml', 'cluster: prod\ndatabase-roles: [database]\n');
-      await admin.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY" --yes');
+      await admin.typed('kubernetes-vault apply -f access.yaml --registry "$REGISTRY"');
       await kubectl('create', 'namespace', 'shop');
       await kubectl('wait', SHOP, '--for=create', 'serviceaccount/default');
       for (const archive of await formerImages())

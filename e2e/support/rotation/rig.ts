@@ -94,7 +94,7 @@ export class RotationRig implements AsyncDisposable {
   }
 
   /**
-   * Starts PostgreSQL, and installs kubernetes-vault by `setup`.
+   * Starts PostgreSQL, and installs kubernetes-vault by `apply`.
    * @param reader the administrator of this Vault
    * @param leased the names of the apps that get a database role
    */

@@ -78,7 +78,7 @@ export const RULES: readonly Rule[] = [
   },
   {
     reasons: ['restoring'],
-    when: 'Velero is [restoring its volumes](../how-to/restore.md#3-restore-the-apps)',
+    when: 'Velero is [restoring its volumes](../how-to/restore.md#2-restore-the-apps)',
     test: others.volumesAreBeingRestored,
   },
   {

@@ -97,7 +97,7 @@ export const OPTIONS = {
     type: types.mounts,
     help: 'the database secrets engines in which each namespace can use the roles NAMESPACE.*',
     reference:
-      'The mount paths of the database secrets engines in which each namespace can use [every role named `NAMESPACE.*`](../how-to/database-roles.md) without a grant',
+      'The mount paths of the database secrets engines in which each namespace can use [every role named `NAMESPACE.*`](../how-to/database.md#give-every-namespace-its-database-roles) without a grant',
     key: { example: '[database]' },
   }),
   engines: option({
