@@ -62,7 +62,7 @@ async function assertStopped(printed: string, error: RegExp, image: string): Pro
   assert.match(printed, error);
   assert.ok(printed.includes(`Failed to pull image "${image}"`), printed);
   assert.equal(saying('The cluster still runs version', / (\S+),/).exec(printed)?.[1], version());
-  assert.doesNotMatch(printed, /doctor|helm rollback/);
+  assert.doesNotMatch(printed, /doctor|helm rollback|Succeeded|level=WARN/);
   assert.deepEqual(await imagesInUse(), installed);
   assert.deepEqual(await podsOf(CONTROLLERS, 'app=kubernetes-vault-upgrade-check'), []);
   assert.deepEqual(await podsOf(CONTROLLERS, 'app.kubernetes.io/name=kubernetes-vault-doctor'), []);
@@ -118,7 +118,7 @@ describe('the upgrade check', { skip: !isOwnCluster() && 'runs Vault on the node
     reader.writes('values.own.yaml', 'replicas: 1\nvault: { addr: "https://127.0.0.1:1" }\n');
     const printed = await failedApply('--timeout=40s');
     t.diagnostic(printed);
-    assert.match(printed, /is not ready: .*127\.0\.0\.1:1\b/);
+    assert.match(printed, /is not ready: the controller .*127\.0\.0\.1:1\b/);
     await reader.typed(commandIn(printed, 'rollback'));
     assert.deepEqual(await imagesInUse(), installed);
     await readyControllers(1);

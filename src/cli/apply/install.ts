@@ -82,6 +82,8 @@ export async function previewRelease(
 }
 
 const PROGRESS_EVERY_MS = 10_000;
+/** Helm 4 logs its error before it prints it. */
+const REPEATS_ERROR = /^ *level=WARN msg="upgrade failed"/;
 
 /** @throws Stop */
 export async function installRelease(
@@ -93,13 +95,16 @@ export async function installRelease(
   progress('running Helm, which waits until the controllers are ready');
   let cancel = () => {};
   let isRunning = true;
+  let reported = '';
+  const report = (pods: readonly string[]) => {
+    const reason = pods.map((one) => `; ${one}`).join('');
+    if (isRunning) progress(`waiting for Helm${reason === reported ? '' : reason}`);
+    reported = reason;
+  };
   const reportLater = () => {
     cancel = clock.callAt(clock.now() + PROGRESS_EVERY_MS, () => {
       reportLater();
-      void waitingFor(client, namespace).then(
-        (pods) =>
-          isRunning && progress(`waiting for Helm${pods.map((one) => `; ${one}`).join('')}`),
-      );
+      void waitingFor(client, namespace).then(report);
     });
   };
   reportLater();
@@ -111,7 +116,7 @@ export async function installRelease(
   if (failure)
     throw new Stop(
       'Vault and the values are up to date, but Helm has failed:',
-      ...failure,
+      ...failure.filter((line) => !REPEATS_ERROR.test(line)),
       ...(await remedy(installer, namespace, failure.join('\n'), situation.run.thisRun)),
     );
 }
@@ -123,10 +128,12 @@ async function remedy(
   thisRun: string,
 ): Promise<string[]> {
   const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}`);
-  if (current?.hasWorked && /pre-upgrade hooks failed.*-pull-/s.test(message)) {
+  const [, check] = /pre-upgrade hooks failed.*?([\w-]+-pull-[\w-]+)/s.exec(message) ?? [];
+  if (current?.hasWorked && check !== undefined) {
+    const causes = await failedPulls(client, namespace, check);
     return [
-      'A new image could not be started:',
-      ...indented(await failedPulls(client, namespace)),
+      `A new image could not be started${causes.length > 0 ? ':' : '. It may be for another architecture, or take too long to pull.'}`,
+      ...indented(causes),
       `The cluster still runs version ${versionOf(current)}, unchanged, so don't roll back.`,
       'Push the images to the registry in the access file, or correct the pull secret. Then run the same command again.',
     ];

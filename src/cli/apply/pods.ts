@@ -1,6 +1,7 @@
 /** What the release's pods say, which Helm's messages leave out. A failure to read it must not hide Helm's own. */
 import { text } from 'node:stream/consumers';
 import { shortened } from '../../shared/base/bounded.ts';
+import { fieldsIn } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import type { Query } from '../../shared/kube/list-watch.ts';
@@ -40,7 +41,12 @@ export async function waitingFor(client: KubeClient, namespace: string): Promise
   const pods = await list<Pod>(client, namespace, 'pods', { labelSelector });
   const isTrue = (pod: Pod, type: string) =>
     pod.status?.conditions?.some((one) => one.type === type && one.status === 'True');
-  const pod = pods.find((one) => !isTrue(one, 'Ready') && !one.metadata?.deletionTimestamp);
+  const pod = pods.find(
+    (one) =>
+      !isTrue(one, 'Ready') &&
+      one.status?.phase !== 'Succeeded' &&
+      !one.metadata?.deletionTimestamp,
+  );
   if (pod === undefined) {
     const events = await list<KubeEvent>(client, namespace, 'events', {
       fieldSelector: 'reason=FailedCreate',
@@ -53,20 +59,29 @@ export async function waitingFor(client: KubeClient, namespace: string): Promise
   );
   const hasRun = pod.status?.phase === 'Running';
   const log = hasRun ? await logOf(client, pod, { tailLines: '100' }) : undefined;
-  const logged = log?.split('\n').findLast((line) => /"level":"(?:warn|error)"/.test(line));
+  const logged = log
+    ?.split('\n')
+    .map(fieldsIn)
+    .findLast(({ level }) => level === 'warn' || level === 'error')?.['msg'];
   const why =
     logged ?? unscheduled?.message ?? waiting?.message ?? waiting?.reason ?? pod.status?.phase;
   return [shortened(`the pod ${pod.metadata?.name} is not ready: ${why}`, LONGEST)];
 }
 
-/** Helm deletes the pods of the upgrade check, but their Events remain. */
-export async function failedPulls(client: KubeClient, namespace: string): Promise<string[]> {
-  const events = await list<KubeEvent>(client, namespace, 'events', {
-    fieldSelector: 'type=Warning',
-  });
+/** Helm deletes the pods of the upgrade check, but their Events remain, also those of earlier attempts. */
+export async function failedPulls(
+  client: KubeClient,
+  namespace: string,
+  pod: string,
+): Promise<string[]> {
+  const fieldSelector = `involvedObject.name=${pod}`;
+  const createdAt = ({ metadata }: KubeEvent) => `${metadata?.creationTimestamp}`;
+  const events = (await list<KubeEvent>(client, namespace, 'events', { fieldSelector })).toSorted(
+    (a, b) => createdAt(a).localeCompare(createdAt(b)),
+  );
+  const attempt = events.at(-1)?.involvedObject?.uid;
   const messages = events
-    .filter(({ involvedObject }) => involvedObject?.name?.includes('-pull-'))
-    .toSorted((a, b) => `${a.lastTimestamp}`.localeCompare(`${b.lastTimestamp}`))
+    .filter(({ type, involvedObject }) => type === 'Warning' && involvedObject?.uid === attempt)
     .map(({ message = '' }) => shortened(message, LONGEST));
   const cause =
     messages.findLast((message) => message.startsWith('Failed to pull')) ?? messages.at(-1);
