@@ -21,7 +21,7 @@ import {
   uninstall,
 } from '../../support/shop.ts';
 
-/** A new path gives the images new names, as the guide advises for another commit of the same version. */
+/** A new path gives the images new names, as `make push` advises for another commit of the same version. */
 const NEW_PATH = `registry.example/team/build-${Date.now()}`;
 const CONTROLLER = `${NEW_PATH}/kubernetes-vault:${version()}`;
 const INIT = `${NEW_PATH}/kubernetes-vault-init:${version()}`;
