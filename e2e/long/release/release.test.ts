@@ -190,10 +190,12 @@ describe('a user without a clone', {
   skip: !isOwnCluster() && 'needs the registry on the node',
 }, () => {
   let emptyCluster: readonly string[];
+  let builtInPolicies: string;
   afterEach(reportIfFailed);
   before(async () => {
     emptyCluster = await objectsOfCluster();
     vault = await existingVault(reader);
+    builtInPolicies = await reader.typed('vault policy list');
     await reader.typed('rm -r bin/kubernetes-vault deploy');
     reader.installs('gh', `'${GH}'`);
     reader.exports({
@@ -290,7 +292,7 @@ describe('a user without a clone', {
     assert.deepEqual(Object.keys(JSON.parse(await type('vault auth list -format=json'))), [
       'token/',
     ]);
-    assert.equal(await type('vault policy list'), 'default\nroot\n');
+    assert.equal(await type('vault policy list'), builtInPolicies);
     assert.equal(await type('vault kv get -field=password secret/shared/mail'), 'example');
   });
 
