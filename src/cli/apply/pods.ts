@@ -1,7 +1,7 @@
 /** What the release's pods say, which Helm's messages leave out. A failure to read it must not hide Helm's own. */
 import { text } from 'node:stream/consumers';
 import { shortened } from '../../shared/base/bounded.ts';
-import { fieldsIn } from '../../shared/base/json.ts';
+import { fieldsIn, text as textIn } from '../../shared/base/json.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { collectionAt, listAll } from '../../shared/kube/collections.ts';
 import type { Query } from '../../shared/kube/list-watch.ts';
@@ -62,9 +62,13 @@ export async function waitingFor(client: KubeClient, namespace: string): Promise
   const logged = log
     ?.split('\n')
     .map(fieldsIn)
-    .findLast(({ level }) => level === 'warn' || level === 'error')?.['msg'];
+    .findLast(({ level }) => level === 'warn' || level === 'error');
   const why =
-    logged ?? unscheduled?.message ?? waiting?.message ?? waiting?.reason ?? pod.status?.phase;
+    textIn(logged?.['msg']) ??
+    unscheduled?.message ??
+    waiting?.message ??
+    waiting?.reason ??
+    pod.status?.phase;
   return [shortened(`the pod ${pod.metadata?.name} is not ready: ${why}`, LONGEST)];
 }
 
