@@ -126,8 +126,9 @@ async function install(name: string, options: SetupOptions) {
   };
 }
 
+const accessFiles = [...new Set(pages.flatMap(({ page }) => accessFilesIn(page)))];
 /** The script takes seconds. So the files that have only grants share one run, in which each has its own namespaces. */
-const grantFiles = [...new Set(pages.flatMap(({ page }) => accessFilesIn(page)))].filter(
+const grantFiles = accessFiles.filter(
   (accessFile) => Object.keys(parse(accessFile)).join() === 'grants',
 );
 const standIn = (namespace: string, accessFile: string) =>
@@ -143,8 +144,10 @@ const plain = await install('prod', {
 });
 
 const setUpWith = once(async (accessFile, index): Promise<typeof plain> => {
-  if (!grantFiles.includes(accessFile))
-    return await install(`other${index}`, optionsOf(accessFile));
+  if (!grantFiles.includes(accessFile)) {
+    const shareFoldersWith = ['prod', ...accessFiles.map((_, at) => `other${at}`)];
+    return await install(`other${index}`, { ...optionsOf(accessFile), shareFoldersWith });
+  }
   return {
     ...plain,
     allows: async (namespace, request) =>
