@@ -95,7 +95,7 @@ describe('apps with only KV secrets', { skip: !isOwnCluster() && 'runs Vault on 
     assert.equal(await readySince('steady'), since);
 
     await admin.typed(`vault kv put ${SECRET} password=changed
-      ${APPLY} --registry "$REGISTRY" --as-given=vault --skip-helm`);
+      ${APPLY} --registry "$REGISTRY" --skip-helm`);
     assert.equal((await environmentOf(await readyAfter('steady', '1 1'))).PASSWORD, 'changed');
   });
 });
