@@ -41,7 +41,8 @@ async function upgradeArguments(
       '--create-namespace',
     ],
     ...files.map((file) => `--values=${file}`),
-    ...(flags.forceConflicts ? ['--force-conflicts'] : []),
+    // For a release that Helm 3 has written, Helm 4 would choose a way of applying that rejects the first flag.
+    ...(flags.forceConflicts ? ['--force-conflicts', '--server-side=true'] : []),
     ...(flags.timeout ? [`--timeout=${flags.timeout}`] : []),
   ];
 }
@@ -82,8 +83,6 @@ export async function previewRelease(
 }
 
 const PROGRESS_EVERY_MS = 10_000;
-/** Helm 4 logs its error before it prints it. */
-const REPEATS_ERROR = /^ *level=WARN msg="upgrade failed"/;
 
 /** @throws Stop */
 export async function installRelease(
@@ -116,7 +115,7 @@ export async function installRelease(
   if (failure)
     throw new Stop(
       'Vault and the values are up to date, but Helm has failed:',
-      ...failure.filter((line) => !REPEATS_ERROR.test(line)),
+      ...failure,
       ...(await remedy(installer, namespace, failure.join('\n'), situation.run.thisRun)),
     );
 }
