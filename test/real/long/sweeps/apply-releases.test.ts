@@ -74,6 +74,12 @@ test('a release that Helm cannot find is not installed again without consent', a
   assert.equal(code, 1);
 });
 
+test('--force-conflicts works on a release that was applied as Helm 3 does it', async () => {
+  await helm(`${UPGRADE} --server-side=false`);
+  const { code, output } = await user.applies('--yes --force-conflicts');
+  assert.equal(code, 0, output);
+});
+
 test('a user who may not see the installation is told that it was not checked', async () => {
   const metadata = { name: 'ci' };
   await plane.request('POST', '/api/v1/namespaces/default/serviceaccounts', { metadata });
