@@ -1,5 +1,5 @@
 /** Installs, upgrades or changes access: read, plan, refuse, ask, change. */
-import { createInterface } from 'node:readline';
+
 import { isDeepStrictEqual } from 'node:util';
 import { version } from '../../shared/base/version.ts';
 import { currentContextName } from '../../shared/kube/api/kubeconfig.ts';
@@ -7,6 +7,7 @@ import { withChoiceInCommand } from '../../shared/kube/api/kubeconfig-choice.ts'
 import { loadOptions } from '../common/access/options/load-options.ts';
 import { ALL_OPTIONS, type SetupCommand, SetupError } from '../common/access/options/options.ts';
 import type { SetupPlan } from '../common/access/plan.ts';
+import { Questions } from '../common/caller/questions.ts';
 import { describeChanges } from '../common/configure/change.ts';
 import { connectAsAdministrator } from '../common/configure/connect.ts';
 import { reportFailure } from '../common/configure/failure.ts';
@@ -146,13 +147,9 @@ function describeTarget({ cluster, vault }: SetupPlan, context: string | undefin
   return `The cluster is ${cluster.name}${reached}, and Vault is at ${vault.address}${namespace}.`;
 }
 
-/** The end of the input counts as "no". */
 async function confirm({ stdin, complain }: ApplyDeps): Promise<void> {
-  using input = createInterface({ input: stdin });
-  complain('Make these changes? [y/N] ');
-  const { value = '', done } = await input[Symbol.asyncIterator]().next();
-  if (done) complain('\n');
-  if (!/^y(?:es)?$/i.test(value.trim()))
+  using questions = new Questions(stdin, complain);
+  if (!(await questions.confirms('Make these changes?')))
     throw new Refusal('The changes were not confirmed. To confirm them in a script, add --yes.');
 }
 

@@ -1,5 +1,5 @@
 /** Shows what Vault has of some namespaces, and removes it after a confirmation, and checks that it is gone. */
-import { createInterface } from 'node:readline';
+
 import { messageOf } from '../../shared/base/errors.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
 import { isLagError } from '../../shared/vault/up-to-date.ts';
@@ -8,6 +8,7 @@ import { readClusterId } from '../common/access/cluster-id.ts';
 import { readLabel } from '../common/access/options/names.ts';
 import { AdminSession } from '../common/caller/admin-session.ts';
 import { logInAsCaller, type VaultDeps } from '../common/caller/login.ts';
+import { Questions } from '../common/caller/questions.ts';
 import { TwoServersError } from '../common/caller/server.ts';
 import { namespacesWithPods, type Usage, usageOf } from './cluster.ts';
 import { findInstallation, requirePermissions } from './installation.ts';
@@ -182,7 +183,7 @@ async function requireGone(
     throw new Error(`Vault still has ${summary(left)}:\n\n${table(left)}\n`);
 }
 
-/** Returns the roles to keep, or throws if the user declines. The end of the input counts as "no". */
+/** Returns the roles to keep, or throws if the user declines. */
 async function confirm(
   { yes, includeCustomRoles }: CleanupCommand,
   found: Leftovers,
@@ -190,19 +191,15 @@ async function confirm(
   { stdin, complain }: CleanupDeps,
 ): Promise<readonly Role[]> {
   if (yes) return includeCustomRoles ? [] : custom;
-  using input = createInterface({ input: stdin });
-  const answers = input[Symbol.asyncIterator]();
-  const ask = async (question: string) => {
-    complain(`${question} [y/N] `);
-    const { value = '', done } = await answers.next();
-    if (done) complain('\n');
-    return /^y(?:es)?$/i.test(value.trim());
-  };
+  using questions = new Questions(stdin, complain);
   const isWhole =
-    custom.length === 0 || includeCustomRoles || (await ask('Include the custom roles?'));
+    custom.length === 0 ||
+    includeCustomRoles ||
+    (await questions.confirms('Include the custom roles?'));
   const kept = isWhole ? [] : custom;
   const chosen = without(found, kept);
-  if (namespacesOf(chosen).length === 0 || (await ask(`Remove ${summary(chosen)}?`))) return kept;
+  if (namespacesOf(chosen).length === 0 || (await questions.confirms(`Remove ${summary(chosen)}?`)))
+    return kept;
   throw new Error('the removal was not confirmed. To confirm it in a script, add --yes');
 }
 

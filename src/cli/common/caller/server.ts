@@ -18,7 +18,6 @@ const CLIENT_SETTINGS = [
   'SKIP_VERIFY',
 ] as const;
 
-/** Unlike the client's settings, these two are written into the script of `setup`. */
 const LOCATION = ['ADDR', 'NAMESPACE'] as const;
 
 type Setting = (typeof LOCATION | typeof CLIENT_SETTINGS)[number];
