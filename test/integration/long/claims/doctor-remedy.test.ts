@@ -25,10 +25,11 @@ const plan = { ...planFor(vault, cluster), grants };
 /** Answers all that `setup` asks an API server. */
 const ANSWER = JSON.stringify({
   gitVersion: 'v1.37.0',
-  metadata: { uid: '3f9a1c07-52be-4f0e-9d53-0a6c1f3e7b42' },
+  metadata: { uid: '3f9a1c07-52be-4f0e-9d53-0a6c1f3e7b42', resourceVersion: '1' },
   issuer: plan.cluster.issuer,
   keys: [createPublicKey(cluster.publicKeyPem).export({ format: 'jwk' })],
   resources: [{ name: 'mutatingadmissionpolicies' }],
+  items: [],
 });
 const apiServer = createServer((_, response) => response.end(ANSWER)).listen(0, '127.0.0.1');
 await once(apiServer, 'listening');
