@@ -219,6 +219,9 @@ async function secondCluster(): Promise<void> {
       `exec 2>&1; mv *.yaml staging; cd staging\n${commandsIn(passage(section))}`,
     );
   };
+  // The tests have only one cluster, which Vault knows by its UID.
+  await assert.rejects(typeInStaging('Install'), /--as-given=name/);
+  reader.substitutes(/apply -f access\.yaml/, '$& --as-given=name');
   const installed = await typeInStaging('Install');
   assert.match(installed, /\D0 failed/);
   assert.doesNotMatch(
