@@ -8,8 +8,8 @@ import type { Scenario } from './scenario.ts';
 
 const GRANTS = 300;
 const DISTANCE_MS = 50;
-/** As many as `apply` sends at once. */
-const AT_ONCE = 16;
+/** The most that `apply` sends at once, while it reads roles and policies side by side. */
+const AT_ONCE = 32;
 
 const RUNS = { first: 'the first run', again: 'a run that changes nothing' } as const;
 

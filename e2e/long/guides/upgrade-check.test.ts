@@ -45,8 +45,6 @@ async function imagesInUse(): Promise<string[]> {
   ];
 }
 
-const saying = (...parts: (string | RegExp)[]) => quoting('src/cli/apply/install.ts', ...parts);
-
 /** Returns all that a failing `apply` prints. */
 function failedApply(flags = ''): Promise<string> {
   return reader.typed(`! ${APPLY} ${flags} 2>&1`);
@@ -61,7 +59,12 @@ function commandIn(message: string, word: string): string {
 async function assertStopped(printed: string, error: RegExp, image: string): Promise<void> {
   assert.match(printed, error);
   assert.ok(printed.includes(`Failed to pull image "${image}"`), printed);
-  assert.equal(saying('The cluster still runs version', / (\S+),/).exec(printed)?.[1], version());
+  assert.equal(
+    quoting('src/cli/apply/install.ts', 'The cluster still runs version', / (\S+),/).exec(
+      printed,
+    )?.[1],
+    version(),
+  );
   assert.doesNotMatch(printed, /doctor|helm rollback|Succeeded|level=WARN/);
   assert.deepEqual(await imagesInUse(), installed);
   assert.deepEqual(await podsOf(CONTROLLERS, 'app=kubernetes-vault-upgrade-check'), []);

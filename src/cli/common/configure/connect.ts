@@ -17,7 +17,7 @@ export interface Administrator extends Disposable {
   readonly vaultCli: string;
 }
 
-/** With Vault 50 ms away, 16 requests at once read 300 grants in two seconds. */
+/** For each kind of request. With Vault 50 ms away, this reads 300 grants in two seconds. */
 const CONCURRENCY = 16;
 
 /** @throws Refusal */
