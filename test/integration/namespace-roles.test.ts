@@ -120,12 +120,7 @@ test('a role for one app is never created, and works once an administrator has m
 });
 
 for (const [namespace, problem] of Object.entries({
-  'no-mint': messageFor(
-    'VaultSecretFailed',
-    'role-denied',
-    '"no-mint"',
-    'auth/pods/role/+/secret-id',
-  ),
+  'no-mint': messageFor('VaultSecretFailed', 'role-denied', '"no-mint"', 'kubernetes-vault apply'),
   'no-create': messageFor(
     'VaultSecretFailed',
     'role-not-created',

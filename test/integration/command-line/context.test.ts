@@ -67,7 +67,7 @@ test('an unknown context names the known ones, and a missing kubeconfig is not p
 test("setup asks the context's cluster, and takes its name", async () => {
   const { code, printed } = await run('setup', '--remove', ...PROD);
   assert.equal(code, 0, printed);
-  assert.match(printed, /\bblue-pods\b/);
+  assert.match(printed, /in the cluster blue\./);
 });
 
 test("inject uses the context's namespace, and checks the version of its cluster", async () => {
