@@ -6,7 +6,7 @@ import { codeOf } from '../../../shared/base/errors.ts';
 import { nodeFolder } from '../consensus/storage/folder.ts';
 import { storageError } from '../consensus/storage/storage-error.ts';
 import { encodeView, type MembersView } from './members-view.ts';
-import { clearTheWay, membersSocket, RaftDirInUseError } from './socket-file.ts';
+import { clearTheWay, isGone, membersSocket, RaftDirInUseError } from './socket-file.ts';
 
 export interface MembersServerDeps {
   readonly raftDir: string;
@@ -51,7 +51,8 @@ async function listenOn(server: Server, path: string): Promise<void> {
     const listening = once(server, 'listening');
     server.listen({ path });
     await listening;
-    await chmod(path, SOCKET_MODE);
+    // A process that has lost the race may have moved this socket aside for a moment. It then keeps the umask's mode.
+    await chmod(path, SOCKET_MODE).catch(isGone);
   } catch (error) {
     server.close();
     // Another process was faster.

@@ -90,7 +90,7 @@ async function removeOnly(path: string, found: BigIntStats): Promise<void> {
   }
 }
 
-function isGone(error: unknown): undefined {
+export function isGone(error: unknown): undefined {
   if (codeOf(error) !== 'ENOENT') throw error;
 }
 
