@@ -70,7 +70,7 @@ const CASES: Record<string, Case> = {
   },
   unreadable: {
     cause: ({ kv }) => kv.denied.add(`secret/metadata/${API}`),
-    remedy: /rollouts\.paths/,
+    remedy: /allow read access to the path in the controllers' Vault policy/,
     follow: ({ kv }) => kv.denied.clear(),
   },
   unversioned: {

@@ -6,18 +6,18 @@ import assert from 'node:assert/strict';
 import { createPublicKey } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { POLICY_MARKER } from '../../../src/cli/common/access/marks.ts';
-import { type Random, systemClock } from '../../../src/shared/base/clock.ts';
-import { forEachSeed } from '../../simulation/seeds.ts';
-import type { KubeObject } from '../../support/chart/rendered-chart.ts';
-import { answeringWithoutLists } from '../../support/doctor/answering-client.ts';
-import { checkOutLastRelease, TODAY } from '../../support/former/comparison.ts';
-import { shared } from '../../support/installation/shared.ts';
-import { type OpenBao, startOpenBao } from '../../support/real/openbao.ts';
-import { pick, seededRandom } from '../../support/seeded-random.ts';
-import { Administrator, kvOn } from '../../support/setup.ts';
-import { portableState, stateInVault, valuesFilesOf } from '../../support/setup-state.ts';
-import { type TokenIssuer, tokenIssuer } from '../../support/vault/service-accounts.ts';
+import { POLICY_MARKER } from '../../../../src/cli/common/access/marks.ts';
+import { type Random, systemClock } from '../../../../src/shared/base/clock.ts';
+import { forEachSeed } from '../../../simulation/seeds.ts';
+import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
+import { answeringWithoutLists } from '../../../support/doctor/answering-client.ts';
+import { checkOutLastRelease, TODAY } from '../../../support/former/comparison.ts';
+import { shared } from '../../../support/installation/shared.ts';
+import { type OpenBao, startOpenBao } from '../../../support/real/openbao.ts';
+import { pick, seededRandom } from '../../../support/seeded-random.ts';
+import { Administrator, kvOn } from '../../../support/setup.ts';
+import { portableState, stateInVault, valuesFilesOf } from '../../../support/setup-state.ts';
+import { type TokenIssuer, tokenIssuer } from '../../../support/vault/service-accounts.ts';
 
 const SEEDS = Number(process.env['SEEDS'] ?? 2);
 const RUNS_PER_SEED = 3;
@@ -42,7 +42,7 @@ interface Input {
 }
 
 async function scriptOf(checkout: string, vault: OpenBao, { file, issuer }: Input) {
-  type Setup = typeof import('../../../src/cli/setup/run-setup.ts');
+  type Setup = typeof import('../../../../src/cli/setup/run-setup.ts');
   const { runSetup }: Setup = await import(join(checkout, 'src/cli/setup/run-setup.ts'));
   const cluster = [
     { gitVersion: 'v1.37.0' },
