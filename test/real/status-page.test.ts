@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import axe from 'axe-core';
 import type { Browser, Page } from 'playwright-core';
-import { groupPods } from '../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../src/controller/status/collect/groups.ts';
 import { listRevisions } from '../../src/controller/status/collect/revisions.ts';
 import { listWriterStatuses } from '../../src/controller/status/collect/writers.ts';
 import type { Status } from '../../src/controller/status/status.ts';
@@ -116,9 +116,11 @@ test('markup stays text, and 5,000 waiting pods fit on a screen', async () => {
     aStatus(markup, markup, {
       waiting: groupPods(
         Array.from({ length: 5_000 }, (_, at) => ({
-          pod: { ...pod, name: markup + at },
-          cause,
-          time,
+          ...cause,
+          subject: { ...pod, name: markup + at },
+          since: time,
+          owner: 'app',
+          topic: '',
         })),
       ),
       deliveries: [{ ...aDelivery(''), ...pod }],
@@ -138,7 +140,9 @@ test('a stuck rollout is shown with its workload and its remedy', async () => {
   const pod = { namespace: 'shop', name: 'deployment/web', role: 'web' };
   const words = { message: 'the rollout is stuck', remedy: 'run vault kv rollback' };
   const cause = { reason: 'pod-unready', severity: 'problem', ...words } as const;
-  const rollouts = groupPods([{ pod, cause, time: Date.parse(NOW) - 5_000 }]);
+  const rollouts = groupPods([
+    { ...cause, subject: pod, owner: 'app', topic: '', since: Date.parse(NOW) - 5_000 },
+  ]);
   const tab = await open(aStatus('kv-1', 'kv-1', { rollouts: { ...rollouts, waitingForTurn: 0 } }));
   assert.match(await tab.getByRole('status').innerText(), /1 workload does not get the new/);
   assert.match(

@@ -2,13 +2,8 @@ import type { DeliveryController } from '../../controller/delivery/delivery-cont
 import type { ObsoletePods } from '../../controller/delivery/obsolete-pods.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
-import {
-  groupPods,
-  type ListedPod,
-  listWaiting,
-  PodGrouper,
-} from '../../controller/status/collect/causes.ts';
 import { peerHealth } from '../../controller/status/collect/controllers.ts';
+import { groupPods, PodGrouper } from '../../controller/status/collect/groups.ts';
 import type { History } from '../../controller/status/collect/history.ts';
 import { listOldestChecks } from '../../controller/status/collect/oldest-checks.ts';
 import {
@@ -19,6 +14,7 @@ import {
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
 import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
+import { listWaiting } from '../../controller/status/collect/waiting.ts';
 import { groupWorkloads } from '../../controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
@@ -29,6 +25,7 @@ import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
 import { serve } from '../../shared/telemetry/http-server.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
+import type { Problem } from '../../shared/wire/problems/problem.ts';
 import type { ControllerContext } from './context.ts';
 import { listedPeers, type Roster } from './election.ts';
 
@@ -71,10 +68,11 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const peers = listedPeers(roster);
     const others = await healthOf(peers.others);
     const filter = parseFilter(filterText);
-    const grouped = (all: readonly ListedPod[]) => groupPods(all.filter(({ pod }) => filter(pod)));
+    const grouped = (all: readonly Problem[]) =>
+      groupPods(all.filter(({ subject }) => filter(subject)));
     const waiting = new PodGrouper();
     await forEachInSlices(clock, listWaiting(delivery.waitingPods(), clock, setup), (one) => {
-      if (filter(one.pod)) waiting.add(one);
+      if (filter(one.subject)) waiting.add(one);
     });
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;

@@ -2,6 +2,7 @@
 
 import { formatDuration } from '../../shared/base/duration.ts';
 import { asHeadline } from '../../shared/base/explanation.ts';
+import { SEVERITY_RANK, type Severity, type Subject } from '../../shared/wire/problems/problem.ts';
 import {
   type CheckStatus,
   type ControllerStatus,
@@ -10,9 +11,6 @@ import {
   MAX_FAILURE_ROWS,
   type PodGroup,
   type PodGroups,
-  type PodName,
-  SEVERITY_RANK,
-  type Severity,
   type Status,
 } from './status.ts';
 
@@ -242,7 +240,7 @@ export function failuresTitle({ leader, time, failures }: Status): string {
 }
 
 /** The role of a pod, and then the other words. A pod that lacks our init container may name no role. */
-export function withRole({ role }: Pick<PodName, 'role'>, ...words: string[]): string[] {
+export function withRole({ role }: Pick<Subject, 'role'>, ...words: string[]): string[] {
   return role === '' ? words : [`role ${role}`, ...words];
 }
 

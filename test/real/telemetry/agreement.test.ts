@@ -13,8 +13,9 @@ import {
 import type { Findings } from '../../../src/controller/freshness/checker.ts';
 import { registerFreshnessMetrics } from '../../../src/controller/freshness/metrics.ts';
 import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
-import { groupPods, listWaiting } from '../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../src/controller/status/collect/running.ts';
+import { listWaiting } from '../../../src/controller/status/collect/waiting.ts';
 import { listWorkloads } from '../../../src/controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../../src/controller/status/collect/writers.ts';
 import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
@@ -260,7 +261,7 @@ test("an alert fires for a running pod unless status shows only a notice, and na
       const { expiring, stale } = listRunning(findings, true);
       const [listed] = [...expiring, ...stale];
       assert.ok(listed);
-      return { cluster: String(at), samples, ...listed.cause };
+      return { cluster: String(at), samples, ...listed };
     }),
   );
   const alarming = running.filter(({ severity }) => severity !== 'notice');
@@ -293,7 +294,7 @@ test('a rollout that status lists as a problem alerts, with the namespace if its
           workloadsWithOutage: () => [],
         }),
       ),
-      ...(listWorkloads([workload])[0] ?? assert.fail()).cause,
+      ...(listWorkloads([workload])[0] ?? assert.fail()),
     })),
   );
   const problems = workloads.filter(({ severity }) => severity === 'problem');

@@ -11,7 +11,7 @@ import {
   type PodFilter,
   timeText,
 } from '../status.ts';
-import { podNameOf } from './causes.ts';
+import { podNameOf } from './waiting.ts';
 
 const MAX_WARNINGS = 1_000;
 

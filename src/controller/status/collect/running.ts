@@ -1,11 +1,11 @@
 /** The findings about running pods, as the status shows them. */
 import { commandsIn } from '../../../shared/base/advice.ts';
+import type { Problem, Severity } from '../../../shared/wire/problems/problem.ts';
 import { CAUSES, type Impact } from '../../freshness/causes.ts';
 import type { Findings } from '../../freshness/checker.ts';
 import type { PodProblem } from '../../freshness/problems.ts';
 import { counted } from '../describe.ts';
-import { type Severity, type SurveyState, timeText } from '../status.ts';
-import type { ListedPod } from './causes.ts';
+import { type SurveyState, timeText } from '../status.ts';
 
 const SEVERITY: Readonly<Record<Impact, Severity>> = {
   broken: 'problem',
@@ -14,8 +14,8 @@ const SEVERITY: Readonly<Record<Impact, Severity>> = {
 };
 
 interface RunningPods {
-  readonly expiring: readonly ListedPod[];
-  readonly stale: readonly ListedPod[];
+  readonly expiring: readonly Problem[];
+  readonly stale: readonly Problem[];
   readonly survey: SurveyState;
 }
 
@@ -33,7 +33,7 @@ export function listRunning(
   isLeader: boolean,
   hasCheckedWorkloads = true,
 ): RunningPods {
-  const [expiring, stale]: [ListedPod[], ListedPod[]] = [[], []];
+  const [expiring, stale]: [Problem[], Problem[]] = [[], []];
   if (findings === undefined) {
     const gap = isLeader ? 'Checking the running pods…' : null;
     return { expiring, stale, survey: { checked: null, gap } };
@@ -46,8 +46,19 @@ export function listRunning(
       // An overdue renewal counts as a problem before the end, unless the app may take care of it.
       const isProblem = isOverdue && !CAUSES[reason].isUncertain;
       const severity = isProblem ? 'problem' : SEVERITY[impact];
-      const cause = { reason, severity, about: subjectOf(problem), message, remedy };
-      (isOverdue ? expiring : stale).push({ pod: podName, cause, time });
+      const listed = {
+        reason,
+        subject: podName,
+        since: time,
+        severity,
+        owner: CAUSES[reason].team,
+      };
+      (isOverdue ? expiring : stale).push({
+        ...listed,
+        topic: subjectOf(problem),
+        message,
+        remedy,
+      });
     }
   }
   return { expiring, stale, survey: hasCheckedWorkloads ? surveyOf(findings) : INCOMPLETE };

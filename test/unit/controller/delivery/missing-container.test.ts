@@ -6,7 +6,8 @@ import {
 } from '../../../../src/controller/delivery/eligibility.ts';
 import { explainIneligible } from '../../../../src/controller/delivery/explain/ineligible.ts';
 import { withCause } from '../../../../src/controller/delivery/missing-container.ts';
-import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
+import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import { pause } from '../../../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
 import { type KubeError, RetryableKubeError } from '../../../../src/shared/kube/api/kube-error.ts';

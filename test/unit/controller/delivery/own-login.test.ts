@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeWatchedPod } from '../../../../src/bin/controller/watched-pod.ts';
 import { problemsWithoutSidecar } from '../../../../src/controller/freshness/problems.ts';
-import { listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import { leading } from '../../../support/delivery/rig.ts';
 import { aSidecarPod, FreshnessRig, saying } from '../../../support/freshness.ts';
 import { ENDED } from '../../../support/kube/pod-json.ts';
@@ -24,7 +24,7 @@ test('the failure of a pod with vault-role becomes one Event, and is listed on t
   await rig.reads(POD.build(), failed.build(), failed.build());
   assert.match(rig.events().join('\n'), /^.*secret\/shop\/db.*$/);
   const [listed] = listWaiting(rig.controller.waitingPods(), rig.clock);
-  assert.deepEqual([listed?.pod.role, listed?.cause.reason], ['web', 'secret-missing']);
+  assert.deepEqual([listed?.subject.role, listed?.reason], ['web', 'secret-missing']);
 });
 
 test('a login that takes minutes is a problem on the status page', async () => {
@@ -32,7 +32,7 @@ test('a login that takes minutes is a problem on the status page', async () => {
   await rig.reads(POD.build());
   await rig.advance(180_000);
   const [listed] = listWaiting(rig.controller.waitingPods(), rig.clock);
-  assert.deepEqual([listed?.cause.reason, listed?.cause.severity], ['own-login', 'problem']);
+  assert.deepEqual([listed?.reason, listed?.severity], ['own-login', 'problem']);
 });
 
 test('the sidecar of a pod with vault-role does not count as waiting after the kubelet has forgotten its start', async () => {

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
+import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import type { PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
 import { RetryableVaultError } from '../../../../src/shared/vault/client/vault-error.ts';
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';

@@ -240,7 +240,7 @@ test('an app that may be renewing its own token is shown, but gets no Event and 
   const message = encodeToken({ accessor: 'a', ttlSeconds: 3_600 });
   const pod = aPod().annotated('web').withInitRunning().withInitEnded(0, message).running();
   const { rig } = await leading([pod], 3_000);
-  const [{ cause } = assert.fail()] = listRunning(rig.monitor.findings(), true).expiring;
+  const [cause = assert.fail()] = listRunning(rig.monitor.findings(), true).expiring;
   assert.deepEqual([cause.reason, cause.severity], ['token-not-renewed', 'warning']);
   assert.deepEqual([rig.events(), await rig.samples()], [[], ['unchecked 0']]);
 });
@@ -257,7 +257,7 @@ test('the status says what the first round has not covered yet, and what cannot 
   });
   await rig.advanceSeconds(31);
   const { expiring, stale, survey } = shown();
-  const reasons = [expiring, stale].map((list) => list.map(({ cause }) => cause.reason));
+  const reasons = [expiring, stale].map((list) => list.map(({ reason }) => reason));
   assert.deepEqual(reasons, [['secret-renewal-failing'], ['denied']]);
   assert.ok(survey.checked);
   assert.match(survey.gap ?? '', /^1 pod could not be checked/);

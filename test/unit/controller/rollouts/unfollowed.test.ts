@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { grantedVersions } from '../../../../src/controller/rollouts/granted-paths.ts';
-import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { reportVersions } from '../../../../src/pod/secrets/refresh/report-versions.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
@@ -256,7 +256,7 @@ test("the remedy for a path without a grant fits what manages the installation's
   const { world } = await aRunningWorkload({ secrets: ['apps/bank/key'] });
   const remedies = (setup?: KnownSetup) =>
     listWorkloads(world.followed(), setup)
-      .map(({ cause }) => String(cause.remedy))
+      .map(({ remedy }) => String(remedy))
       .join();
   assert.match(world.events().join(), /run kubernetes-vault apply -f access\.yaml;/);
   assert.match(remedies({ managedBy: 'terraform' }), /--output terraform .* upgrade the chart/);

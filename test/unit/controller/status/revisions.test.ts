@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
-import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRevisions } from '../../../../src/controller/status/collect/revisions.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
 import { titleOf } from '../../../../src/controller/status/describe.ts';

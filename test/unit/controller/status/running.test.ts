@@ -5,7 +5,7 @@ import {
   problemsWithSidecar,
   type SidecarAnswer,
 } from '../../../../src/controller/freshness/problems.ts';
-import { groupPods } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../../src/controller/status/collect/running.ts';
 import { headline, runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
 import type { Status } from '../../../../src/controller/status/status.ts';

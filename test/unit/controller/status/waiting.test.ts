@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DeliveryReport } from '../../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
-import { groupPods, listWaiting } from '../../../../src/controller/status/collect/causes.ts';
+import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
+import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
@@ -65,7 +66,7 @@ test('a remedy names the way in which Vault is managed', async () => {
   ] as const;
   const remedies = listWaiting(pods, rig.clock, { managedBy: 'terraform' })
     .toArray()
-    .map(({ cause }) => cause.remedy);
+    .map(({ remedy }) => remedy);
   assert.equal(remedies.filter((it) => String(it).includes('--output terraform')).length, 3);
 });
 

@@ -1,0 +1,75 @@
+/** Groups the problems that have the same reason and need the same remedy. */
+
+import { commandsIn } from '../../../shared/base/advice.ts';
+import {
+  type Problem,
+  SEVERITY_RANK,
+  type Subject,
+} from '../../../shared/wire/problems/problem.ts';
+import { type PodGroup, type PodGroups, timeText } from '../status.ts';
+
+const MAX_GROUPS = 12;
+const MAX_PODS_IN_GROUP = 50;
+
+interface Members {
+  count: number;
+  readonly oldest: Problem[];
+}
+
+/** Its size does not depend on the number of pods with one cause. */
+export class PodGrouper {
+  readonly #byCause = new Map<string, Members>();
+  readonly #counts = { count: 0, problems: 0 };
+  readonly #lastCounted: { count?: Subject; problems?: Subject } = {};
+
+  /** A running pod can have several problems. It counts once if they are added in a row. */
+  add(problem: Problem): void {
+    const { reason, subject, since, severity, topic } = problem;
+    this.#countOnce('count', subject);
+    if (severity === 'problem') this.#countOnce('problems', subject);
+    const id = `${reason} ${topic}`.trim();
+    const members = this.#byCause.get(id) ?? { count: 0, oldest: [] };
+    this.#byCause.set(id, members);
+    members.count += 1;
+    const { oldest } = members;
+    oldest.splice(oldest.findLastIndex((one) => one.since <= since) + 1, 0, problem);
+    oldest.splice(MAX_PODS_IN_GROUP);
+  }
+
+  result(): PodGroups {
+    const all = [...this.#byCause].flatMap(([id, { count, oldest }]) =>
+      oldest[0] ? { id, count, oldest, ...oldest[0] } : [],
+    );
+    const rankOf = ({ severity }: Problem) => SEVERITY_RANK[severity];
+    all.sort((a, b) => rankOf(a) - rankOf(b) || b.count - a.count || a.since - b.since);
+    const groups = all.slice(0, MAX_GROUPS).map((one) => groupOf(one.id, one, one));
+    return { ...this.#counts, groups, omittedGroups: all.length - groups.length };
+  }
+
+  #countOnce(key: 'count' | 'problems', subject: Subject): void {
+    if (this.#lastCounted[key] !== subject) this.#counts[key] += 1;
+    this.#lastCounted[key] = subject;
+  }
+}
+
+export function groupPods(problems: Iterable<Problem>): PodGroups {
+  const grouper = new PodGrouper();
+  for (const problem of problems) grouper.add(problem);
+  return grouper.result();
+}
+
+function groupOf(
+  id: string,
+  { reason, severity, message, remedy, lacksContainer }: Problem & Pick<PodGroup, 'lacksContainer'>,
+  { count, oldest }: Members,
+): PodGroup {
+  const pods = oldest.map(({ subject: { namespace, name, role }, since }) => ({
+    namespace,
+    name,
+    role,
+    time: timeText(since),
+  }));
+  const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
+  const group = { id, reason, severity, message, ...advice, count, pods };
+  return lacksContainer ? { ...group, lacksContainer } : group;
+}
