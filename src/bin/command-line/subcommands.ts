@@ -2,13 +2,13 @@ import { Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
+import { USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
 import type { RunCommand } from '../../cli/run/run-app.ts';
 import type { ScriptCommand } from '../../cli/setup/run-script.ts';
 import type { SetupFlags } from '../../cli/setup/run-setup.ts';
-import { USUAL_SELECTOR } from '../../cli/status/port-forwards.ts';
 import type { UsesCommand } from '../../cli/uses/run-uses.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
 import { parsePort } from '../../shared/config/schema/value-types.ts';

@@ -1,0 +1,132 @@
+/** Finds the controllers' pods with kubectl, which knows every way to authenticate. */
+import { execFile } from 'node:child_process';
+import { fieldsIn } from '../../../shared/base/json.ts';
+import { escapeControls } from '../../../shared/base/sanitize.ts';
+import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
+import { choiceFlags } from '../../../shared/kube/api/kubeconfig-choice.ts';
+import type { List, Pod } from '../../../shared/wire/kubernetes.ts';
+
+/** Which pods are the controllers. */
+export interface ControllerChoice extends KubeconfigChoice {
+  /** By default all, or that of the kubeconfig if the user may not list all. */
+  readonly namespace?: string | undefined;
+  readonly selector: string;
+}
+
+export interface ControllerPod {
+  readonly namespace: string;
+  readonly name: string;
+  /** The flags that select its installation. */
+  readonly installation: string;
+}
+
+/** Long enough to log in with a browser. */
+const LIST_MS = 60_000;
+export const USUAL_SELECTOR = 'app=kubernetes-vault';
+/** The chart adds this label if its values, or its alias as a subchart, have changed the usual one. */
+const SPARE_SELECTOR = 'boostport.com/app=kubernetes-vault';
+export const FORBIDDEN = /forbidden/i;
+const RELEASE_LABEL = 'app.kubernetes.io/instance';
+/** How each command reaches the controllers once it has found them. */
+const SUBRESOURCES = { status: 'pods/portforward', doctor: 'pods/exec' } as const;
+
+export class ControllerFinder {
+  /** The arguments that select the cluster for kubectl. */
+  readonly flags: readonly string[];
+  readonly #choice: ControllerChoice;
+  readonly #command: keyof typeof SUBRESOURCES;
+  readonly #signal: AbortSignal;
+  #namespace: string | undefined;
+  #mayListAll = true;
+
+  constructor(choice: ControllerChoice, command: keyof typeof SUBRESOURCES, signal: AbortSignal) {
+    this.flags = (['kubeconfig', 'context'] as const).flatMap((name) =>
+      choice[name] ? [`--${name}=${choice[name]}`] : [],
+    );
+    this.#choice = choice;
+    this.#command = command;
+    this.#signal = signal;
+    this.#namespace = choice.namespace;
+  }
+
+  /** @throws Error that says why no controllers were found, and what to do */
+  async find(): Promise<ControllerPod[]> {
+    const { selector } = this.#choice;
+    let pods = await this.#listPods(selector);
+    if (pods.length === 0 && selector === USUAL_SELECTOR)
+      pods = await this.#listPods(SPARE_SELECTOR);
+    const installations = [...new Set(pods.map(({ installation }) => installation))];
+    if (installations.length === 1) {
+      this.#namespace = pods[0]?.namespace;
+      return pods;
+    }
+    if (pods.length === 0 && this.#namespace === undefined && !this.#mayListAll)
+      throw this.#mayNotList();
+    throw new Error(
+      pods.length === 0
+        ? `found no running pod with the label ${selector}: check that the controllers are running, or name them with --namespace and --selector`
+        : ['found several installations; choose one with', ...installations].join('\n  '),
+    );
+  }
+
+  missingPermission(action: string): Error {
+    return new Error(
+      `you don't have permission to ${action}. ${this.#command} requires permission to list pods and to create ${SUBRESOURCES[this.#command]} in the controllers' namespace, so ask your platform team. ` +
+        `To see your own namespace's problems without those permissions, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
+    );
+  }
+
+  async #listPods(selector: string): Promise<ControllerPod[]> {
+    const query = [`--selector=${selector}`, '--field-selector=status.phase=Running'];
+    const list = (...scope: string[]) =>
+      kubectl(['get', 'pods', ...this.flags, ...scope, ...query, '--output=json'], this.#signal);
+    const listOwn = (error: Error) => {
+      if (!FORBIDDEN.test(error.message)) throw error;
+      this.#mayListAll = false;
+      return list();
+    };
+    const listed =
+      this.#namespace === undefined
+        ? list('--all-namespaces').catch(listOwn)
+        : list(`--namespace=${this.#namespace}`);
+    const json = await listed.catch((error: Error) => {
+      throw FORBIDDEN.test(error.message) ? this.#mayNotList() : error;
+    });
+    const { items }: List<Pod> = fieldsIn(json);
+    return (items ?? []).map(controllerPod);
+  }
+
+  #mayNotList(): Error {
+    return this.missingPermission(
+      this.#namespace === undefined
+        ? 'list pods in all namespaces to find the controllers (if you can list pods in their namespace, specify it with --namespace)'
+        : `list pods in the namespace ${this.#namespace}`,
+    );
+  }
+}
+
+function controllerPod({ metadata }: Pod): ControllerPod {
+  const { namespace = '', name = '', labels } = metadata ?? {};
+  const release = labels?.[RELEASE_LABEL];
+  const selector = release ? ` --selector ${RELEASE_LABEL}=${release}` : '';
+  return { namespace, name, installation: `--namespace ${namespace}${selector}` };
+}
+
+function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
+  const options = { signal, timeout: LIST_MS, maxBuffer: 64_000_000 };
+  return new Promise((resolve, reject) => {
+    execFile('kubectl', args, options, (error, stdout, stderr) => {
+      if (error === null) return resolve(stdout);
+      const why =
+        error.code === 'ENOENT'
+          ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
+          : lastLine(stderr) || 'kubectl did not answer';
+      reject(new Error(`cannot look for the controllers: ${why}`));
+    });
+  });
+}
+
+/** kubectl repeats the names of the kubeconfig as they are. */
+export function lastLine(output: string): string {
+  return escapeControls(output.trim().split('\n').at(-1) ?? '');
+}
