@@ -2,6 +2,7 @@ import { styleText } from 'node:util';
 import * as say from '../../controller/status/describe.ts';
 import * as sayOfRevisions from '../../controller/status/describe-revisions.ts';
 import * as sayOfWriters from '../../controller/status/describe-writers.ts';
+import { headline } from '../../controller/status/headline.ts';
 import type {
   ControllerStatus,
   RevisionList,
@@ -59,7 +60,7 @@ export function renderStatus(
     const shown = lines.flatMap((line) => (line ? render(line) : []));
     return shown.length === 0 ? [] : [paint('bold', title), ...shown].join('\n');
   });
-  return `${[render(say.headline(status, view.isFiltered)), ...blocks].join('\n\n')}\n`;
+  return `${[render(headline(status, view.isFiltered)), ...blocks].join('\n\n')}\n`;
 }
 
 function urgencyOf(lines: readonly Line[]): number {

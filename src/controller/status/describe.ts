@@ -10,7 +10,6 @@ import {
   FAILURES_FOR_MS,
   MAX_FAILURE_ROWS,
   type PodGroup,
-  type PodGroups,
   type Status,
 } from './status.ts';
 
@@ -26,123 +25,11 @@ export const MARKS: Readonly<Record<Verdict['severity'], string>> = {
   problem: '✗',
 };
 
-/** The one thing to know first. */
-export function headline(status: Status, isFiltered: boolean): Verdict {
-  const { leader, source, waiting, controllers } = status;
-  const pod = isFiltered ? 'matching pod' : 'pod';
-  if (leader === null) {
-    return { severity: 'problem', text: 'There is no leader, so new pods get no credentials' };
-  }
-  const ofLeader = controllers.find((one) => one.pod === leader.pod);
-  if (ofLeader?.unreachable) {
-    const text = `Cannot reach the leader, ${leader.pod}, which alone knows whether pods are waiting`;
-    return { severity: 'warning', text };
-  }
-  if (leader.pod !== source) {
-    const text = `${source} is a standby. Only the leader, ${leader.pod}, knows which pods are waiting`;
-    return { severity: 'notice', text };
-  }
-  if (waiting.problems > 0) return waitingVerdict(waiting, pod);
-  const failing = ofLeader?.checks.find(({ problem }) => problem !== null);
-  if (failing) return { severity: 'problem', text: `The leader is not ready: ${failing.problem}` };
-  if (ofLeader?.unfit) {
-    return { ...stateOf(ofLeader, status), text: `The leader ${ofLeader.unfit.message}` };
-  }
-  const ofRunning = runningVerdict(status, pod);
-  if (status.writers.missing && ofRunning?.severity !== 'problem') {
-    const writers = counted(
-      status.writers.missing,
-      'writer of real Secrets is',
-      'writers of real Secrets are',
-    );
-    return { severity: 'problem', text: `${writers} missing` };
-  }
-  if (ofRunning !== undefined) return ofRunning;
-  const other = workloadVerdict(status, pod) ?? writerVerdict(status) ?? overdueVerdict(status);
-  if (other !== undefined) return other;
-  const matchesNothing = isFiltered && listsNothing(status);
-  const summary = matchesNothing ? 'Nothing matches the filter' : `No ${pod} is stuck`;
-  const unwell = controllers.filter((one) => stateOf(one, status).severity !== 'ok');
-  if (unwell.length > 0) {
-    const which = counted(unwell.length, 'controller needs', 'controllers need');
-    return { severity: 'warning', text: `${summary}, but ${which} attention` };
-  }
-  if (matchesNothing) return { severity: 'notice', text: `${summary}. ${WHAT_FILTERS_SEARCH}` };
-  return { severity: 'ok', text: summary };
-}
-
-const WHAT_FILTERS_SEARCH =
-  "It searches the names and roles of pods with a problem or a recent delivery. For a secret's path, run kubernetes-vault uses PATH";
-
-/** A filter can match a failing Secret, but not the pod of its writer. */
-function writerVerdict({ writers }: Status): Verdict | undefined {
-  if (!writers.deployments.some(({ state }) => state === 'failing')) return undefined;
-  return { severity: 'warning', text: 'A writer of real Secrets reports problems' };
-}
-
-function listsNothing(status: Status): boolean {
-  const { waiting, expiring, stale, writers, rollouts, revisions, rotations } = status;
-  const lists = [waiting, expiring, stale, writers, rollouts, revisions, rotations];
-  return (
-    !lists.some((list) => list?.count) && status.deliveries.length + status.failures.length === 0
-  );
-}
-
-function waitingVerdict({ problems, groups }: PodGroups, pod: string): Verdict {
-  const lacking = groups
-    .filter(({ lacksContainer }) => lacksContainer)
-    .reduce((sum, { count }) => sum + count, 0);
-  const stuck = problems - lacking;
-  const texts = [
-    stuck > 0 && `${counted(stuck, `${pod} is`, `${pod}s are`)} stuck`,
-    lacking > 0 &&
-      `${counted(lacking, `${pod} has`, `${pod}s have`)} no init container to fetch secrets`,
-  ];
-  return { severity: 'problem', text: texts.filter(Boolean).join(', and ') };
-}
-
-/** What has happened comes before what soon will. */
-function runningVerdict({ stale, expiring }: Status, pod: string): Verdict | undefined {
-  const have = (count: number) => counted(count, `${pod} has`, `${pod}s have`);
-  if (stale.problems) {
-    return { severity: 'problem', text: `${have(stale.problems)} a secret that no longer works` };
-  }
-  if (expiring.groups[0] !== undefined && (expiring.problems > 0 || !isAtRisk(stale))) {
-    const text = `${have(expiring.count)} a secret or token that has expired or soon will`;
-    return { severity: expiring.groups[0].severity, text };
-  }
-  if (!isAtRisk(stale)) return undefined;
-  return { severity: 'warning', text: `Some ${pod}s have a secret that is not kept current` };
-}
-
-function workloadVerdict(status: Status, pod: string): Verdict | undefined {
-  if (status.rollouts?.problems) {
-    const workloads = counted(status.rollouts.problems, 'workload does', 'workloads do');
-    return { severity: 'problem', text: `${workloads} not get the new version of a secret` };
-  }
-  if (status.revisions?.failing) {
-    const workloads = counted(status.revisions.failing, 'workload has', 'workloads have');
-    return { severity: 'warning', text: `No ${pod} is stuck, but ${workloads} a failing revision` };
-  }
-  return undefined;
-}
-
-function overdueVerdict({ oldestChecks }: Status): Verdict | undefined {
-  const kinds = oldestChecks.filter(({ isOverdue }) => isOverdue).map(({ kind }) => kind);
-  if (kinds.length === 0) return undefined;
-  const text = `The leader is behind with its checks (${kinds.join(', ')}), so it may have missed a problem`;
-  return { severity: 'warning', text };
-}
-
 export function checkVerdict({ kind, time, isOverdue }: CheckStatus, now: string): Verdict {
   const age = between(time, now);
   return isOverdue
     ? { severity: 'warning', text: `${kind}: some have not been checked for ${age}` }
     : { severity: 'ok', text: `${kind}: the oldest check is ${age} old` };
-}
-
-function isAtRisk(stale: PodGroups): boolean {
-  return stale.groups[0]?.severity === 'warning';
 }
 
 /** A group of pods, and how to describe the time of each. */

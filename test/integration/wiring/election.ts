@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { connect, type ListenOptions, Server } from 'node:net';
 import { mock, test } from 'node:test';
 import { connect as connectByTls } from 'node:tls';
-import { headline } from '../../../src/controller/status/describe.ts';
+import { headline } from '../../../src/controller/status/headline.ts';
 import { idle } from '../../support/installation/image.ts';
 import { aPod } from '../../support/kube/pods.ts';
 import { serviceEndpoints } from '../../support/kubelet/service-endpoints.ts';

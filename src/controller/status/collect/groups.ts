@@ -60,7 +60,14 @@ export function groupPods(problems: Iterable<Problem>): PodGroups {
 
 function groupOf(
   id: string,
-  { reason, severity, message, remedy, lacksContainer }: Problem & Pick<PodGroup, 'lacksContainer'>,
+  {
+    reason,
+    severity,
+    owner,
+    message,
+    remedy,
+    lacksContainer,
+  }: Problem & Pick<PodGroup, 'lacksContainer'>,
   { count, oldest }: Members,
 ): PodGroup {
   const pods = oldest.map(({ subject: { namespace, name, role }, since }) => ({
@@ -70,6 +77,6 @@ function groupOf(
     time: timeText(since),
   }));
   const advice = { remedy: String(remedy), commands: commandsIn(remedy) };
-  const group = { id, reason, severity, message, ...advice, count, pods };
+  const group = { id, reason, severity, owner, message, ...advice, count, pods };
   return lacksContainer ? { ...group, lacksContainer } : group;
 }

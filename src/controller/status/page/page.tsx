@@ -1,7 +1,8 @@
 /** The status page. It runs in the browser, and shows `/status.json`. */
 import { render, type VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { headline, MARKS, type Verdict } from '../describe.ts';
+import { MARKS, type Verdict } from '../describe.ts';
+import { headline } from '../headline.ts';
 import { isOfLeader, type Status } from '../status.ts';
 import { Deliveries } from './deliveries.tsx';
 import { OldestChecks } from './oldest-checks.tsx';

@@ -119,7 +119,7 @@ test('without the policy, a pod that ran before any controller is reported every
   assert.match(
     shown.printed,
     quoting(
-      'src/controller/status/describe.ts',
+      'src/controller/status/problems.ts',
       /^✗ 1 pod has /,
       'no init container to fetch secrets',
       /\n/,
@@ -241,7 +241,7 @@ test('a reference that no policy has rewritten gets the remedy for its cause, an
   assert.match(
     shown.printed,
     quoting(
-      'src/controller/status/describe.ts',
+      'src/controller/status/problems.ts',
       /^✗ 3 pods have /,
       'no init container to fetch secrets',
       /\n/,

@@ -47,7 +47,7 @@ test('the status follows the leader, and keeps the deliveries of one that has di
 test('a controller that hangs delays the status by a second', async () => {
   const { read, clock } = cluster({ a: aStatus('a'), b: new Promise(() => {}) });
   const [status] = await Promise.all([read(''), clock.advanceAsync(1_000)]);
-  assert.match(text(status), /^! No pod is stuck, but 1 controller needs attention/);
+  assert.match(text(status), /^! The standby b does not answer/);
 });
 
 test('a quiet cluster takes a few lines', () => {
@@ -61,7 +61,7 @@ test('a quiet cluster takes a few lines', () => {
 test('without a working leader, the status does not claim that all is well', () => {
   assert.match(
     text(aStatus('a', 'b\x1b[2J')),
-    /^… a is a standby. Only the leader, b\?\[2J, knows/,
+    /^… This controller, a, is a standby. Only the leader, b\?\[2J, knows/,
   );
   assert.match(text(aStatus('a', 'a', { leader: null })), /^✗ There is no leader/);
   const silent = unreachable('b', 'refused');
@@ -119,7 +119,7 @@ test('S48 the status names a controller that is unfit to lead, and says that it 
   const { read } = cluster({ a: aStatus('a'), b: aStatus('b', 'a', { controllers }) });
   assert.match(
     text(await read('')),
-    /^! .*1 controller needs attention.*\n✗ b {2}standby, unfit to lead\n +stepped down 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
+    /^! The standby b cannot use Vault.*\n✗ b {2}standby, unfit to lead\n +stepped down 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
   );
   assert.match(text(aStatus('b', 'b', { controllers })), /^✗ The leader cannot use Vault/);
 });
@@ -143,6 +143,6 @@ test('a filter that matches nothing gets no tick', () => {
   const filtered = (status: Status) => renderStatus(status, { isFiltered: true, colours: false });
   assert.match(filtered(aStatus('a')), /^… Nothing matches.*kubernetes-vault uses PATH\n/);
   const controllers = [unreachable('b', 'refused')];
-  assert.match(filtered(aStatus('a', 'a', { controllers })), /^! Nothing matches.*1 controller/);
+  assert.match(filtered(aStatus('a', 'a', { controllers })), /^! The standby b does not answer/);
   assert.match(filtered(aStatus('a', 'a', { deliveries: [aDelivery('web', 10)] })), /^✓/);
 });

@@ -45,7 +45,7 @@ test('a failing release with the same secrets has no condition, and is shown all
   web.deploy('broken');
   await advanceSeconds(30);
   assert.deepEqual(world.conditions(), ['current']);
-  assert.match(textOf(world), /^! No pod is stuck, but 1 workload has a failing revision\n/);
+  assert.match(textOf(world), /^! 1 workload has a failing revision\n/);
   assert.match(textOf(world), /only its release differs from the last good one\n.*release B/);
   assert.doesNotMatch(textOf(world), /previous release/);
 });

@@ -7,7 +7,8 @@ import {
 } from '../../../../src/controller/freshness/problems.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../../src/controller/status/collect/running.ts';
-import { headline, runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
+import { runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
+import { headline } from '../../../../src/controller/status/headline.ts';
 import type { Status } from '../../../../src/controller/status/status.ts';
 import { advise, runnable } from '../../../../src/shared/base/advice.ts';
 import type { ProblemReason } from '../../../../src/shared/wire/secret-problem.ts';

@@ -51,7 +51,7 @@ for (const [kind, remedy] of [
     const { log, metrics, uses, printed } = monitoring(kind);
     for (const mebibytes of [185, 175, 185]) uses(mebibytes, 60);
     assert.match(log.lines.join('\n'), /^warn: .*uses 185 of its \w+'s 256 MiB.*$/);
-    assert.match(printed(), /^! .*1 controller needs attention.*! a {2}leader, low on memory/s);
+    assert.match(printed(), /^! The leader is low on memory.*! a {2}leader, low on memory/s);
     assert.match(printed(), remedy);
     assert.ok((await metrics.expose()).includes(`limit_bytes{kind="${kind}"} ${256 * MIB}`));
     uses(150, 15);
