@@ -12,7 +12,7 @@ import { Secret } from '../shared/base/secret.ts';
 import { LateError, timeoutAt } from '../shared/base/timeouts.ts';
 import { clientTls } from '../shared/base/trust.ts';
 import type { Environment, ReadFile } from '../shared/base/user-text.ts';
-import { saysApiOutage } from '../shared/wire/api-outage.ts';
+import { type KubeReason, reasonOfRefusal } from '../shared/wire/api-refusal.ts';
 import { RejectedError } from './entry-error.ts';
 
 export const FIELD_MANAGER = 'vault-secrets';
@@ -148,9 +148,10 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
     invalid.join(', ') || (text(object['message']) ?? ''),
     values.map((value) => new Secret(value)),
   );
-  if (saysApiOutage(`${status} ${reason}`))
+  const refusal = reasonOfRefusal(status, object);
+  if (refusal === 'outage')
     throw new UnavailableError(`the API server answered ${status}: ${reason}`);
-  const details = detailsOf(status, text(object['message']) ?? '', mistakes[0] ?? {});
+  const details = detailsOf(status, refusal, mistakes[0] ?? {});
   const hint =
     details.cause === 'not-json'
       ? ': the value is not a valid JSON object; use toJSON for each value in its template'
@@ -161,12 +162,12 @@ export function accepted<T>({ status, object }: ApiAnswer, sent: readonly string
 /** Recognizes one of the causes in a Status. */
 function detailsOf(
   status: number,
-  message: string,
+  refusal: KubeReason | undefined,
   { field, reason }: Fields,
 ): RejectedError['details'] {
   if (status === 413) return { cause: 'too-large' };
-  if (status === 403 && message.includes('is forbidden: exceeded quota')) return { cause: 'quota' };
-  if (reason === 'NamespaceTerminating') return { cause: 'namespace-terminating' };
+  if (refusal === 'quota-exceeded') return { cause: 'quota' };
+  if (refusal === 'namespace-terminating') return { cause: 'namespace-terminating' };
   if (reason === 'FieldValueTooLong' && field === 'data') return { cause: 'too-large' };
   const dataKey = KEYS_OF_TYPES.find((key) => field === `data[${key}]`);
   if (dataKey === undefined) return {};

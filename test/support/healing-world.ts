@@ -217,7 +217,8 @@ export class HealingWorld {
     if (app && method === undefined) return this.#workloadOf(app);
     if (method !== 'DELETE') return { resources: [{ name: 'mutatingadmissionpolicies' }] };
     const { dryRun, preconditions } = (body?.value ?? {}) as KubeObject;
-    if (dryRun && this.hasGuard) throw new FinalKubeError('rejected', '', GUARD_DENIAL);
+    if (dryRun && this.hasGuard)
+      throw new FinalKubeError('rejected', '', GUARD_DENIAL, { reason: 'guard-denied' });
     if (dryRun) return {};
     const pod = this.pods.get(preconditions.uid);
     if (`${pod?.version}` !== preconditions.resourceVersion || !pod)

@@ -11,11 +11,11 @@ import type { Secret } from '../../shared/base/secret.ts';
 import type { Timeout } from '../../shared/base/timeouts.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
-  CIDR_MISMATCH,
   FinalVaultError,
   isVaultError,
   type VaultErrorKind,
 } from '../../shared/vault/client/vault-error.ts';
+import type { VaultReason } from '../../shared/vault/client/vault-reason.ts';
 import {
   destroySecretId,
   lookupWrappingToken,
@@ -61,6 +61,7 @@ export function isSafelyWithinTtl({ requestedAt, ttlMs }: WrappingToken, now: nu
 
 export interface VaultFailure {
   readonly kind: VaultErrorKind;
+  readonly reason?: VaultReason | undefined;
   readonly retryable: boolean;
   /** The error message, already sanitised. */
   readonly detail: string;
@@ -172,7 +173,7 @@ async function mintForAddresses(
     try {
       return { ...(await mintSecretId(client, request)), roleAsWritten };
     } catch (error) {
-      if (!isVaultError(error) || !error.detail.includes(CIDR_MISMATCH)) throw error;
+      if (!isVaultError(error) || error.reason !== 'cidr-mismatch') throw error;
       firstCidrError ??= error;
     }
   }
@@ -244,7 +245,7 @@ export function toVaultFailure(error: unknown): VaultFailure {
   if (isVaultError(error)) {
     const { text, timeout } = withoutAdvice(error.detail, error.cause);
     if (text === error.detail && !timeout) return error;
-    return { kind: error.kind, retryable: true, detail: text, timeout };
+    return { kind: error.kind, reason: error.reason, retryable: true, detail: text, timeout };
   }
   const detail = sanitize(`internal error: ${String(error)}`);
   return { kind: 'malformed', retryable: true, detail };

@@ -3,7 +3,7 @@ import type { Clock } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';
-import { asKubeError, isNamespaceTerminating } from '../../shared/kube/api/kube-error.ts';
+import { asKubeError } from '../../shared/kube/api/kube-error.ts';
 import {
   encodeExpiry,
   encodeRevisions,
@@ -148,7 +148,7 @@ export class Recorder {
       else this.#stored.set(namespace, { digest: digestOf(lines), expiresAt });
     } catch (thrown) {
       const error = asKubeError(thrown);
-      if (error.kind === 'notFound' || isNamespaceTerminating(error)) return;
+      if (error.kind === 'notFound' || error.reason === 'namespace-terminating') return;
       const isTemporary =
         error.kind === 'unreachable' || error.kind === 'throttled' || error.kind === 'conflict';
       this.#pending.set(namespace, clock.now() + (isTemporary ? RETRY_MS : intervalMs));

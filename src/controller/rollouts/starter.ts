@@ -2,7 +2,6 @@ import type { Term } from '../../shared/base/term.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
-import { saysApiOutage } from '../../shared/wire/api-outage.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
@@ -100,9 +99,9 @@ export class Starter {
       const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
       workload.setPatched(patched, changes, clock.wallClock());
     } catch (error) {
-      const { kind, detail } = asKubeError(error);
+      const { kind, reason, detail } = asKubeError(error);
       // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
-      if (kind === 'conflict' || kind === 'unreachable' || saysApiOutage(detail)) return;
+      if (kind === 'conflict' || kind === 'unreachable' || reason === 'outage') return;
       return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
     }
 

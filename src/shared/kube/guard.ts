@@ -1,5 +1,4 @@
 /** A guard is a ValidatingAdmissionPolicy that limits a right of the controllers further than RBAC can. */
-import { saysGuardDenied } from '../wire/released-sentences.ts';
 import { asKubeError } from './api/kube-error.ts';
 
 /** @throws any other error of the request */
@@ -8,7 +7,7 @@ export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolea
     await request;
     return false;
   } catch (error) {
-    if (saysGuardDenied(asKubeError(error).detail)) return true;
+    if (asKubeError(error).reason === 'guard-denied') return true;
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 import { time } from '../base/json.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus } from '../wire/kubernetes.ts';
-import { saysSecretIsUnserved } from '../wire/released-sentences.ts';
+import { unservedSecretPrefix } from '../wire/policy-protocol.ts';
 import { decodeInit, type InitFacts, isStartedSidecar, settingIn } from './init-facts.ts';
 import { type VariablesOnNode, variablesOnNode } from './kubelet-versions.ts';
 import { decodeOurContainer, type OurContainer } from './our-container.ts';
@@ -113,7 +113,7 @@ function warningsOf(
 ): Pick<PodFacts, 'warnings'> {
   const noted = settingIn(metadata.annotations?.[ANNOTATION.warnings])
     ?.split('\n')
-    .filter((line) => !unservedSecret || !saysSecretIsUnserved(line, unservedSecret))
+    .filter((line) => !unservedSecret || !line.startsWith(unservedSecretPrefix(unservedSecret)))
     .join('\n');
   if (!noted) return {};
   return { warnings: { text: noted, createdAt: time(metadata.creationTimestamp) ?? 0 } };

@@ -7,7 +7,7 @@ import { type Clock, pause } from '../base/clock.ts';
 import { type Environment, parseBoolean } from '../base/user-text.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
 import type { KubeEvent, StringMap } from '../wire/kubernetes.ts';
-import { probeAnswerIn } from '../wire/released-sentences.ts';
+import { PROBE_ANSWER } from '../wire/policy-protocol.ts';
 import type { KubeClient } from './api/kube-client.ts';
 import { asKubeError, isKubeError, type KubeError } from './api/kube-error.ts';
 import { RecentMap } from './events/event-queue.ts';
@@ -111,7 +111,7 @@ export class PolicyProbe {
 
   async #askInjection(namespace: string): Promise<Injection | undefined> {
     const event = await dryRun(this.#deps.client, namespace, { [ANNOTATION.approle]: '' });
-    if (probeAnswerIn(event.message) === undefined) return undefined;
+    if (stateIn(event) === undefined) return undefined;
     const [image, address = ''] = [event.source?.component, event.source?.host].map(settingIn);
     return image ? { image, address } : undefined;
   }
@@ -122,7 +122,7 @@ export class PolicyProbe {
       return 'namespace-excluded';
     }
     for (;;) {
-      const answer = probeAnswerIn((await dryRun(client, namespace, annotations)).message);
+      const answer = stateIn(await dryRun(client, namespace, annotations));
       if (answer !== undefined) return answer;
       if ((await findPolicyApi(client)) === undefined) return 'unsupported';
       if (clock.now() >= this.#loadedBy)
@@ -130,6 +130,12 @@ export class PolicyProbe {
       await pause(clock, RETRY_MS);
     }
   }
+}
+
+/** Undefined if no policy has answered the probe. */
+function stateIn({ message }: KubeEvent): PolicyState | undefined {
+  if (message === PROBE_ANSWER.served) return 'serves';
+  return message === PROBE_ANSWER.notServed ? 'login-off' : undefined;
 }
 
 /** Returns the Event after admission. */

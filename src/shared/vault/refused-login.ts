@@ -19,9 +19,9 @@ export class RefusedLoginError extends FinalVaultError {
   /** Whether Vault gives no reason, as it also does while the API server fails for a moment. */
   readonly isVague: boolean;
 
-  constructor({ kind, request, detail }: VaultError, advice: string) {
+  constructor({ kind, request, detail, reason, status }: VaultError, advice: string) {
     const both = advice.endsWith(wordsOf(detail)) ? detail : `${detail}; ${advice}`;
-    super(kind === 'denied' ? kind : 'rejected', request, both);
+    super(kind === 'denied' ? kind : 'rejected', request, both, { reason, status });
     this.advice = advice;
     this.isVague = wordsOf(detail) === 'permission denied';
   }

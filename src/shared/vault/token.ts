@@ -32,7 +32,7 @@ export function loginAppRole(
   return logIn(client, { name, mount, body }, options).catch((error: unknown) => {
     if (!(error instanceof FinalVaultError && error.kind === 'denied')) throw error;
     const cause = 'failed logins may have locked the role for 15 minutes (user lockout)';
-    throw new FinalVaultError('denied', name, `${error.detail}; ${cause}`);
+    throw new FinalVaultError('denied', name, `${error.detail}; ${cause}`, error);
   });
 }
 
@@ -69,7 +69,9 @@ export function loginKubernetes(
     const error = vaultFailure(cause);
     const advice = explainRefusedLogin(error, credentials);
     if (advice !== undefined) throw new RefusedLoginError(error, advice);
-    throw error.retryable ? error : new RetryableVaultError('unavailable', name, error.detail);
+    throw error.retryable
+      ? error
+      : new RetryableVaultError('unavailable', name, error.detail, error);
   });
 }
 

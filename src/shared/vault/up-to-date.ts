@@ -175,5 +175,5 @@ export function isLagError(error: unknown): boolean {
 /** A refusal that is about the marker must not pass for Vault's answer to the caller's request. */
 function asRetryable(error: VaultError): VaultError {
   if (error.retryable) return error;
-  return new RetryableVaultError('unavailable', error.request, error.detail, { cause: error });
+  return new RetryableVaultError('unavailable', error.request, error.detail, error);
 }

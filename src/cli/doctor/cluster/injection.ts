@@ -2,11 +2,7 @@
 
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
-import {
-  isKubeError,
-  isNamespaceTerminating,
-  type KubeError,
-} from '../../../shared/kube/api/kube-error.ts';
+import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import { EVENTS_RBAC_RULE } from '../../../shared/kube/events/events-api.ts';
 import type { PolicyProbe, PolicyState } from '../../../shared/kube/policy-probe.ts';
 import { OLDER_CLUSTERS_GUIDE } from '../../../shared/kube/versions.ts';
@@ -60,7 +56,7 @@ function checkState(state: PolicyState | KubeError, namespace: string): Finding 
 }
 
 function isGone(error: KubeError): boolean {
-  return error.kind === 'notFound' || isNamespaceTerminating(error);
+  return error.kind === 'notFound' || error.reason === 'namespace-terminating';
 }
 
 /** The names in a list or a pattern, and the namespace that every cluster has. */

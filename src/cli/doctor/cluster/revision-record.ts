@@ -12,7 +12,7 @@ import {
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isNamespaceTerminating } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
 import { isRbacRefusal } from '../../../shared/kube/guard.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { about, type Finding } from '../finding.ts';
@@ -74,7 +74,7 @@ async function examineWriting(
     await dryRunRecord(client, namespace);
   } catch (thrown) {
     const error = asKubeError(thrown);
-    if (error.kind === 'notFound' || isNamespaceTerminating(error)) {
+    if (error.kind === 'notFound' || error.reason === 'namespace-terminating') {
       return it.skipped(`the namespace ${sanitize(namespace)} is not there to try it in`);
     }
     const remedy = isRbacRefusal(error.detail) ? ADD_RULE : remedyForRefusedRecord(error.detail);

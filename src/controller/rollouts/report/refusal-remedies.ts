@@ -5,7 +5,7 @@ import { isRbacRefusal } from '../../../shared/kube/guard.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
 import { ARGO_ROLLOUT } from '../../../shared/kube/workloads/argo-rollout.ts';
 import { kindOf, rbacRuleFor } from '../../../shared/kube/workloads/kinds.ts';
-import { saysGuardDenied } from '../../../shared/wire/released-sentences.ts';
+import { GUARD_MESSAGE_PREFIX } from '../../../shared/wire/policy-protocol.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { RECORDS_RBAC_RULE } from '../records-api.ts';
 
@@ -22,7 +22,7 @@ export function remedyForRefusal(error: string, rbacRule: string): string {
   if (isRbacRefusal(error)) {
     return `grant the controllers the RBAC rule ${rbacRule}, once its guard is installed (${GUARD_GUIDE})`;
   }
-  if (saysGuardDenied(error)) {
+  if (error.includes(GUARD_MESSAGE_PREFIX)) {
     return "exempt the controllers' service account from the mutating webhook or policy that modifies their request";
   }
   if (/^4(00|03|22) |webhook/.test(error)) {

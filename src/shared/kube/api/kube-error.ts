@@ -1,7 +1,8 @@
-import { RequestError } from '../../base/errors.ts';
+import { RequestError, type RequestErrorOptions } from '../../base/errors.ts';
 import { count, elements, fields, text } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
+import { type KubeReason, reasonOfRefusal } from '../../wire/api-refusal.ts';
 import { MalformedJsonError } from './json-stream.ts';
 
 /**
@@ -17,7 +18,7 @@ type RetryableKind = 'throttled' | 'server' | 'unreachable' | 'malformed';
 type FinalKind = 'unauthorized' | 'forbidden' | 'notFound' | 'conflict' | 'gone' | 'rejected';
 
 /** Retrying later may help. */
-export class RetryableKubeError extends RequestError<RetryableKind> {
+export class RetryableKubeError extends RequestError<RetryableKind, KubeReason> {
   override readonly name = 'RetryableKubeError';
   override readonly retryable = true;
   /** From the Retry-After header, in milliseconds. */
@@ -27,7 +28,7 @@ export class RetryableKubeError extends RequestError<RetryableKind> {
     kind: RetryableKind,
     request: string,
     detail: string,
-    options: ErrorOptions & { readonly retryAfterMs?: number } = {},
+    options: RequestErrorOptions<KubeReason> & { readonly retryAfterMs?: number } = {},
   ) {
     super(kind, request, detail, options);
     this.retryAfterMs = options.retryAfterMs ?? 0;
@@ -38,7 +39,7 @@ export class RetryableKubeError extends RequestError<RetryableKind> {
  * Retrying the same request does not help until someone changes the permissions or the
  * configuration.
  */
-export class FinalKubeError extends RequestError<FinalKind> {
+export class FinalKubeError extends RequestError<FinalKind, KubeReason> {
   override readonly name = 'FinalKubeError';
   override readonly retryable = false;
   /** The RBAC rule that would allow the request, if the API server has denied it for lack of one. */
@@ -48,7 +49,7 @@ export class FinalKubeError extends RequestError<FinalKind> {
     kind: FinalKind,
     request: string,
     detail: string,
-    options: ErrorOptions & { readonly missingRule?: string | undefined } = {},
+    options: RequestErrorOptions<KubeReason> & { readonly missingRule?: string | undefined } = {},
   ) {
     super(kind, request, detail, options);
     this.missingRule = options.missingRule;
@@ -65,11 +66,6 @@ export function isKubeError(error: unknown): error is KubeError {
 export function asKubeError(error: unknown): KubeError {
   if (isKubeError(error)) return error;
   throw error;
-}
-
-/** Nothing can be created in a namespace that is being deleted, whatever the permissions are. */
-export function isNamespaceTerminating({ detail }: KubeError): boolean {
-  return detail.includes('because it is being terminated');
 }
 
 const KIND_OF_STATUS: Readonly<Record<number, FinalKind>> = {
@@ -114,15 +110,19 @@ export function refusalError(
   if (causes.some(({ reason }) => reason === 'ResourceVersionTooLarge')) {
     return new FinalKubeError('gone', request, detail);
   }
+  const reason = reasonOfRefusal(refusal.code, status);
   if (refusal.code === 429 || refusal.code >= 500) {
     const kind = refusal.code === 429 ? 'throttled' : 'server';
-    return new RetryableKubeError(kind, request, detail, { retryAfterMs: retryAfterMs(refusal) });
+    return new RetryableKubeError(kind, request, detail, {
+      reason,
+      retryAfterMs: retryAfterMs(refusal),
+    });
   }
   const kind = KIND_OF_STATUS[refusal.code] ?? 'rejected';
   // The detail is cut, so long names can push the verb and the resource out of it.
   const [, verb, resource = '', group = ''] = DENIED_BY_AUTHORIZER.exec(words) ?? [];
   const missingRule = verb && formatRbacRule({ verb, group, resource });
-  return new FinalKubeError(kind, request, detail, { missingRule });
+  return new FinalKubeError(kind, request, detail, { reason, missingRule });
 }
 
 /** As it is written under `rules` in a Role. */
@@ -152,6 +152,7 @@ export function withRbacHint(error: unknown, request: string, rbacRule: string):
     const detail = `${error.detail} (the service account needs ${rbacRule})`;
     return new FinalKubeError(error.kind, request, detail, {
       cause: error,
+      reason: error.reason,
       missingRule: error.missingRule,
     });
   }

@@ -2,7 +2,7 @@ import { inBackground, Sleeper } from '../../base/background.ts';
 import type { Cancel, Timing } from '../../base/clock.ts';
 import type { Logger } from '../../base/logger.ts';
 import { TokenBucket } from '../../base/token-bucket.ts';
-import { asKubeError, isNamespaceTerminating, type KubeError } from '../api/kube-error.ts';
+import { asKubeError, type KubeError } from '../api/kube-error.ts';
 import { Retries, type RetryPolicy } from '../retries.ts';
 import {
   EVENT_RANK,
@@ -222,7 +222,7 @@ export class EventRecorder {
 
   #refused(notice: CompactNotice, error: KubeError): void {
     const { clock, logger } = this.#deps;
-    if (error.kind !== 'forbidden' || isNamespaceTerminating(error)) {
+    if (error.kind !== 'forbidden' || error.reason === 'namespace-terminating') {
       this.#countDropped(notice);
       return logger.debug({ error }, 'the API server refused an Event');
     }

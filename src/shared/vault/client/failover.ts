@@ -3,6 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import { type Attempt, onAnyNode } from '../../base/other-node.ts';
 import { isOutage } from './outage.ts';
 import { FinalVaultError, RetryableVaultError, type VaultError } from './vault-error.ts';
+import { isLoginPath } from './vault-reason.ts';
 
 /** If one of three nodes is bad and a load balancer chooses at random, all attempts fail once in 81 times. */
 const MAX_ATTEMPTS = 4;
@@ -13,9 +14,9 @@ const TURNED_AWAY: readonly (number | undefined)[] = [502, 503];
 export function leavesNode(error: VaultError | undefined): boolean {
   if (error === undefined) return false;
   // OpenBao answers 500 for a secret_id that is gone, which is not a fault.
-  if (error.retryable) return !error.detail.includes('failed to find accessor entry');
+  if (error.retryable) return error.reason !== 'secret-id-gone';
   // A standby that lags does not know a new wrapping token, which looks like a theft. So the second look asks another node.
-  return error.detail.includes('wrapping token is not valid');
+  return error.reason === 'wrapping-token-gone';
 }
 
 /** Runs the attempts at one request. */
@@ -69,5 +70,5 @@ function isSafeToRepeat(error: RetryableVaultError, path: string, knownRefusal?:
   if (!TURNED_AWAY.includes(status) || path === 'sys/wrapping/unwrap') return false;
   // Logins with used secret_ids lock the role. But behind a proxy that balances each request, every third login can
   // meet a node that has been sealed all along.
-  return !/^auth\/.+\/login$/.test(path) || detail === knownRefusal;
+  return !isLoginPath(path) || detail === knownRefusal;
 }

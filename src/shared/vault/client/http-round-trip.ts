@@ -8,6 +8,7 @@ import { followNode } from '../../base/other-node.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { LateError, timeoutAt } from '../../base/timeouts.ts';
 import type { VaultAgents } from './http-agents.ts';
+import type { VaultReason } from './vault-reason.ts';
 
 /** Far above any documented answer: five times a CA bundle of a hundred certificates. */
 const MAX_ANSWER_MIB = 1;
@@ -49,13 +50,17 @@ export class HttpFailure extends Error {
   readonly foreign: boolean;
   /** Whether the request had a connection to go out on. */
   readonly maybeSent: boolean;
+  readonly reason: VaultReason | undefined;
 
   constructor(cause: Error, address: string, maybeSent: boolean) {
-    const isNotHttp = failedConnection(cause).problem === 'not-http';
+    const { problem } = failedConnection(cause);
+    const isNotHttp = problem === 'not-http';
     // A parser's error holds the bytes that could not be parsed, and so perhaps a secret.
     super(explainFailure(cause, address), isNotHttp ? undefined : { cause });
     this.foreign = isNotHttp || cause instanceof OversizeError;
     this.maybeSent = maybeSent;
+    if (isUntrusted(cause)) this.reason = 'bad-certificate';
+    else if (problem === 'refused') this.reason = 'connection-refused';
   }
 }
 

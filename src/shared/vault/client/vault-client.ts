@@ -216,9 +216,13 @@ async function exchange(
   const attempt = (url: URL, note = '') =>
     sendTo(url).catch((error: unknown) => {
       if (!(error instanceof HttpFailure)) throw error;
-      const { foreign, maybeSent: maybeDone, cause } = error;
+      const { foreign, maybeSent: maybeDone, cause, reason } = error;
       const kind = foreign ? 'malformed' : 'unreachable';
-      throw new RetryableVaultError(kind, name, `${error.message}${note}`, { cause, maybeDone });
+      throw new RetryableVaultError(kind, name, `${error.message}${note}`, {
+        cause,
+        reason,
+        maybeDone,
+      });
     });
   const answer = await attempt(from);
   if (!REDIRECTS.includes(answer.status)) return answer;

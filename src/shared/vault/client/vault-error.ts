@@ -1,10 +1,11 @@
 import { shortened } from '../../base/bounded.ts';
 import { TRY_HTTPS } from '../../base/connection-problem.ts';
-import { RequestError } from '../../base/errors.ts';
+import { RequestError, type RequestErrorOptions } from '../../base/errors.ts';
 import { count, elements, type Fields, fields, fieldsIn } from '../../base/json.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import type { Secret } from '../../base/secret.ts';
 import type { HttpAnswer } from './http-round-trip.ts';
+import { reasonOfAnswer, type VaultReason } from './vault-reason.ts';
 
 /**
  * Why a request to Vault failed.
@@ -17,34 +18,44 @@ export type VaultErrorKind = RetryableKind | FinalKind;
 type RetryableKind = 'unavailable' | 'throttled' | 'unreachable' | 'malformed';
 type FinalKind = 'denied' | 'missing' | 'rejected';
 
-interface RetryableOptions extends ErrorOptions {
+interface Options extends RequestErrorOptions<VaultReason> {
+  readonly status?: number | undefined;
+}
+
+abstract class BaseVaultError<Kind extends VaultErrorKind> extends RequestError<Kind, VaultReason> {
+  /** The HTTP status of the answer, if there was one. A gateway's own 500 is left out. */
+  readonly status: number | undefined;
+
+  constructor(kind: Kind, request: string, detail: string, options?: Options) {
+    super(kind, request, detail, options);
+    this.status = options?.status;
+  }
+}
+
+interface RetryableOptions extends Options {
   /** See {@link RetryableVaultError.maybeDone}; false where it is left out. */
   readonly maybeDone?: boolean;
-  readonly status?: number;
   readonly retryAfterMs?: number;
 }
 
 /** Vault could not serve the request now; asking again later may help. */
-export class RetryableVaultError extends RequestError<RetryableKind> {
+export class RetryableVaultError extends BaseVaultError<RetryableKind> {
   override readonly name = 'RetryableVaultError';
   override readonly retryable = true;
   /** Whether Vault may have carried out the request: it was sent, but its result was lost. */
   readonly maybeDone: boolean;
-  /** The HTTP status of an answer 5xx, except for a gateway's own 500. */
-  readonly status: number | undefined;
   /** From the Retry-After header of an answer 429; 0 without one. */
   readonly retryAfterMs: number;
 
   constructor(kind: RetryableKind, request: string, detail: string, options?: RetryableOptions) {
     super(kind, request, detail, options);
     this.maybeDone = options?.maybeDone ?? false;
-    this.status = options?.status;
     this.retryAfterMs = options?.retryAfterMs ?? 0;
   }
 }
 
 /** Vault understood and said no; only a change in Vault's or our configuration helps. */
-export class FinalVaultError extends RequestError<FinalKind> {
+export class FinalVaultError extends BaseVaultError<FinalKind> {
   override readonly name = 'FinalVaultError';
   override readonly retryable = false;
 }
@@ -54,15 +65,15 @@ export class DeletedVersionError extends FinalVaultError {
   readonly version: number;
 
   constructor(request: string, detail: string, version: number) {
-    super('missing', request, detail);
+    super('missing', request, detail, { status: 404 });
     this.version = version;
   }
 }
 
 /** A 404 with a message. Vault gives none for a secret or list that doesn't exist, so this one has another cause. */
 export class NoRouteError extends FinalVaultError {
-  constructor(request: string, detail: string) {
-    super('missing', request, detail);
+  constructor(request: string, detail: string, reason?: VaultReason) {
+    super('missing', request, detail, { status: 404, reason });
   }
 }
 
@@ -74,7 +85,11 @@ export function isVaultError(error: unknown): error is VaultError {
 
 /** Whether Vault has passed a request for a secret to its engine, and the engine or the system behind it has failed. */
 export function isEngineError(error: unknown): boolean {
-  return error instanceof RetryableVaultError && error.status === 500;
+  return (
+    error instanceof RetryableVaultError &&
+    error.status === 500 &&
+    error.reason !== 'no-active-node'
+  );
 }
 
 /** Vault and OpenBao answer with these words until they are unsealed. */
@@ -137,21 +152,26 @@ export function errorOfAnswer(
     (status === 500 && !/^(?:auth|sys)\//.test(path)) || path === 'sys/leases/renew';
   const text = mayQuoteEngine ? engineText(words, secrets) : sanitize(words, secrets);
   const detail = `HTTP ${status} from ${origin}${text === '' ? '' : `: ${text}`}`;
+  const reason = reasonOfAnswer(status, words, path);
+  // A gateway's 500 must not count as the failure of an engine, which would show that Vault is running.
+  const known = status === 500 && errors === undefined ? {} : { reason, status };
   const temporary = TEMPORARY.find((one) => status === one.status && errors?.includes(one.error));
-  if (temporary !== undefined || NODE_STATES.includes(status)) {
+  if (temporary !== undefined || reason === 'no-active-node' || NODE_STATES.includes(status)) {
     const maybeDone = temporary?.maybeDone ?? false;
-    return new RetryableVaultError('unavailable', name, detail, { maybeDone });
+    return new RetryableVaultError('unavailable', name, detail, { ...known, maybeDone });
   }
   if (status === 429) {
     // A proxy limits requests before it passes them on, and a standby of OpenBao that lags gives no text. Vault checks
     // a rate limit first, but a lease count quota only after it has used the secret_id.
-    const maybeDone = Boolean(errors) && !errors?.includes('rate limit quota exceeded');
+    const maybeDone = Boolean(errors) && reason !== 'rate-quota';
     const retryAfterMs = retryAfterOf(answer);
-    return new RetryableVaultError('throttled', name, detail, { maybeDone, retryAfterMs });
+    return new RetryableVaultError('throttled', name, detail, {
+      ...known,
+      maybeDone,
+      retryAfterMs,
+    });
   }
-  if (status >= 500 && !errors?.includes(CIDR_MISMATCH)) {
-    // A gateway's 500 must not count as the failure of an engine, which would show that Vault is running.
-    const known = status === 500 && errors === undefined ? {} : { status };
+  if (status >= 500 && reason !== 'cidr-mismatch') {
     // Even after 503: a Vault that is sealed amid a login has used the secret_id up (OpenBao 2.7).
     return new RetryableVaultError('unavailable', name, detail, { maybeDone: true, ...known });
   }
@@ -161,22 +181,28 @@ export function errorOfAnswer(
     const mayRequireTls = status === 400 && origin.startsWith('http:');
     const remedy = `${mayRequireTls ? `${TRY_HTTPS}, or ` : ''}check scheme, host, port and path`;
     const problem = `${detail} (not an answer from Vault; ${remedy})`;
-    return new RetryableVaultError('malformed', name, problem);
+    return new RetryableVaultError('malformed', name, problem, { status });
   }
-  if (status === 403) return new FinalVaultError('denied', name, detail);
-  if (status === 404) return missingError(name, detail, body, errors);
-  return new FinalVaultError('rejected', name, detail);
+  if (status === 403) return new FinalVaultError('denied', name, detail, known);
+  if (status === 404) return missingError(name, detail, body, errors, reason);
+  return new FinalVaultError('rejected', name, detail, known);
 }
 
 /** The 404 for a deleted or destroyed version includes that version's metadata. */
-function missingError(name: string, detail: string, body: string, errors: string): FinalVaultError {
+function missingError(
+  name: string,
+  detail: string,
+  body: string,
+  errors: string,
+  reason?: VaultReason,
+): FinalVaultError {
   const metadata = fields(fields(fieldsIn(body)['data'])['metadata']);
   const version = count(metadata['version']);
   if (version && metadata['destroyed'] === false)
     return new DeletedVersionError(name, detail, version);
   return errors === '' || version
-    ? new FinalVaultError('missing', name, detail)
-    : new NoRouteError(name, detail);
+    ? new FinalVaultError('missing', name, detail, { status: 404 })
+    : new NoRouteError(name, detail, reason);
 }
 
 /** A database's driver names the cause last, after the user, the host and its addresses. */
@@ -217,8 +243,6 @@ const ALWAYS_THERE = /^(?:auth\/token\/\w+-self|sys\/wrapping\/\w+)$/;
 const TEMPORARY = [
   // A performance standby that does not know the token yet.
   { status: 412, error: '', maybeDone: false },
-  // A standby that has no active node to forward the request to.
-  { status: 500, error: 'active cluster node not found', maybeDone: false },
   // A node that is no longer active. At a login, this can be the error of storing the new token.
   { status: 400, error: 'cannot write to readonly storage', maybeDone: true },
   // A disaster recovery secondary, until it is promoted.
@@ -226,9 +250,6 @@ const TEMPORARY = [
   // A KV engine, for a moment after it was enabled or upgraded.
   { status: 400, error: 'non-versioned to versioned data', maybeDone: false },
 ] as const;
-
-/** Vault answers 500 if the CIDR blocks of a secret_id are not within those of its role. */
-export const CIDR_MISMATCH = 'failed to verify subset relationship between CIDR blocks';
 
 /** The texts of Vault's errors or warnings; undefined if the body is not from Vault. */
 function errorsIn(body: string): string | undefined {

@@ -57,7 +57,7 @@ function appRoleLogin(
       rejected = {
         secretId: secretId.reveal(),
         until: clock.now() + REJECTED_AGAIN_MS,
-        error: new FinalVaultError('rejected', error.request, `${error.detail}; ${remedy}`),
+        error: new FinalVaultError('rejected', error.request, `${error.detail}; ${remedy}`, error),
       };
       throw rejected.error;
     }

@@ -177,7 +177,7 @@ test('memory is limited, even for urgent notices', async () => {
   assert.deepEqual([...recent.keys()], ['a', 'c']);
 });
 
-const TERMINATING = refusal(403, { message: 'no new content because it is being terminated' });
+const TERMINATING = refusal(403, { details: { causes: [{ reason: 'NamespaceTerminating' }] } });
 
 const TROUBLES: readonly (readonly [string, Fault, number, number[], string])[] = [
   ['an outage', DROP, 3, [750, 1_500, 3_000], 'failing recovered'],

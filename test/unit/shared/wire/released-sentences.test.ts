@@ -11,14 +11,12 @@ import { COMMAND_MARK } from '../../../../src/cli/common/access/marks.ts';
 import { evaluatePolicy } from '../../../../src/cli/common/admission/policy.ts';
 import { formatVersionsAnnotation } from '../../../../src/controller/rollouts/versions-annotation.ts';
 import type { Fields } from '../../../../src/shared/base/json.ts';
-import { FinalKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
+import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { isDeniedByGuard } from '../../../../src/shared/kube/guard.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
-import {
-  probeAnswerIn,
-  saysPodHasNotConnected,
-} from '../../../../src/shared/wire/released-sentences.ts';
+import { PROBE_ANSWER } from '../../../../src/shared/wire/policy-protocol.ts';
+import { saysPodHasNotConnected } from '../../../../src/shared/wire/released-sentences.ts';
 import { PROBE_WARNING_PREFIX } from '../../../../src/shared/wire/secret-problem.ts';
 import { SECTIONS } from '../../../../tools/messages/sections.ts';
 import { CHART } from '../../../support/chart/helm.ts';
@@ -64,10 +62,10 @@ test("the policy's answers to a probe are understood", () => {
   const answerFor = (annotations: Fields) => {
     const event = { kind: 'Event', metadata: { name: 'kubernetes-vault-probe', annotations } };
     const [change] = evaluated('policy.yaml', event)['patch'] as [{ '/message': string }];
-    return probeAnswerIn(change['/message']);
+    return change['/message'];
   };
-  assert.equal(answerFor({ [ANNOTATION.approle]: '' }), 'serves');
-  assert.equal(answerFor({ [ANNOTATION.role]: '' }), 'login-off');
+  assert.equal(answerFor({ [ANNOTATION.approle]: '' }), PROBE_ANSWER.served);
+  assert.equal(answerFor({ [ANNOTATION.role]: '' }), PROBE_ANSWER.notServed);
 });
 
 test("each denial by a guard is recognized as the guard's", async () => {
@@ -77,7 +75,7 @@ test("each denial by a guard is recognized as the guard's", async () => {
     .map(({ message }) => message);
   assert.ok(messages.length > 0);
   for (const message of messages) {
-    const denied = Promise.reject(new FinalKubeError('rejected', 'patch', `422 ${message}`));
+    const denied = Promise.reject(refusalError('patch', { code: 422, status: { message } }));
     assert.equal(await isDeniedByGuard(denied), true);
   }
 });
