@@ -3,7 +3,6 @@
 import {
   type AssignedAdvice,
   advise,
-  asking,
   forApp,
   forPlatform,
   type Remedy,
@@ -15,7 +14,6 @@ import type { Owner } from '../../shared/kube/owner.ts';
 import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import { contactIn } from '../../shared/wire/released-sentences.ts';
 import type { Limits } from './limits.ts';
 
 /** Why a pod is not stopped now. */
@@ -137,7 +135,7 @@ const OTHER_OBSTACLES = {
     holdsBack(
       missingRules.length > 0
         ? forPlatform`they are missing the RBAC rule ${missingRules.join(' and the rule ')} (docs/reference/healing.md#the-guard)`
-        : asking(contactIn(detail), `their request has failed with ${quoted(detail)}`),
+        : forPlatform`their request has failed with ${quoted(detail)}`,
     ),
 } satisfies Remedies;
 
