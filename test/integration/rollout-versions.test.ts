@@ -10,9 +10,12 @@ import { examineLeaseRights } from '../../src/cli/doctor/vault/metadata-rights.t
 import { grantedVersions } from '../../src/controller/rollouts/granted-paths.ts';
 import { readMetadata } from '../../src/controller/rollouts/kv-metadata.ts';
 import { restoreSecret } from '../../src/controller/rollouts/report/vault-commands.ts';
+import { Schedule } from '../../src/controller/rollouts/schedule.ts';
+import { VersionPoller } from '../../src/controller/rollouts/version-poller.ts';
 import { decodePodWithTokenClaim } from '../../src/controller/tokens/claim.ts';
 import { commandsIn } from '../../src/shared/base/advice.ts';
 import { stoppable, systemClock } from '../../src/shared/base/clock.ts';
+import { createLog } from '../../src/shared/base/logger.ts';
 import { Secret } from '../../src/shared/base/secret.ts';
 import { createVaultClient, type VaultClient } from '../../src/shared/vault/client/vault-client.ts';
 import {
@@ -275,6 +278,39 @@ test('custom metadata is no new version, and the policy for metadata reads no se
   for (const part of ['data', 'subkeys']) {
     await assert.rejects(latestAt(`secret/${part}/shared/first`), { kind: 'denied' });
   }
+});
+
+test('a 403 makes a path unreadable only if the token is valid', async () => {
+  const [secret, leases] = [
+    'secret/metadata/shared/first',
+    'sys/leases/lookup/database/creds/web/',
+  ];
+  using first = await realReader(rig.vault, { allowed: [secret] });
+  using second = await realReader(rig.vault, { allowed: [secret] });
+  const { vault: client, login } = first.reader.access;
+  const [revoked, valid] = [login.token, second.reader.access.login.token];
+  await post('auth/token/revoke', { token: revoked.reveal() });
+
+  /** The requests use these tokens in turn, and then keep the last one. */
+  async function poll(path: string, ...tokens: Secret[]) {
+    const nextToken = () => (tokens.length > 1 ? tokens.shift() : tokens[0]);
+    const vault: VaultClient = {
+      ...client,
+      send: (request, how) => client.send({ ...request, token: nextToken() }, how),
+    };
+    const logger = createLog('error', systemClock, () => {});
+    const timing = { clock: systemClock, random: () => 0, intervalMs: 60_000 };
+    const deps = { ...timing, vault, logger, settings: grants(), mayCheck: () => true };
+    const schedule = new Schedule(deps);
+    schedule.setPaths('shop', [path]);
+    const poller = new VersionPoller(deps, schedule);
+    await poller.recheck(path, signal);
+    return poller.lastResult(path)?.kind;
+  }
+  assert.equal(await poll(secret, revoked), undefined);
+  assert.equal(await poll(leases, revoked), undefined);
+  assert.equal(await poll(secret, revoked, valid), 'read', 'after a new login');
+  assert.equal(await poll(leases, valid), 'unreadable');
 });
 
 test('the leader finds a secret in a child namespace, whether the pod logs in there or names it in the path', async (t) => {

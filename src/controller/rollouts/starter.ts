@@ -1,11 +1,16 @@
 import type { Term } from '../../shared/base/term.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
-import { isVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
+import {
+  isVaultError,
+  type VaultError,
+  vaultFailure,
+} from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
+import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { namedPathsOf } from './vault-view.ts';
 import type { PollerDeps, VersionPoller } from './version-poller.ts';
@@ -54,20 +59,22 @@ export class Starter {
     const rechecks = await Promise.all(
       paths.map((path) => this.#deps.poller.recheck(path, signal)),
     );
-    const outage = rechecks.includes('read') ? undefined : await this.#findOutage(signal);
+    const failure = rechecks.includes('read') ? undefined : await this.#lookUpToken(signal);
     const unread = paths.filter((_, index) => rechecks[index] === 'failed');
     const start = async (workload: TrackedWorkload) => {
       const path = pathsOf(workload).find((one) => unread.includes(one));
-      const detail = outage ?? (path && `no current answer for ${path}`);
+      const isOutage =
+        failure?.retryable || (failure?.kind === 'denied' && workload.pods.some(needsPush));
+      const detail = isOutage ? failure.detail : path && `no current answer for ${path}`;
       if (detail === undefined) await this.#start(workload, signal);
       else this.#awaitVault(workload, detail);
     };
     await Promise.all(due.map(start));
   }
 
-  async #findOutage(signal: AbortSignal): Promise<string | undefined> {
+  async #lookUpToken(signal: AbortSignal): Promise<VaultError | undefined> {
     const answer = await lookupSelf(this.#deps.vault, undefined, { signal }).catch(vaultFailure);
-    return isVaultError(answer) && answer.retryable ? answer.detail : undefined;
+    return isVaultError(answer) ? answer : undefined;
   }
 
   async #start(workload: TrackedWorkload, signal: AbortSignal): Promise<void> {
@@ -181,4 +188,9 @@ export class Starter {
     workload.backoff = { changeIds, progress, retryAt: this.#deps.clock.wallClock() + delayMs };
     this.#deps.evaluate(workload);
   }
+}
+
+/** Whether the pod's replacement depends on the controllers' token. A pod with `vault-role` logs in by itself. */
+function needsPush({ held, hasOnlyRealSecrets }: RolloutPod): boolean {
+  return held !== undefined && held.ownVaultUrl === undefined && !hasOnlyRealSecrets;
 }

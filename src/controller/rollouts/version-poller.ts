@@ -5,9 +5,11 @@ import { isTemporary } from '../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
+  RetryableVaultError,
   type VaultError,
   vaultFailure,
 } from '../../shared/vault/client/vault-error.ts';
+import { lookupSelf } from '../../shared/vault/token.ts';
 import { upToDateClient } from '../../shared/vault/up-to-date.ts';
 import { isSameVersion } from '../../shared/wire/versions.ts';
 import type { Unchecked } from './decide/workload-status.ts';
@@ -182,15 +184,25 @@ export class VersionPoller {
     }
   }
 
-  #ask(
+  /** A 403 says something about the path only if the token is valid, and an outage of Vault can outlast the token. */
+  async #ask(
     vault: VaultClient,
-    { path }: PolledPath,
+    { path, result }: PolledPath,
     signal: AbortSignal,
   ): Promise<Answer | VaultError> {
-    const request = isLeaseListPath(path)
-      ? listLeases(vault, path, signal)
-      : readMetadata(vault, path, this.#deps.clock.wallClock(), signal);
-    return request.catch(vaultFailure);
+    const request = (): Promise<Answer> =>
+      isLeaseListPath(path)
+        ? listLeases(vault, path, signal)
+        : readMetadata(vault, path, this.#deps.clock.wallClock(), signal);
+    const answer = await request().catch(vaultFailure);
+    if (!isVaultError(answer) || answer.kind !== 'denied') return answer;
+    if (result?.kind === 'unreadable' && result.detail === answer.detail) return answer;
+    const lookup = await lookupSelf(vault, undefined, { signal }).catch(vaultFailure);
+    // The controller may have logged in again since the denial, so the lookup vouches only for a later request.
+    if (!isVaultError(lookup)) return await request().catch(vaultFailure);
+    return new RetryableVaultError('unavailable', answer.request, lookup.message, {
+      cause: lookup,
+    });
   }
 
   #take(secret: PolledPath, answer: Answer | VaultError, polledAt: number): void {

@@ -18,6 +18,8 @@ export const SPARE_CREDS = 'aws/creds/web';
 /** The versions of the engine `secret/`, and the leases of `CREDS`, on virtual time. test/integration/rollout-versions.test.ts has the real one. */
 export class ModelKv {
   isDown = false;
+  /** Vault denies each request of the controllers. Pods still get their secrets. */
+  isTokenExpired = false;
   /** Vault can't create users. Those that exist still work. */
   isDatabaseDown = false;
   /** When the user of each lease ends, by the last part of its ID. To revoke a lease, delete it. */
@@ -126,6 +128,7 @@ export class ModelKv {
     const stalled = this.#stalled;
     this.requests.push({ path, at: this.#clock.now() });
     if (this.isDown) throw new RetryableVaultError('unavailable', name, 'Vault is sealed');
+    if (this.isTokenExpired) throw new FinalVaultError('denied', name, 'permission denied');
     if (stalled && index) throw new RetryableVaultError('unavailable', name, 'HTTP 429');
     if (/^sys\/(internal|wrapping)\//.test(path)) return {};
     if (path === 'auth/token/lookup-self') return { policies: [], ttl: 60, creation_ttl: 60 };

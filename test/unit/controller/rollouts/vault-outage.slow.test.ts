@@ -36,6 +36,29 @@ test('a rollout whose leases expire in an outage goes on afterwards', async () =
   );
 });
 
+test("after an outage that the controllers' token has not survived, no workload is told to change the policy", async () => {
+  const { world, web, kv } = await aRunningWorkload(LEASED, 5);
+  kv.isDown = true;
+  await world.advanceSeconds(300);
+  [kv.isDown, kv.isTokenExpired] = [false, true];
+  kv.put(API, 'second');
+  assert.deepEqual(await withoutAppAlerts(world, 5), ['unchecked check-overdue']);
+  assert.deepEqual(world.events(), []);
+  kv.isTokenExpired = false;
+  await world.advanceSeconds(60);
+  assert.deepEqual(web.serving(), ['second', 'second', 'second']);
+});
+
+test('no rotation stops a pod while the controllers have no token to serve its replacement', async () => {
+  const { world, kv } = await aRunningWorkload({ ...LEASED, maxUnavailable: 1 }, 5);
+  kv.isTokenExpired = true;
+  await world.advanceSeconds(3_000);
+  assert.deepEqual([world.patches, world.conditions()], [[], ['waiting vault-away']]);
+  kv.isTokenExpired = false;
+  await world.advanceSeconds(10);
+  assert.deepEqual(world.patches, ['shop/web']);
+});
+
 test("a release that an outage interrupts doesn't alert its team", async () => {
   const { world, web, kv } = await aRunningWorkload(LEASED, 5);
   web.deploy('next');
