@@ -156,6 +156,7 @@ export class QuotaWorld {
       name,
       { origin: 'https://vault', status: 429, location: undefined, body },
       [],
+      '',
     );
   }
 

@@ -130,11 +130,14 @@ function badLine(line: string): InitError {
 
 const refusedLogin = new InitError(
   'login-refused',
-  explainRefusedLogin(new FinalVaultError('rejected', '', 'invalid role name'), {
-    mount: 'kubernetes',
-    role,
-    jwt: new Secret(''),
-  }) ?? '',
+  explainRefusedLogin(
+    new FinalVaultError('rejected', '', 'invalid role name', { reason: 'role-missing' }),
+    {
+      mount: 'kubernetes',
+      role,
+      jwt: new Secret(''),
+    },
+  ) ?? '',
 );
 
 const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
@@ -161,8 +164,8 @@ const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
     new InitError('secret-unusable', 'cannot write tls.key: the field key is not base64'),
   ],
   'vault-unavailable': [
-    ...['Vault is sealed', 'ECONNREFUSED'].map((detail) =>
-      failedRead(path, new RetryableVaultError('unavailable', '', detail)),
+    ...(['sealed', 'connection-refused'] as const).map((reason) =>
+      failedRead(path, new RetryableVaultError('unavailable', '', '', { reason })),
     ),
     ...TIMEOUTS.map((step) =>
       failedRead(

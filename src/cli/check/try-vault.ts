@@ -1,7 +1,7 @@
 /** Finds what only Vault can tell about the workloads' files and variables. It reads only KV. */
 import type { PlannedFile } from '../../pod/secrets/plan/planned-file.ts';
 import type { RequestedSecret, SecretRequest } from '../../pod/secrets/read/request.ts';
-import { KV_V1_WARNING, MISSING_VARIABLE } from '../../pod/secrets/template/template.ts';
+import { TemplateError } from '../../pod/secrets/template/template.ts';
 import { findOutput, hasSameContent, type Output } from '../../pod/secrets/write/outputs.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { UNKNOWN } from '../common/admission/admit.ts';
@@ -71,9 +71,9 @@ async function tryWorkload(
   const guard = (requested: RequestedSecret) => readOnlyKv(renderer, requested, { folder, layout });
   const outputs = await renderer.render(guard);
   const findings: Finding[] = [
-    ...renderer.warnings.map((one) => ({
-      ...(one.endsWith(KV_V1_WARNING) ? mistake('vault', one) : note(one)),
-      origin: locate.output(one.replace(/: .*/s, '')),
+    ...renderer.warnings.map(({ message, template = '' }) => ({
+      ...(template ? mistake('vault', message) : note(message)),
+      origin: locate.output(template),
     })),
     ...outputs.flatMap((output) => {
       const finding = findingFor(output, renderer);
@@ -137,7 +137,7 @@ function findingFor(output: Output, renderer: CallerRenderer): Finding | undefin
   }
   const problem = renderer.problemOf(output);
   if (problem === undefined) return undefined;
-  return problem.endsWith(MISSING_VARIABLE)
+  return error?.cause instanceof TemplateError && error.cause.lacksVariable
     ? notTried(`${problem}. If your installation sets it, add --env NAME=VALUE`)
     : mistake('vault', problem);
 }

@@ -2,7 +2,6 @@
 import { NAMESPACE_ROLE_LIMITS } from '../../controller/delivery/namespace-roles.ts';
 import { elements, type Fields, fields, text } from '../../shared/base/json.ts';
 import { vaultFailure } from '../../shared/vault/client/vault-error.ts';
-import { NO_SUCH_TOKEN } from '../../shared/vault/token.ts';
 import type { AdminSession } from '../common/caller/admin-session.ts';
 import type { Installation } from './installation.ts';
 
@@ -43,7 +42,7 @@ type IsWanted = (role: string) => boolean;
 
 /** For `.catch()`: a token can expire at any time. */
 export function ignoreMissingToken(error: unknown): Fields {
-  if (NO_SUCH_TOKEN.test(vaultFailure(error).detail)) return {};
+  if (vaultFailure(error).reason === 'token-gone') return {};
   throw error;
 }
 

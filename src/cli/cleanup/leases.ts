@@ -62,6 +62,6 @@ async function expiredAmong(
 }
 
 function ignoreMissingLease(error: unknown): Fields {
-  if (/invalid lease|lease not found/.test(vaultFailure(error).detail)) return {};
+  if (vaultFailure(error).reason === 'lease-gone') return {};
   throw error;
 }

@@ -2,7 +2,7 @@
 
 import { messageOf } from '../../shared/base/errors.ts';
 import type { KubeClient } from '../../shared/kube/api/kube-client.ts';
-import { isLagError } from '../../shared/vault/up-to-date.ts';
+import { isVaultError } from '../../shared/vault/client/vault-error.ts';
 import { namespaceOfRole } from '../../shared/wire/role-name.ts';
 import { readClusterId } from '../common/access/cluster-id.ts';
 import { readLabel } from '../common/access/options/names.ts';
@@ -104,9 +104,10 @@ export async function runCleanup(command: CleanupCommand, deps: CleanupDeps): Pr
     const leavesLeases = (await checkLeases()).some(({ expiredBy }) => expiredBy >= startedAt);
     return leavesLeases || [kept, skipped, unfinished].some(({ length }) => length > 0) ? 1 : 0;
   } catch (error) {
-    const remedy = isLagError(error)
-      ? `, or set ${addressVariable} to the address of the active node`
-      : '';
+    const remedy =
+      isVaultError(error) && error.reason === 'lagging'
+        ? `, or set ${addressVariable} to the address of the active node`
+        : '';
     say(`${messageOf(error)}${remedy}\n${afterFailure}`);
     return error instanceof TwoServersError ? 2 : 1;
   }

@@ -32,7 +32,9 @@ export class Values {
   }
 
   get warnings(): string[] {
-    return [this.#ofPod, ...this.#ofSecrets.values()].flatMap(({ warnings }) => warnings);
+    return [this.#ofPod, ...this.#ofSecrets.values()].flatMap(({ warnings }) =>
+      warnings.map(({ message }) => message),
+    );
   }
 
   async renderFile(file: PlannedFile): Promise<Rendered> {

@@ -88,7 +88,7 @@ export function withRoleCreation(
 }
 
 function isRoleMissing(error: unknown): boolean {
-  return error instanceof FinalVaultError && /role ".*" does not exist/.test(error.detail);
+  return error instanceof FinalVaultError && error.reason === 'role-missing';
 }
 
 /** Whether the role's path has no auth method mounted, or one that is not AppRole. */

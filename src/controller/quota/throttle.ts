@@ -2,7 +2,7 @@ import type { Clock } from '../../shared/base/clock.ts';
 import type { Logger } from '../../shared/base/logger.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { VaultClient, VaultRequest } from '../../shared/vault/client/vault-client.ts';
-import { isVaultError, saysOverRateQuota } from '../../shared/vault/client/vault-error.ts';
+import { isVaultError } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import { type CheckKind, Quota } from './quota.ts';
 import { GLOBAL, type LoggedRequest, prefixesOf, RequestLog, WINDOW_MS } from './request-log.ts';
@@ -194,5 +194,5 @@ function covering(quotas: ReadonlyMap<string, Quota>, prefixes: readonly string[
 /** A lease count quota answers 429 too, and so does a standby of OpenBao that has not reached the request's index. */
 function isRateLimit(error: unknown, { index, upToDate }: VaultRequest): boolean {
   if (!isVaultError(error) || !error.retryable || error.kind !== 'throttled') return false;
-  return saysOverRateQuota(error.detail) || !(error.maybeDone || index || upToDate);
+  return error.reason === 'rate-quota' || !(error.maybeDone || index || upToDate);
 }

@@ -3,7 +3,6 @@ import { fields, text } from '../../shared/base/json.ts';
 import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../shared/vault/client/vault-error.ts';
-import { NO_SUCH_TOKEN } from '../../shared/vault/token.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { TokenClaim } from './claim.ts';
 
@@ -77,7 +76,7 @@ export function vaultAccessors(
     ({ name: pathOf(verb), method: 'POST', path: pathOf(verb), body: { accessor } }) as const;
   const find = (accessor: string) =>
     ask(client, request('lookup', { accessor })).catch((error: unknown) => {
-      if (!(error instanceof FinalVaultError && NO_SUCH_TOKEN.test(error.detail))) throw error;
+      if (!(error instanceof FinalVaultError && error.reason === 'token-gone')) throw error;
     });
   return {
     async lookUp(claim) {

@@ -124,7 +124,8 @@ export async function requestTokenWithRetries(
       return await response;
     } catch (error) {
       if (!(error instanceof InitError || error instanceof RetryableVaultError)) throw error;
-      const isVague = error.cause instanceof RefusedLoginError && error.cause.isVague;
+      const isVague =
+        error.cause instanceof RefusedLoginError && error.cause.reason === 'login-denied';
       const shouldRetry =
         isAppRunning ||
         !(error instanceof InitError) ||

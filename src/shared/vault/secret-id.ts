@@ -120,9 +120,7 @@ export async function unwrapSecretId(
 
 /** A wrapping token that is used up, expired, revoked or unknown is gone: Vault gives the same answer to all of these. */
 function ifGone(error: unknown): undefined {
-  const { kind, detail } = vaultFailure(error);
-  const saysGone = detail.includes('wrapping token is not valid or does not exist');
-  if (kind !== 'rejected' || !saysGone) throw error;
+  if (vaultFailure(error).reason !== 'wrapping-token-gone') throw error;
 }
 
 export interface MintedAccessor {
@@ -148,7 +146,6 @@ export async function destroySecretId(
   try {
     await client.send({ name, method: 'POST', path, body });
   } catch (error) {
-    // If it is gone, OpenBao says so with 500, and Vault with 404.
-    if (!vaultFailure(error).detail.includes('failed to find accessor entry')) throw error;
+    if (vaultFailure(error).reason !== 'secret-id-gone') throw error;
   }
 }

@@ -217,12 +217,6 @@ export async function revokeSelf(
   );
 }
 
-/**
- * Vault's errors for an unknown accessor, and for one whose token is being revoked. Only the text distinguishes them from
- * a denial of the caller: both can be a 403.
- */
-export const NO_SUCH_TOKEN = /invalid accessor|bad token|token not found/;
-
 /** A token role, and what it sets for its tokens. */
 export interface TokenRole {
   readonly renewable: boolean;

@@ -13,7 +13,6 @@ import {
 import {
   isVaultError,
   RetryableVaultError,
-  saysOverRateQuota,
   type VaultError,
   vaultFailure,
 } from './client/vault-error.ts';
@@ -134,7 +133,7 @@ async function checkForMarker(
   const lookup = { ...request, token: 'none', body: { token: wrappingToken } } as const;
   const answer = await vault.send(lookup, options).catch(vaultFailure);
   if (!isVaultError(answer)) return undefined;
-  if (saysLagging(answer)) return lagError(answer);
+  if (showsLag(answer)) return lagError(answer);
   throw asRetryable(answer);
 }
 
@@ -147,8 +146,7 @@ async function sendAfter(
 ): Promise<string> {
   const { index } = marker;
   const answer = await vault.send({ ...request, index }, options).catch(vaultFailure);
-  if (isVaultError(answer) && answer.retryable)
-    throw saysLagging(answer) ? lagError(answer) : answer;
+  if (isVaultError(answer) && answer.retryable) throw showsLag(answer) ? lagError(answer) : answer;
   // Without an index, only the standbys of OpenBao 2.5 and 2.6 answer by themselves. The check usually takes the
   // connection that has just become free, and so reaches the same node. That is the best that those versions allow.
   const lag = index === undefined ? await checkForMarker(vault, marker, options) : undefined;
@@ -158,18 +156,17 @@ async function sendAfter(
 }
 
 /** A standby that has not reached an index answers 429 (OpenBao) or 412 (Vault Enterprise). */
-function saysLagging({ detail }: VaultError): boolean {
-  return /^HTTP (?:412|429)|wrapping token is not valid/.test(detail) && !saysOverRateQuota(detail);
+function showsLag({ status, reason }: VaultError): boolean {
+  if (reason === 'rate-quota') return false;
+  return status === 412 || status === 429 || reason === 'wrapping-token-gone';
 }
 
 const LAG = 'a node of Vault seems to lag behind the active node, so check its replication';
 
 function lagError({ request, detail }: VaultError): VaultError {
-  return new RetryableVaultError('unavailable', request, `${detail}; ${LAG}`);
-}
-
-export function isLagError(error: unknown): boolean {
-  return isVaultError(error) && error.detail.endsWith(LAG);
+  return new RetryableVaultError('unavailable', request, `${detail}; ${LAG}`, {
+    reason: 'lagging',
+  });
 }
 
 /** A refusal that is about the marker must not pass for Vault's answer to the caller's request. */

@@ -60,7 +60,7 @@ export class SimVault {
       const work = this.#roundTrip(request, token, deadlineMs, isCutOff());
       const { status, body } = await (process === undefined ? work : toProcess(process, work));
       const answer = { origin: ADDRESS, status, location: undefined, body };
-      return checkAnswer(request.name, answer, token === undefined ? [] : [token]);
+      return checkAnswer(request.name, answer, token === undefined ? [] : [token], request.path);
     };
     return { send, close: () => {} };
   }

@@ -137,6 +137,7 @@ export class ModelVault {
         'denied',
         name,
         'HTTP 403: preflight capability check returned 403',
+        { reason: 'mount-denied' },
       );
     }
     if (path === 'sys/capabilities-self') {
@@ -170,7 +171,9 @@ export class ModelVault {
       return { data: { type: 'kv', path: 'secret/', options: { version: '2' } } };
     }
     if (this.missingRoles.has(path))
-      throw new FinalVaultError('rejected', name, 'HTTP 400: unknown role');
+      throw new FinalVaultError('rejected', name, 'HTTP 400: unknown role', {
+        reason: 'role-missing',
+      });
     if (path.startsWith('pki/issue/')) {
       this.#certificates += 1;
       const expiration = Math.floor(this.#clock.wallClock() / 1_000) + leaseTtl;
@@ -200,7 +203,9 @@ export class ModelVault {
     const lease = this.hasUser(user) ? this.leases.get(user) : undefined;
     const isLookup = path.endsWith('/lookup');
     if (!lease)
-      throw new FinalVaultError('rejected', name, isLookup ? 'invalid lease' : 'lease not found');
+      throw new FinalVaultError('rejected', name, isLookup ? 'invalid lease' : 'lease not found', {
+        reason: 'lease-gone',
+      });
     if (isLookup) return { data: { ttl: this.#ttl(lease) } };
     return { lease_duration: this.#renew(lease, Number(body['increment'])) };
   }

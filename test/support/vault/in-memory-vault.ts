@@ -76,7 +76,14 @@ export function send(
     end: () => {
       const text = Buffer.concat(chunks).toString();
       try {
-        resolve(checkAnswer(name, { origin: ORIGIN, status, location: undefined, body: text }, []));
+        resolve(
+          checkAnswer(
+            name,
+            { origin: ORIGIN, status, location: undefined, body: text },
+            [],
+            request.path,
+          ),
+        );
       } catch (error) {
         reject(error);
       }

@@ -180,7 +180,10 @@ test("a static role's password that was rotated while the containers were down i
   assert.equal(rig.pod.variables?.['P'], 'second');
 });
 
-const SEALED = new RetryableVaultError('unavailable', 'read', 'Vault is sealed', { status: 503 });
+const SEALED = new RetryableVaultError('unavailable', 'read', 'Vault is sealed', {
+  status: 503,
+  reason: 'sealed',
+});
 const unreachable = (code: string) =>
   new RetryableVaultError('unreachable', 'read', code, {
     cause: Object.assign(new Error(), { code }),
@@ -253,7 +256,7 @@ test("a token that Vault no longer knows at the sidecar's stop is not resumed wh
 
 test('after SIGTERM while Vault is sealed, the app starts again with its valid user', async () => {
   using rig = await aPod({ env: DATABASE });
-  const sealed = { maybeDone: true, status: 503 };
+  const sealed = { maybeDone: true, status: 503, reason: 'sealed' } as const;
   rig.vault.client.send = ({ name }) =>
     Promise.reject(new RetryableVaultError('unavailable', name, 'Vault is sealed', sealed));
   rig.pod.restartAll(30_000);

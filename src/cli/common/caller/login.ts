@@ -10,8 +10,6 @@ import { isTemporary } from '../../../shared/vault/client/outage.ts';
 import { ask, createVaultClient } from '../../../shared/vault/client/vault-client.ts';
 import {
   isVaultError,
-  saysBadCertificate,
-  saysSealed,
   type VaultError,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
@@ -148,10 +146,10 @@ async function listVisibleMounts(
 }
 
 function remedyFor(error: VaultError, { nameOf, get }: Server): string {
-  const { kind, detail } = error;
-  if (saysSealed(detail)) return 'have a Vault administrator unseal it';
-  if (detail.includes('namespace not found')) return `correct ${nameOf('NAMESPACE')}`;
-  if (saysBadCertificate(detail) && get('SKIP_VERIFY')) {
+  const { kind, reason } = error;
+  if (reason === 'sealed') return 'have a Vault administrator unseal it';
+  if (reason === 'namespace-missing') return `correct ${nameOf('NAMESPACE')}`;
+  if (reason === 'bad-certificate' && get('SKIP_VERIFY')) {
     return `this command ignores ${nameOf('SKIP_VERIFY')}, because it sends your token to the server. Set ${nameOf('CACERT')} to a file with the certificate of Vault's CA. If Vault's certificate is for another host name, as with a port forward, set ${nameOf('TLS_SERVER_NAME')} to that name`;
   }
   // On a workstation, a Vault that can't be reached is most likely a wrong address or CA.

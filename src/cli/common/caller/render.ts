@@ -10,7 +10,7 @@ import {
   requestKey,
   type SecretRequest,
 } from '../../../pod/secrets/read/request.ts';
-import { type Output, renderOutputs } from '../../../pod/secrets/write/outputs.ts';
+import { type Output, OutputError, renderOutputs } from '../../../pod/secrets/write/outputs.ts';
 import { systemRandom } from '../../../shared/base/clock.ts';
 import { type Fields, fields } from '../../../shared/base/json.ts';
 import { nearestName } from '../../../shared/base/nearest-name.ts';
@@ -43,7 +43,7 @@ export function isKvRead({ path, args }: SecretRequest, engine: Engine | undefin
 /** Serves one workload, and holds its secrets until it is dropped. */
 export class CallerRenderer {
   /** What the pod would log about outputs that render, but probably not as intended. */
-  readonly warnings: string[] = [];
+  readonly warnings: { message: string; template?: string }[] = [];
   readonly #caller: Caller;
   readonly #files: readonly PlannedFile[];
   readonly #environment: Environment;
@@ -59,7 +59,8 @@ export class CallerRenderer {
     const requests = files.flatMap(secretsRequestedBy);
     this.#literal = new Set(requests.map(({ request }) => requestKey(request)));
     const silent = () => {};
-    const warn = (_: unknown, message: string) => void this.warnings.push(message);
+    const warn = ({ template }: { template?: string }, message: string) =>
+      void this.warnings.push({ message, ...(template && { template }) });
     const log = { debug: silent, info: silent, warn, error: silent };
     const deps = { clock: caller.clock, random: systemRandom, log };
     this.#reader = new SecretReader(deps, caller.access);
@@ -170,13 +171,13 @@ export class CallerRenderer {
   /** Says why an output has failed, if it has. */
   problemOf({ name, error, sources }: Output): string | undefined {
     if (error === undefined) return undefined;
-    const { field } = error.diagnosis.mistakes?.[0] ?? {};
+    const { field, name: named } = error.diagnosis.mistakes?.[0] ?? {};
     const isKvV1 = sources.every((one) => one.inTemplate && one.answer?.engine?.kvVersion === 1);
     if (field === 'data' && isKvV1)
       return `${name}: in KV version 1, write .Data.NAME instead of .Data.data.NAME`;
     if (field !== undefined && sources.some(({ request }) => !this.#isLiteral(request)))
       return `${name}: a secret doesn't have the field ${field}: add it, or correct the template`;
-    const hasName = error.message.split(/[ ",:]/).includes(name);
+    const hasName = name === (error instanceof OutputError ? error.output : named);
     return hasName ? error.message : `${name}: ${error.message}`;
   }
 

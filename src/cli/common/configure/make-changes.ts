@@ -130,7 +130,7 @@ async function hasFetchedKeys({ session, names }: Target): Promise<boolean> {
   const answer = await session
     .write(`auth/${names.accounts}/login`, login, DISCOVERY)
     .catch(vaultFailure);
-  return isVaultError(answer) && answer.detail.includes('failed to verify id token signature');
+  return isVaultError(answer) && answer.reason === 'wrong-signature';
 }
 
 /** Returns false if the token may not remove the mount that this run has enabled. */

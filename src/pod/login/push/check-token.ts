@@ -39,7 +39,8 @@ export async function checkToken(
   } catch (error) {
     if (error instanceof RetryableVaultError) return { kind: 'failed', ...failedRequest(error) };
     if (!(error instanceof FinalVaultError)) throw error;
-    if (!requiresClientToken(error)) {
+    // Vault before 0.8 answers an unauthenticated lookup in this way. Any other refusal says nothing about its version.
+    if (error.kind !== 'rejected' || error.reason !== 'token-required') {
       const failure = failedRequest(error);
       return { kind: 'refused', answer: { result: 'login-refused', ...failure, tokenUsed: false } };
     }
@@ -51,11 +52,6 @@ export async function checkToken(
     log.warn({ reason }, `${problem}: unwrapping it unchecked`);
     return { kind: 'accepted' };
   }
-}
-
-/** Vault before 0.8 answers an unauthenticated lookup in this way. Any other refusal says nothing about its version. */
-function requiresClientToken({ kind, detail }: FinalVaultError): boolean {
-  return kind === 'rejected' && detail.includes('missing client token');
 }
 
 /** Refuses a push that does not match a setting that the pod has fixed, such as VAULT_APPROLE. */

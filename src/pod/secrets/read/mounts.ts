@@ -77,7 +77,7 @@ export class Mounts {
   /** Whether Vault reports that the token has no access at all to the mount of this path. */
   async isDenied(path: string): Promise<boolean> {
     const result = await this.#lookUpShared(path, false);
-    return isVaultError(result) && isMountDenial(result);
+    return isVaultError(result) && result.reason === 'mount-denied';
   }
 
   /** Looks up a path. Concurrent lookups for the same mount share one request. */
@@ -85,7 +85,7 @@ export class Mounts {
     const [firstSegment = ''] = path.split('/');
     while (this.#inFlight.has(firstSegment)) {
       const result = await this.#inFlight.get(firstSegment);
-      if (isVaultError(result) && !isMountDenial(result)) return result;
+      if (isVaultError(result) && result.reason !== 'mount-denied') return result;
       if (isVaultError(result) || result?.mount === undefined) break;
       if (serves(result, path)) return result;
     }
@@ -104,8 +104,10 @@ export class Mounts {
     const result = await this.#requestMount('', path);
     if (isVaultError(result) && isTemporary(result)) return result;
     this.#lookedUpPaths.add(path);
-    this.#isEndpointBlocked = isVaultError(result) ? !isMountDenial(result) : result === undefined;
-    if (!isVaultError(result) || !isMountDenial(result)) return result;
+    this.#isEndpointBlocked = isVaultError(result)
+      ? result.reason !== 'mount-denied'
+      : result === undefined;
+    if (!isVaultError(result) || result.reason !== 'mount-denied') return result;
     // If the first segment is not a namespace, Vault treats a lookup below it as an ordinary request, which costs a
     // token use. So a token with limited uses (0 means unlimited) searches only if the result is required.
     if (this.#access.login.uses > 0 && !isRequired) return result;
@@ -115,7 +117,7 @@ export class Mounts {
       if (this.#nonNamespaces.has(namespace)) break;
       const inChild = await this.#requestMount(namespace, path.slice(namespace.length));
       if (!isVaultError(inChild) || isTemporary(inChild)) return inChild;
-      if (isMountDenial(inChild)) continue;
+      if (inChild.reason === 'mount-denied') continue;
       // Only a denial is cached. A 404 means that the policy allows the path, and the namespace may be created later.
       if (inChild.kind === 'denied') this.#nonNamespaces.add(namespace);
       break;
@@ -141,9 +143,4 @@ export class Mounts {
 
 function serves({ mount }: Engine, path: string): boolean {
   return mount !== undefined && `${path}/`.startsWith(mount);
-}
-
-/** Whether Vault denied access to the whole mount. Vault gives the same answer for a mount that does not exist. */
-function isMountDenial({ kind, detail }: VaultError): boolean {
-  return kind === 'denied' && detail.includes('preflight capability check');
 }

@@ -9,8 +9,6 @@ import { isTimeout, timeoutRemedy } from '../../../shared/base/timeouts.ts';
 import {
   DeletedVersionError,
   isEngineError,
-  saysOverRateQuota,
-  saysSealed,
   type VaultError,
 } from '../../../shared/vault/client/vault-error.ts';
 import { type Diagnosis, diagnose, mergeDiagnoses } from '../../../shared/wire/diagnosis.ts';
@@ -28,16 +26,16 @@ export class EngineChangedError extends InitError {
   }
 }
 
-/** Vault's 404 contains one of these texts if the cause is the engine or the path, and not a missing secret. */
+/** Vault's 404 has one of these reasons if the cause is the engine or the path, and not a missing secret. */
 const ENGINE_MISMATCHES = [
   {
-    errorText: 'no handler for route',
+    reason: 'no-mount',
     change: 'was moved or removed',
     mistake: 'no-engine',
   },
   {
     // This occurs only if the engine cannot be looked up. Otherwise, `data/` is inserted automatically.
-    errorText: 'Invalid path for a versioned K/V',
+    reason: 'needs-data-path',
     change: 'was upgraded to KV version 2',
     mistake: 'needs-data',
   },
@@ -47,15 +45,8 @@ const ENGINE_MISMATCHES = [
  * Recognizes a 404 that is caused by the engine. The result has two wordings: `change` for a running pod, and `mistake`
  * for a pod that is starting.
  */
-export function engineMismatch({ kind, detail }: VaultError) {
-  return ENGINE_MISMATCHES.find(
-    ({ errorText }) => kind === 'missing' && detail.includes(errorText),
-  );
-}
-
-/** Whether Vault is available, but a quota allows no more leases. */
-function isOverLeaseQuota({ kind, detail }: VaultError): boolean {
-  return kind === 'throttled' && detail.includes('lease count quota');
+export function engineMismatch({ reason }: VaultError) {
+  return ENGINE_MISMATCHES.find((one) => one.reason === reason);
 }
 
 /** Returns "did you mean …?" if the path looks copied from the Vault UI, and otherwise ''. */
@@ -74,7 +65,7 @@ export function explainReadError(
   engine: Engine | undefined,
   loginInfo: LoginInfo,
 ): InitError {
-  const { kind, detail } = error;
+  const { kind, reason, status } = error;
   const path = typedPath(request);
   const folderHint =
     request.hadTrailingSlash && diagnose({ kind: 'folder-path', path: `${request.path}/` });
@@ -107,12 +98,11 @@ export function explainReadError(
   }
   if (kind === 'rejected') {
     const wrongMethod = request.args === undefined ? 'write-only' : 'read-only';
-    // The engines for databases and PKI say this, with the status 400.
-    const refusal = /unknown role/i.test(detail) ? 'missing-role' : 'rejected';
-    const mistake = detail.startsWith('HTTP 405 ') ? wrongMethod : refusal;
+    const refusal = reason === 'role-missing' ? 'missing-role' : 'rejected';
+    const mistake = status === 405 ? wrongMethod : refusal;
     return new InitError('secret-rejected', diagnose({ kind: mistake, path }));
   }
-  if (isOverLeaseQuota(error))
+  if (reason === 'lease-quota')
     return new InitError('secret-rejected', diagnose({ kind: 'lease-quota', path }));
   return new InitError('vault-unavailable', explainOutage(error, path, engine));
 }
@@ -123,8 +113,8 @@ export function explainSlowEngine(path: string, engine: Engine | undefined): Dia
 }
 
 function explainOutage(error: VaultError, path: string, engine: Engine | undefined): Diagnosis {
-  const { kind, detail, cause } = error;
-  if (saysSealed(detail)) return { text: 'Vault is sealed: unseal it' };
+  const { kind, reason, cause } = error;
+  if (reason === 'sealed') return { text: 'Vault is sealed: unseal it' };
   const { problem, detail: step } = failedConnection(cause);
   const slowEngine = problem === 'response-timeout' && explainSlowEngine(path, engine);
   if (slowEngine) return slowEngine;
@@ -132,7 +122,7 @@ function explainOutage(error: VaultError, path: string, engine: Engine | undefin
     const advice = timeoutRemedy(problem, 'the pod', 'Vault');
     return { text: `Vault did not deliver ${sanitize(path)}: ${step}; ${advice}`, cause: problem };
   }
-  if (saysOverRateQuota(detail)) return diagnose({ kind: 'rate-limit', path });
+  if (reason === 'rate-quota') return diagnose({ kind: 'rate-limit', path });
   if (kind === 'throttled')
     return { text: `Vault did not deliver ${sanitize(path)}: too many requests (HTTP 429)` };
   return diagnose({ kind: isEngineError(error) ? 'engine-error' : 'no-answer', path });

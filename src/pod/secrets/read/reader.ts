@@ -149,7 +149,7 @@ export class SecretReader {
     // `uses` is the token's limit on requests, and 0 means no limit.
     const isUsedUp = login.uses > 0 && this.#sender.requestCount >= login.uses;
     const restriction =
-      isUsedUp || error.detail.includes('batch token') ? tokenRestriction(login) : undefined;
+      isUsedUp || error.reason === 'batch-token' ? tokenRestriction(login) : undefined;
     if (restriction !== undefined && (error.kind === 'denied' || error.kind === 'rejected')) {
       const path = sanitize(request.path);
       return new InitError('secret-denied', `cannot get ${path} as ${role}: ${restriction}`);
@@ -193,11 +193,14 @@ export class SecretReader {
     return undefined;
   }
 
-  /** Logs a warning about a path only once, because every later read would repeat it. */
-  warnOnce(path: string, message: string): void {
+  /**
+   * Logs a warning about a path only once, because every later read would repeat it.
+   * @param template the file or variable whose template has a mistake, if that is the cause
+   */
+  warnOnce(path: string, message: string, template?: string): void {
     if (this.#warnings.has(path + message)) return;
     this.#warnings.add(path + message);
-    this.#deps.log.warn({ path: sanitize(path) }, message);
+    this.#deps.log.warn({ path: sanitize(path), ...(template && { template }) }, message);
   }
 
   /** Reads a secret according to its cached engine, and reads it again if the engine turns out to have changed. */

@@ -55,7 +55,7 @@ export async function renewLease(
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
     if (error.kind !== 'denied')
-      return isLeaseGoneError(error)
+      return error.reason === 'lease-gone'
         ? { kind: 'gone' }
         : { kind: 'not-renewable', reason: error.detail };
     // Vault checks the policy in the namespace of the lease.
@@ -117,7 +117,7 @@ export async function isLeaseRevoked(
     return isRevoked;
   } catch (error) {
     if (!(error instanceof FinalVaultError)) throw error;
-    if (error.kind !== 'denied') return isLeaseGoneError(error);
+    if (error.kind !== 'denied') return error.reason === 'lease-gone';
   }
   // The token is not allowed to look up leases, but a renewal also reveals whether the lease still exists.
   const { kind } = await renewLease(access, answer);
@@ -133,11 +133,6 @@ async function isTokenRevoked(vault: VaultClient, auth: Fields): Promise<boolean
   const token = text(auth['client_token']);
   if (token === undefined || auth['num_uses'] || lacksDefaultPolicy(auth)) return false;
   return (await denialOf(lookupSelf(vault, new Secret(token)))) !== undefined;
-}
-
-/** The pattern excludes "lease not found or lease is not renewable", which does not prove that the lease is gone. */
-function isLeaseGoneError({ kind, detail }: { kind: string; detail: string }): boolean {
-  return kind === 'rejected' && /invalid lease|lease not found(?! or)|lease expired/.test(detail);
 }
 
 /**

@@ -50,17 +50,17 @@ export class TemplateError extends Error {
   readonly inLine: string;
   /** Set if the template is in order, but a secret lacks one of its own fields. */
   readonly missingField: { readonly request: SecretRequest; readonly name: string } | undefined;
+  /** Whether `mustEnv` has found no value. */
+  readonly lacksVariable: boolean;
 
-  constructor(
-    source: string,
-    { message, offset = 0, missingField }: TemplateProblem,
-    secrets: ReadSecrets = [],
-  ) {
+  constructor(source: string, problem: TemplateProblem, secrets: ReadSecrets = []) {
+    const { message, offset = 0, missingField } = problem;
     const before = source.slice(0, offset).split('\n');
     const column = Array.from(before.at(-1) ?? '').length + 1;
     const inLine = `column ${column}: ${message}`;
     super(`line ${before.length}, ${inLine}`);
     this.inLine = inLine;
+    this.lacksVariable = problem instanceof MissingVariableProblem;
     const [request] = secrets.find(([, data]) => data.ownFields() === missingField?.map) ?? [];
     const name = fromByteString(missingField?.name ?? '');
     // A name that the template doesn't spell out may come from a secret.
@@ -140,7 +140,7 @@ export async function renderTemplate(
   }
 }
 
-export const KV_V1_WARNING =
+const KV_V1_WARNING =
   'a template finds no field at .Data.NAME and continues without it: in KV version 2, write .Data.data.NAME';
 
 /** The `.Data` of an answer. It records which fields the template looks up. */
@@ -185,7 +185,7 @@ class SecretNeededError extends Error {
   }
 }
 
-export const MISSING_VARIABLE = 'needs this variable in the init container';
+class MissingVariableProblem extends TemplateProblem {}
 
 /** Implements the functions `env`, `mustEnv` and `envOrDefault`. */
 function readEnvironment(
@@ -196,7 +196,8 @@ function readEnvironment(
   const [name, fallback = ''] = args;
   if (typeof name !== 'string') throw new TemplateProblem('takes the name of a variable');
   const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
-  if (functionName === 'mustEnv' && !value) throw new TemplateProblem(MISSING_VARIABLE);
+  if (functionName === 'mustEnv' && !value)
+    throw new MissingVariableProblem('needs this variable in the init container');
   return value === undefined ? fallback : toByteString(value);
 }
 

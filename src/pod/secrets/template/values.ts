@@ -70,7 +70,7 @@ export function inCall<T>(name: string, offset: number, call: () => T): T {
     return call();
   } catch (error) {
     if (!(error instanceof TemplateProblem) || error.offset !== undefined) throw error;
-    throw new TemplateProblem(`${name} ${error.message}`, offset);
+    throw Object.assign(error, { message: `${name} ${error.message}`, offset });
   }
 }
 

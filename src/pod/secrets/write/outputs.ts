@@ -177,8 +177,9 @@ async function renderFile(
     const readAnswer = (request: SecretRequest) =>
       read({ request, optional: false, inTemplate: true });
     const readJson = async (request: SecretRequest) => (await readAnswer(request))?.json ?? {};
+    const name = sanitize(reference?.name ?? path);
     const warn = (request: SecretRequest, message: string) =>
-      reader.warnOnce(request.path, `${sanitize(reference?.name ?? path)}: ${message}`);
+      reader.warnOnce(request.path, `${name}: ${message}`, name);
     try {
       const variables = withConnection(environment, reader.access.issuer);
       const content = await renderTemplate(source.template, readJson, variables, warn);
@@ -235,16 +236,22 @@ function missingField(
   );
 }
 
+/** An error whose message names the file, variable or Secret that has failed. */
+export class OutputError extends InitError {
+  readonly output: string;
+
+  constructor(output: string, message: string, cause: Error) {
+    super('secret-unusable', message, { cause });
+    this.output = output;
+  }
+}
+
 /** Says which file, variable or Secret has failed. An unknown error is a bug, and is rethrown. */
 function toInitError(name: string, error: unknown): InitError {
   if (error instanceof TemplateError)
-    return new InitError('secret-unusable', `the template for ${name}, ${error.message}`, {
-      cause: error,
-    });
+    return new OutputError(name, `the template for ${name}, ${error.message}`, error);
   if (error instanceof UnusableSecretError)
-    return new InitError('secret-unusable', `cannot write ${name}: ${error.message}`, {
-      cause: error,
-    });
+    return new OutputError(name, `cannot write ${name}: ${error.message}`, error);
   if (!(error instanceof InitError)) throw error;
   const [mistake] = error.diagnosis.mistakes ?? [];
   return mistake?.kind === 'missing-secret'

@@ -8,7 +8,8 @@ import { apiUrl } from '../../wire/vault-address.ts';
 import { type AgentOptions, type VaultAgents, vaultAgents } from '../client/http-agents.ts';
 import { type HttpAnswer, HttpFailure, isUntrusted, roundTrip } from '../client/http-round-trip.ts';
 import { commonHeaders } from '../client/vault-client.ts';
-import { retryAfterOf, saysSealed } from '../client/vault-error.ts';
+import { errorsIn, retryAfterOf } from '../client/vault-error.ts';
+import { reasonOfAnswer } from '../client/vault-reason.ts';
 
 /** Certificates that verify Vault, exactly as they are used and pushed. */
 export interface CaBundle {
@@ -138,7 +139,7 @@ function wrongStatus(mount: string, answer: HttpAnswer): CaFetchError {
     return new ThrottledCaFetchError(`${answers} HTTP 429, a rate limit`, retryAfterOf(answer));
   }
   const isOfNode = status >= 500;
-  if (isOfNode && saysSealed(answer.body)) {
+  if (reasonOfAnswer(status, errorsIn(answer.body) ?? answer.body) === 'sealed') {
     return new CaFetchError(`${answers} HTTP ${status}: Vault is sealed`, true);
   }
   const check = isOfNode ? 'Vault is unsealed and healthy' : `${mount} is the path of a PKI mount`;

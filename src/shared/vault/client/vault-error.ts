@@ -20,15 +20,19 @@ type FinalKind = 'denied' | 'missing' | 'rejected';
 
 interface Options extends RequestErrorOptions<VaultReason> {
   readonly status?: number | undefined;
+  readonly words?: string;
 }
 
 abstract class BaseVaultError<Kind extends VaultErrorKind> extends RequestError<Kind, VaultReason> {
   /** The HTTP status of the answer, if there was one. A gateway's own 500 is left out. */
   readonly status: number | undefined;
+  /** Vault's own part of `detail`, to quote. */
+  readonly words: string;
 
   constructor(kind: Kind, request: string, detail: string, options?: Options) {
     super(kind, request, detail, options);
     this.status = options?.status;
+    this.words = options?.words ?? detail;
   }
 }
 
@@ -126,7 +130,7 @@ export function checkAnswer(
   name: string,
   answer: HttpAnswer,
   secrets: readonly Secret[],
-  path = '',
+  path: string,
 ): string {
   const error = errorOfAnswer(name, answer, secrets, path);
   if (error !== undefined) throw error;
@@ -154,7 +158,7 @@ export function errorOfAnswer(
   const detail = `HTTP ${status} from ${origin}${text === '' ? '' : `: ${text}`}`;
   const reason = reasonOfAnswer(status, words, path);
   // A gateway's 500 must not count as the failure of an engine, which would show that Vault is running.
-  const known = status === 500 && errors === undefined ? {} : { reason, status };
+  const known = status === 500 && errors === undefined ? {} : { reason, status, words: text };
   const temporary = TEMPORARY.find((one) => status === one.status && errors?.includes(one.error));
   if (temporary !== undefined || reason === 'no-active-node' || NODE_STATES.includes(status)) {
     const maybeDone = temporary?.maybeDone ?? false;
@@ -252,7 +256,7 @@ const TEMPORARY = [
 ] as const;
 
 /** The texts of Vault's errors or warnings; undefined if the body is not from Vault. */
-function errorsIn(body: string): string | undefined {
+export function errorsIn(body: string): string | undefined {
   const json = fieldsIn(body);
   if (!isErrorResponse(json) && !isLogicalResponse(json)) return undefined;
   const texts = elements(json['errors'] ?? json['warnings'])

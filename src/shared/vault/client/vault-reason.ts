@@ -26,11 +26,11 @@ const REASONS = [
   // It is used up, expired, revoked or unknown, or the node is a standby that lags.
   ['wrapping-token-gone', /^400/, /wrapping token is not valid/],
   // Only the words tell this from a denial of the caller, because both can be a 403.
-  ['token-gone', /^4/, /invalid accessor|bad token|token not found/],
+  ['token-gone', /^[45]/, /invalid accessor|bad token|token not found/],
   ['token-required', /^4/, /missing client token/],
   ['batch-token', /^4/, /batch token/],
   // "lease not found or lease is not renewable" does not prove that the lease is gone.
-  ['lease-gone', /^4/, /invalid lease|lease not found(?! or)|lease expired/],
+  ['lease-gone', /^400/, /invalid lease|lease not found(?! or)|lease expired/],
 ] as const;
 
 /**
@@ -50,10 +50,14 @@ const LOGIN_REASONS = [
   ['wrong-issuer', /invalid issuer|"iss"/],
   ['wrong-time', /token is expired|not yet valid|issued in the future/],
   ['wrong-algorithm', /unsupported algorithm|unexpected signature algorithm/],
-  ['unknown-key', /no known key|failed to verify id token signature/],
+  // Unlike the next, this shows that Vault has the cluster's keys.
+  ['wrong-signature', /failed to verify id token signature/],
+  ['unknown-key', /no known key/],
   ['not-configured', /could not load (?:backend )?configuration/],
   ['oidc-role', /oidc role_type/],
   ['other-method', /missing role_id|invalid credentials|failed to determine alias name/],
+  // Vault gives no reason, as it also does while the API server fails for a moment.
+  ['login-denied', /^permission denied$/],
 ] as const;
 
 /** What a VaultError says beyond its `kind`. */

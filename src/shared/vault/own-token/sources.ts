@@ -5,7 +5,6 @@ import type { ReadTextFile } from '../../base/keep-fresh.ts';
 import { sanitize } from '../../base/sanitize.ts';
 import { type OwnTokenSettings, Secret } from '../../base/secret.ts';
 import { credentialProblem } from '../../base/user-text.ts';
-import { saysSecretIdRejected } from '../../wire/push-answer.ts';
 import type { CallOptions, VaultClient } from '../client/vault-client.ts';
 import { FinalVaultError } from '../client/vault-error.ts';
 import { loginAppRole, loginKubernetes } from '../token.ts';
@@ -52,7 +51,7 @@ function appRoleLogin(
     try {
       return (await loginAppRole(client, { mount, roleId, secretId }, options)).token;
     } catch (error) {
-      if (!(error instanceof FinalVaultError && saysSecretIdRejected(error.detail))) throw error;
+      if (!(error instanceof FinalVaultError && error.reason === 'secret-id-rejected')) throw error;
       const remedy = `check roleId, and write a new secret_id to ${sanitize(secretIdFile)} (the rejected one is tried only once an hour, since failed logins lock the role)`;
       rejected = {
         secretId: secretId.reveal(),

@@ -33,6 +33,7 @@ const GONE = new FinalVaultError(
   'rejected',
   'look up',
   'wrapping token is not valid or does not exist',
+  { reason: 'wrapping-token-gone' },
 );
 const DENIED = new FinalVaultError('denied', 'mint', 'permission denied');
 const AWAY = new RetryableVaultError('unreachable', 'look up', 'ECONNREFUSED');
@@ -111,6 +112,7 @@ const NOT_WITHIN = new FinalVaultError(
   'rejected',
   'mint',
   'HTTP 500: failed to verify subset relationship between CIDR blocks on the role ["10.0.0.0/8"] and CIDR blocks on the secret ID ["10.0.0.1/32" "fd00::1/128"]',
+  { reason: 'cidr-mismatch' },
 );
 const lists = (requests: readonly VaultRequest[]) =>
   requests.map(({ body }) => body?.['cidr_list']);

@@ -89,7 +89,10 @@ test('mints that find the role deleted at the same time create it once', async (
   const sent: string[] = [];
   let exists = false;
   const mint = async () => {
-    if (!exists) throw new FinalVaultError('missing', 'mint', 'role "shop" does not exist');
+    if (!exists)
+      throw new FinalVaultError('missing', 'mint', 'role "shop" does not exist', {
+        reason: 'role-missing',
+      });
   };
   const send = async ({ path }: { path: string }) => {
     sent.push(path);
@@ -103,7 +106,9 @@ test('mints that find the role deleted at the same time create it once', async (
   assert.deepEqual(sent, ['auth/pods/role/shop']);
 });
 
-const MISSING = new FinalVaultError('missing', 'mint', 'role "shop" does not exist');
+const MISSING = new FinalVaultError('missing', 'mint', 'role "shop" does not exist', {
+  reason: 'role-missing',
+});
 const DENIED = new FinalVaultError('denied', 'mint', 'permission denied');
 
 for (const [what, role, error] of [

@@ -24,13 +24,18 @@ async function endAfter(...replies: readonly Reply[]): Promise<string> {
   const clock = virtualClock();
   let asked = 0;
   const vault: VaultClient = {
-    async send({ name }, { deadlineMs = 0 } = {}) {
+    async send({ name, path }, { deadlineMs = 0 } = {}) {
       const [status, error, afterSeconds = 0] = replies[asked++] ?? [200, ''];
       await pause(clock, Math.min(deadlineMs, afterSeconds * 1_000));
       if (deadlineMs <= afterSeconds * 1_000)
         throw new RetryableVaultError('unreachable', name, 'timed out');
       const body = JSON.stringify(status === 200 ? LOGGED_IN : { errors: [error] });
-      return checkAnswer(name, { origin: 'https://vault', status, location: undefined, body }, []);
+      return checkAnswer(
+        name,
+        { origin: 'https://vault', status, location: undefined, body },
+        [],
+        path,
+      );
     },
     close() {},
   };

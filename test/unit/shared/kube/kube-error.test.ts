@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Secret } from '../../../../src/shared/base/secret.ts';
 import { type KubeErrorKind, refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
+import type { KubeReason } from '../../../../src/shared/wire/api-refusal.ts';
 
 const KINDS: ReadonlyArray<[number, KubeErrorKind, boolean]> = [
   [301, 'rejected', false],
@@ -24,6 +25,25 @@ for (const [code, kind, retryable] of KINDS) {
     assert.equal(error.kind, kind);
     assert.equal(error.retryable, retryable);
     assert.equal(error.message, `list pods: ${code} the server’s words`);
+  });
+}
+
+const LONG_NAME = `secrets "${'webhook.'.repeat(30)}a"`;
+const REASONS: ReadonlyArray<[number, string, KubeReason | undefined]> = [
+  [403, `${LONG_NAME} is forbidden: User "a" cannot get resource "secrets"`, 'missing-rule'],
+  [403, `${LONG_NAME} is forbidden: exceeded quota: objects`, 'quota-exceeded'],
+  [422, `${LONG_NAME} is forbidden: ValidatingAdmissionPolicy 'p' denied request`, 'policy-denied'],
+  [400, 'admission webhook "w" denied the request: exceeded quota', 'policy-denied'],
+  [500, 'Internal error occurred: failed calling webhook "w": rpc error', 'policy-denied'],
+  [422, `${LONG_NAME} is invalid: data: Too long`, 'invalid'],
+  [500, 'etcdserver: request timed out', 'outage'],
+  [504, `the request for ${LONG_NAME} timed out`, 'outage'],
+  [500, 'something else', undefined],
+];
+
+for (const [code, message, reason] of REASONS) {
+  test(`an answer ${code} that ends in "${message.slice(-30)}" has the reason ${reason}`, () => {
+    assert.equal(refusalError('patch', { code, status: { message } }).reason, reason);
   });
 }
 

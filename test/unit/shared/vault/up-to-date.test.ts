@@ -25,7 +25,12 @@ function setUp(index?: string) {
       const [status = 200, error] = refusals.get(request.path) ?? [];
       if (index) options?.onIndex?.(`${index}-${requests.length}`);
       const body = JSON.stringify(error ? { errors: [error] } : { wrap_info: { token: 'marker' } });
-      return checkAnswer(request.name, { origin: 'vault', status, location: undefined, body }, []);
+      return checkAnswer(
+        request.name,
+        { origin: 'vault', status, location: undefined, body },
+        [],
+        request.path,
+      );
     },
     close: () => assert.fail('the connections are shared'),
   };

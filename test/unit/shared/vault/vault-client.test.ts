@@ -44,6 +44,23 @@ async function errorFor(reaction: Reaction): Promise<VaultError> {
   return await errorOf(client(server.origin).send(REQUEST));
 }
 
+const LONG_PATH = 'folder/'.repeat(40);
+for (const [status, words, reason] of [
+  [503, 'Vault is sealed', 'sealed'],
+  [500, 'internal error', 'internal-error'],
+  [429, `request path "${LONG_PATH}": rate limit quota exceeded`, 'rate-quota'],
+  [429, `request path "${LONG_PATH}": lease count quota exceeded`, 'lease-quota'],
+  [429, 'request path "rate limit quota": lease count quota exceeded', 'lease-quota'],
+  [404, 'role "web" does not exist', 'role-missing'],
+  [404, 'no handler for route "unknown role/". route entry not found.', 'no-mount'],
+  [400, 'lease not found or lease is not renewable', undefined],
+] as const) {
+  test(`the reason of ${status} ${words.replace(LONG_PATH, 'a long path')} is ${reason}`, async () => {
+    const error = await errorFor(json(errors(words), status));
+    assert.deepEqual({ status: error.status, reason: error.reason }, { status, reason });
+  });
+}
+
 test('a request has the token, the namespace and the wrapping TTL as headers, and its secrets only in the body', async () => {
   await using server = await answeringServer(() => json({ ok: true }));
   const vault = client(`${server.origin}/base/`, { namespace: 'team/a' });

@@ -108,7 +108,9 @@ test('a token is accepted unchecked only if Vault has no lookups, and no role is
     const target = aTarget({ send: () => Promise.reject(error), close() {} });
     return (await checkToken(aPush(), { ...target, role }, log, {})).kind;
   };
-  const noLookups = new FinalVaultError('rejected', 'look up', 'HTTP 400: missing client token');
+  const noLookups = new FinalVaultError('rejected', 'look up', 'HTTP 400: missing client token', {
+    reason: 'token-required',
+  });
   assert.equal(await kindAfter(noLookups), 'accepted');
   assert.equal(await kindAfter(noLookups, WEB), 'refused');
   assert.equal(await kindAfter(new FinalVaultError('denied', 'look up', 'HTTP 403')), 'refused');

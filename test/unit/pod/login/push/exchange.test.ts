@@ -82,6 +82,7 @@ const GONE = new FinalVaultError(
   'rejected',
   'unwrap a secret_id',
   'wrapping token is not valid or does not exist',
+  { reason: 'wrapping-token-gone' },
 );
 const away = (maybeDone: boolean) =>
   new RetryableVaultError('unreachable', 'the request', 'ECONNRESET', { maybeDone });

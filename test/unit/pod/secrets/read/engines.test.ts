@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FinalVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
+import { reasonOfAnswer } from '../../../../../src/shared/vault/client/vault-reason.ts';
 import { messageFor } from '../../../../support/messages.ts';
 import { ModelPod } from '../../../../support/secrets/model-pod.ts';
 import { ModelVault } from '../../../../support/secrets/model-vault.ts';
@@ -31,7 +32,8 @@ function aPod(secrets: string, mount: Mount) {
     const second = (clock.now() - startedAt) / 1_000;
     reads.push(second);
     const answer = mount.answer(path, second);
-    if (typeof answer === 'string') throw new FinalVaultError('missing', name, answer);
+    if (typeof answer === 'string')
+      throw new FinalVaultError('missing', name, answer, { reason: reasonOfAnswer(404, answer) });
     return JSON.stringify(answer);
   };
   const pod = new ModelPod(clock, model, { secrets });
