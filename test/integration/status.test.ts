@@ -107,7 +107,7 @@ test('a controller does not start if the status.port that it was given is in use
   await until('it says why', () => /fatal.*is in use: set status.port/.test(second.printed));
 });
 
-/** A kubectl whose user may list only one namespace, and whose port-forwards lead to the controller. */
+/** A kubectl whose user may list only `shop` and the controllers' namespace, and whose port-forwards lead to the controller. */
 function kubectlWith(...releases: string[]) {
   const folder = home.file(`kubectl-${releases.join('-')}`);
   const items = releases.map((release) => ({
@@ -115,7 +115,10 @@ function kubectlWith(...releases: string[]) {
   }));
   const script = `#!/bin/sh
     case "$*" in
+      *=app=typo*) echo '{"items":[]}' ;;
       *--all-namespaces*) echo 'Error from server (Forbidden)' >&2; exit 1 ;;
+      get*--namespace=shop*) echo '{"items":[]}' ;;
+      get*--namespace=billing*) echo 'Error from server (Forbidden)' >&2; exit 1 ;;
       *--selector=app=*) echo '${JSON.stringify({ items: releases.includes('alias') ? [] : items })}' ;;
       get*) echo '${JSON.stringify({ items })}' ;;
       *) echo $$ "$@" >${folder}/forward; echo 'Forwarding from 127.0.0.1:${port} -> 9180'; exec /bin/cat ;;
@@ -147,11 +150,32 @@ test('the command finds controllers whose label `app` has been changed', async (
   assert.equal(code, 0, printed);
 });
 
+test("-n shows a team's pods, and all pods if it names the controllers' namespace", async () => {
+  const kubectl = kubectlWith('teams');
+  const stuckWith = async (...args: string[]) => {
+    const { code, printed } = await run([...args, '-o', 'json'], kubectl);
+    assert.equal(code, 0, printed);
+    return (JSON.parse(printed) as Status).waiting.count;
+  };
+  assert.equal(await stuckWith('-n', 'shop'), 1);
+  assert.equal(await stuckWith('-n', 'shop', '--filter', 'role:web'), 0);
+  assert.equal(await stuckWith('-n', 'billing'), 0);
+  assert.equal(await stuckWith('-n', 'kv'), 1);
+  assert.match(
+    (await run(['-n', 'shop'], kubectlWith('c', 'd'))).printed,
+    /choose one with.*add --filter namespace:shop/s,
+  );
+});
+
 test('if there is nothing to ask, the command says what to do', async () => {
   const none = kubectlWith();
   assert.match(
     (await run(['--namespace=kv'], none)).printed,
-    /no running pod with the label app=kubernetes-vault: .*--namespace/,
+    /no controller runs in kv, and you don't have permission to list pods in all/,
+  );
+  assert.match(
+    (await run(['--namespace=kv', '--selector=app=typo'], none)).printed,
+    /no running pod with the label app=typo: .*--namespace/,
   );
   for (const [variables, expected] of [
     [{ PATH: '/nowhere' }, /kubectl is not on the PATH. Install it/],

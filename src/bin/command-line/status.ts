@@ -42,8 +42,11 @@ export async function runStatus(command: StatusCommand): Promise<never> {
   const read: ReadStatus = async (filter) => withChoiceInRemedies(await ask(filter), command);
   try {
     if (stderr.isTTY) complain('Asking the controllers…\n');
-    const first = await read(command.filter ?? '');
-    await (command.web ? showPage : command.watch ? watch : printOnce)(command, read, first);
+    if (given === undefined) await forwards.openForwards();
+    const team = given ? command.namespace : forwards.teamNamespace;
+    const filter = [team && `namespace:${team}`, command.filter].filter(Boolean).join(' ');
+    const show = command.web ? showPage : command.watch ? watch : printOnce;
+    await show({ ...command, filter }, read, await read(filter));
     return process.exit();
   } catch (error) {
     report(error);

@@ -78,7 +78,7 @@ function addStatus(program: Command, choose: Choose): void {
     .option('--filter <words>', 'filter pods by text, namespace:NAME, role:NAME or pod:NAME')
     .option(
       '-n, --namespace <name>',
-      "the controllers' namespace (default: detected automatically)",
+      "show only this namespace's pods; if the controllers run there, use them, and show all pods",
       parseNamespace,
     )
     .option(
@@ -97,7 +97,7 @@ Requires kubectl, and permission to list the controllers' pods and to port-forwa
 
 Examples:
   kubernetes-vault status
-  kubernetes-vault status --watch --filter namespace:shop
+  kubernetes-vault status --watch -n shop
   kubernetes-vault status --context prod --web
 
 Exit codes: 0 the leader responded; 1 the leader did not respond; 2 the command line is invalid`;

@@ -5,8 +5,9 @@ import {
   type ControllerChoice,
   ControllerFinder,
   type ControllerPod,
-  FORBIDDEN,
+  isForbidden,
   lastLine,
+  type SearchError,
 } from '../common/controllers/finder.ts';
 import { type StatusSource, statusAt } from './cluster.ts';
 
@@ -26,9 +27,10 @@ const CONNECT_MS = 20_000;
 export class PortForwards implements Disposable {
   readonly #choice: PodChoice;
   readonly #clock: Clock;
-  readonly #finder: ControllerFinder;
   readonly #forwards = new Map<string, Forward>();
   readonly #end = new AbortController();
+  #finder: ControllerFinder;
+  #teamNamespace: string | undefined;
   #updated: Promise<void> = Promise.resolve();
   #updateAt = -Infinity;
 
@@ -36,6 +38,11 @@ export class PortForwards implements Disposable {
     this.#choice = choice;
     this.#clock = clock;
     this.#finder = new ControllerFinder(choice, 'status', this.#end.signal);
+  }
+
+  /** The namespace of `--namespace`, once `openForwards` has found the controllers in another one. */
+  get teamNamespace(): string | undefined {
+    return this.#teamNamespace;
   }
 
   /** @throws Error that says why no controllers were found, and what to do */
@@ -57,8 +64,29 @@ export class PortForwards implements Disposable {
     for (const forward of this.#forwards.values()) forward[Symbol.dispose]();
   }
 
+  /** `--namespace` is the controllers' namespace if they run there, and otherwise that of a team. */
+  async #findControllers(): Promise<ControllerPod[]> {
+    const { namespace } = this.#choice;
+    return await this.#finder.find().catch(async (first: SearchError) => {
+      const mayBeTeams = first.reason === 'not-found' || first.reason === 'forbidden';
+      if (namespace === undefined || !mayBeTeams || this.#forwards.size > 0) throw first;
+      const anywhere = { ...this.#choice, namespace: undefined };
+      const finder = new ControllerFinder(anywhere, 'status', this.#end.signal);
+      const pods = await finder.find().catch((error: SearchError) => {
+        if (first.reason === 'forbidden' && error.reason === 'forbidden') throw first;
+        const team = `To see only the pods of ${namespace}, add --filter namespace:${namespace}`;
+        if (error.reason === 'ambiguous') throw new Error(`${error.message}\n${team}`);
+        if (error.reason !== 'forbidden') throw error;
+        throw new Error(`no controller runs in ${namespace}, and ${error.message}`);
+      });
+      this.#finder = finder;
+      if (pods[0]?.namespace !== namespace) this.#teamNamespace = namespace;
+      return pods;
+    });
+  }
+
   async #update(): Promise<void> {
-    const pods = await this.#finder.find();
+    const pods = await this.#findControllers();
     for (const [name, forward] of this.#forwards) {
       if (!forward.hasEnded && pods.some((pod) => pod.name === name)) continue;
       forward[Symbol.dispose]();
@@ -91,7 +119,7 @@ export class PortForwards implements Disposable {
     }).finally(cancel);
     const read = async (filter: string) => {
       const local = await url;
-      if (local === undefined && FORBIDDEN.test(complaint))
+      if (local === undefined && isForbidden(complaint))
         throw this.#finder.missingPermission('forward a port');
       if (local === undefined) throw new Error(`cannot forward a port: ${complaint}`);
       return await statusAt(local, filter, clock).catch((error: unknown) => {

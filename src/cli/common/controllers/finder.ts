@@ -25,10 +25,19 @@ const LIST_MS = 60_000;
 export const USUAL_SELECTOR = 'app=kubernetes-vault';
 /** The chart adds this label if its values, or its alias as a subchart, have changed the usual one. */
 const SPARE_SELECTOR = 'boostport.com/app=kubernetes-vault';
-export const FORBIDDEN = /forbidden/i;
 const RELEASE_LABEL = 'app.kubernetes.io/instance';
 /** How each command reaches the controllers once it has found them. */
 const SUBRESOURCES = { status: 'pods/portforward', doctor: 'pods/exec' } as const;
+
+/** The search has not ended with exactly one installation. */
+export class SearchError extends Error {
+  readonly reason: 'forbidden' | 'not-found' | 'ambiguous' | 'failed';
+
+  constructor(reason: SearchError['reason'], message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
 
 export class ControllerFinder {
   /** The arguments that select the cluster for kubectl. */
@@ -49,7 +58,7 @@ export class ControllerFinder {
     this.#namespace = choice.namespace;
   }
 
-  /** @throws Error that says why no controllers were found, and what to do */
+  /** @throws SearchError that says why no controllers were found, and what to do */
   async find(): Promise<ControllerPod[]> {
     const { selector } = this.#choice;
     let pods = await this.#listPods(selector);
@@ -62,15 +71,17 @@ export class ControllerFinder {
     }
     if (pods.length === 0 && this.#namespace === undefined && !this.#mayListAll)
       throw this.#mayNotList();
-    throw new Error(
+    throw new SearchError(
+      pods.length === 0 ? 'not-found' : 'ambiguous',
       pods.length === 0
         ? `found no running pod with the label ${selector}: check that the controllers are running, or name them with --namespace and --selector`
         : ['found several installations; choose one with', ...installations].join('\n  '),
     );
   }
 
-  missingPermission(action: string): Error {
-    return new Error(
+  missingPermission(action: string): SearchError {
+    return new SearchError(
+      'forbidden',
       `you don't have permission to ${action}. ${this.#command} requires permission to list pods and to create ${SUBRESOURCES[this.#command]} in the controllers' namespace, so ask your platform team. ` +
         `To see your own namespace's problems without those permissions, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
     );
@@ -80,8 +91,8 @@ export class ControllerFinder {
     const query = [`--selector=${selector}`, '--field-selector=status.phase=Running'];
     const list = (...scope: string[]) =>
       kubectl(['get', 'pods', ...this.flags, ...scope, ...query, '--output=json'], this.#signal);
-    const listOwn = (error: Error) => {
-      if (!FORBIDDEN.test(error.message)) throw error;
+    const listOwn = (error: SearchError) => {
+      if (error.reason !== 'forbidden') throw error;
       this.#mayListAll = false;
       return list();
     };
@@ -89,8 +100,8 @@ export class ControllerFinder {
       this.#namespace === undefined
         ? list('--all-namespaces').catch(listOwn)
         : list(`--namespace=${this.#namespace}`);
-    const json = await listed.catch((error: Error) => {
-      throw FORBIDDEN.test(error.message) ? this.#mayNotList() : error;
+    const json = await listed.catch((error: SearchError) => {
+      throw error.reason === 'forbidden' ? this.#mayNotList() : error;
     });
     const { items }: List<Pod> = fieldsIn(json);
     return (items ?? []).map(controllerPod);
@@ -121,9 +132,15 @@ function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> 
         error.code === 'ENOENT'
           ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
           : lastLine(stderr) || 'kubectl did not answer';
-      reject(new Error(`cannot look for the controllers: ${why}`));
+      const reason = isForbidden(stderr) ? 'forbidden' : 'failed';
+      reject(new SearchError(reason, `cannot look for the controllers: ${why}`));
     });
   });
+}
+
+/** Whether kubectl quotes a 403 of the API server. A name in the kubeconfig can contain the bare word. */
+export function isForbidden(stderr: string): boolean {
+  return /\(Forbidden\)| is forbidden\b/.test(stderr);
 }
 
 /** kubectl repeats the names of the kubeconfig as they are. */
