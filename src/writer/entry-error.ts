@@ -1,7 +1,8 @@
 /** Errors that have two parts: a message for the writer's log, and details that any pod may see. */
 import { TemplateError } from '../pod/secrets/template/template.ts';
 import { UnusableSecretError } from '../pod/secrets/write/render.ts';
-import type { EntryCause, EntryDetails } from '../shared/wire/entry-problem.ts';
+import type { EntryDetails } from '../shared/wire/entry-problem.ts';
+import type { EntryCause } from '../shared/wire/problems/writer-causes.ts';
 import { InitError } from '../shared/wire/termination.ts';
 
 type Details = Pick<EntryDetails, 'cause' | 'dataKey'>;

@@ -1,8 +1,8 @@
-import { type LocalProblem, OUTAGE_GRACE_MS } from '../pod/base/problems.ts';
+import { graceMsOf, type LocalProblem, type UnnamedProblem } from '../pod/base/problems.ts';
 import type { PodSecretsDeps } from '../pod/context/pod-secrets.ts';
 import type { SecretAnswer } from '../pod/secrets/read/answer.ts';
 import { caProblems } from '../pod/secrets/read/ca-expiry.ts';
-import { problemReasonOf, REJECTION_GRACE_MS } from '../pod/secrets/refresh/refresher.ts';
+import { problemReasonOf } from '../pod/secrets/refresh/refresher.ts';
 import {
   deletionWarning,
   withoutPastDeletions,
@@ -10,7 +10,7 @@ import {
 import { messageOf } from '../shared/base/errors.ts';
 import { sanitize } from '../shared/base/sanitize.ts';
 import { expiresSoon } from '../shared/wire/life.ts';
-import type { ProblemReason } from '../shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../shared/wire/problems/reported-by-pods.ts';
 import { InitError } from '../shared/wire/termination.ts';
 import { ConflictError, UnavailableError } from './api.ts';
 import { EntryError, RejectedError } from './entry-error.ts';
@@ -27,9 +27,8 @@ const ENTRY_REASONS: Readonly<Partial<Record<ProblemReason, ProblemReason>>> = {
 /** A single edit is only repaired. A second one within this many refreshes is reported, until as many have passed. */
 const CONTEST_REFRESHES = 3;
 
-type Unnamed = Omit<LocalProblem, 'name'>;
 /** Its message is only for the log. */
-type Failure = { readonly problem: Unnamed; readonly message: string };
+type Failure = UnnamedProblem & { readonly message: string };
 
 /** What is wrong with one entry and its Secrets. The maps' keys are `NAMESPACE/NAME`. */
 export class EntryProblems {
@@ -41,7 +40,7 @@ export class EntryProblems {
   readonly #ownedSince = new Map<string, number>();
   readonly #expiries = new Map<string, Expiry | undefined>();
   #readFailure: Failure | undefined;
-  #deletions: readonly Unnamed[] = [];
+  #deletions: readonly UnnamedProblem[] = [];
 
   constructor(deps: PodSecretsDeps, entry: Entry) {
     this.#deps = deps;
@@ -59,6 +58,7 @@ export class EntryProblems {
       const secret = `${namespace}/${name}`;
       return this.#problemsOf(secret).map((problem) => ({
         ...problem,
+        secret,
         entry: { key, ...problem.entry, ...(this.#absent.has(secret) && { isAbsent: true }) },
       }));
     });
@@ -67,12 +67,12 @@ export class EntryProblems {
   #problemsOf(secret: string): LocalProblem[] {
     const { clock } = this.#deps;
     const name = `Secret ${secret}`;
-    const failure = this.#failures.get(secret)?.problem;
+    const failure = this.#failures.get(secret);
     // Vault is not read for a Secret that the writer can't access, so the last result may be out of date.
     const hasNoAccess = failure?.entry?.cause === 'no-access' && failure.reportFrom <= clock.now();
-    const problems = hasNoAccess
+    const problems: (UnnamedProblem | undefined)[] = hasNoAccess
       ? [failure]
-      : [failure, this.#readFailure?.problem, ...this.#deletions];
+      : [failure, this.#readFailure, ...this.#deletions];
     const repair = this.#repairs.get(secret);
     if (repair?.since !== undefined && this.#isRecent(repair.at)) {
       const { since, keys, editors } = repair;
@@ -122,7 +122,7 @@ export class EntryProblems {
   failed(secret: string, error: unknown, startedAt: number): void {
     const failure = this.#logFailure(secret, error, startedAt, this.#failures.get(secret));
     this.#failures.set(secret, failure);
-    if (failure.problem.entry?.cause === 'no-access') this.#absent.delete(secret);
+    if (failure.entry?.cause === 'no-access') this.#absent.delete(secret);
   }
 
   /** @param startedAt when the attempt began, because a timeout takes as long as the grace period */
@@ -130,27 +130,25 @@ export class EntryProblems {
     secret: string,
     error: unknown,
     startedAt: number,
-    last: Failure | undefined,
+    previous: Failure | undefined,
   ): Failure {
     const [reason, message] = [reasonOf(error), messageOf(error)];
-    const previous = last?.problem;
     const line = { secret, entry: this.#entry.key ?? this.#entry.name, reason: message };
     if (error instanceof ConflictError)
       this.#deps.log.info(line, 'retrying a Secret after a conflict');
-    else if (message !== last?.message)
+    else if (message !== previous?.message)
       this.#deps.log.error(line, 'could not update a Secret: leaving it unchanged');
     const time = previous?.reason === reason ? (previous.time ?? startedAt) : startedAt;
-    const isOutage = reason === 'vault-unavailable' || reason === 'api-server-unavailable';
-    const problem = {
+    return {
       reason,
+      message,
       time,
-      reportFrom: previous?.reportFrom ?? time + (isOutage ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS),
+      reportFrom: previous?.reportFrom ?? time + graceMsOf(reason),
       ...(error instanceof NotEqualError && { keys: error.keys }),
       ...((error instanceof EntryError || error instanceof RejectedError) && {
         entry: error.details,
       }),
     };
-    return { problem, message };
   }
 
   repaired(secret: string, edit: Edit): void {

@@ -10,7 +10,7 @@ import { eventType } from '../../src/shared/kube/events/reasons.ts';
 import { podScope } from '../../src/shared/kube/follow-pods.ts';
 import { createMetrics } from '../../src/shared/telemetry/metrics/metrics.ts';
 import { parseExpiry } from '../../src/shared/wire/expiry.ts';
-import type { ProblemReason } from '../../src/shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../../src/shared/wire/problems/reported-by-pods.ts';
 import { inMemoryKube } from './kube/in-memory-kube.ts';
 import type { PodJson } from './kube/pod-json.ts';
 import { aPod, PodBuilder } from './kube/pods.ts';
@@ -76,6 +76,7 @@ export class FreshnessRig {
     logger: this.log.logger,
     random: () => this.random,
     tokens: undefined,
+    canUseVault: () => this.canUseVault,
     kube: { json: (request) => this.reviewer.json(request) },
     scope: { includes: (namespace) => this.scope.includes(namespace) },
     replacementOf: () => this.replacement,
@@ -99,7 +100,7 @@ export class FreshnessRig {
   });
 
   constructor(pods: readonly (PodBuilder | PodJson)[]) {
-    registerFreshnessMetrics(this.#metrics, this.monitor, () => this.canUseVault);
+    registerFreshnessMetrics(this.#metrics, this.monitor);
     this.lists(pods);
   }
 

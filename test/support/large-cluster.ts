@@ -68,6 +68,7 @@ export function largeCluster(pods: number, makePod: PodMaker) {
   const reverse = new ReverseConnections(clock);
   const delivery = createDelivery(context, vault, { report: ignore, policy }, versionOf, reverse);
   const freshness = new FreshnessMonitor({
+    canUseVault: () => true,
     ...context,
     tokens,
     write: ignore,

@@ -1,24 +1,22 @@
-import type { LeadersReason } from '../../src/controller/freshness/causes.ts';
 import { eventReporter } from '../../src/controller/freshness/event-reporter.ts';
 import {
-  type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
   type Replacement,
 } from '../../src/controller/freshness/problems.ts';
 import type { HeldSecrets } from '../../src/controller/pods/held-secrets.ts';
-import { RISKS, type TokenRisk } from '../../src/controller/tokens/accessors.ts';
-import {
-  type EntryCause,
-  type EntryDetails,
-  entryWording,
-} from '../../src/shared/wire/entry-problem.ts';
+import { type EntryDetails } from '../../src/shared/wire/entry-problem.ts';
 import type { Expiry } from '../../src/shared/wire/expiry.ts';
-import {
-  encodeProbeWarning,
-  type ProblemReason,
-  type SecretProblem,
-} from '../../src/shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../../src/shared/wire/problems/reported-by-pods.ts';
+import type {
+  LeadersReason,
+  RunningProblem,
+  TokenRisk,
+} from '../../src/shared/wire/problems/running-pods.ts';
+import { TOKEN_RISKS } from '../../src/shared/wire/problems/running-pods.ts';
+import type { EntryCause } from '../../src/shared/wire/problems/writer-causes.ts';
+import { explainForWriter } from '../../src/shared/wire/problems/writer-causes.ts';
+import { encodeProbeWarning, type SecretProblem } from '../../src/shared/wire/secret-problem.ts';
 import { parseVersions } from '../../src/shared/wire/versions.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 
@@ -93,6 +91,8 @@ const ENTRY_CAUSES: Readonly<Record<EntryCause, readonly [ProblemReason, dataKey
   'no-access': ['secret-not-written'],
 };
 
+type InOtherSamples = TokenRisk | 'revoked' | 'writer-missing' | 'token-not-renewed';
+
 /** @param names replaces the files and variables in the leader's Events */
 export function runningPods(names?: readonly string[]): Section[] {
   const reported = keysOf(NAMES).flatMap((reason) =>
@@ -102,7 +102,7 @@ export function runningPods(names?: readonly string[]): Section[] {
   );
   const token = { ...TOKEN, secretTtlSeconds: 3_600, expiring: names ?? ['tls.crt', 'tls.key'] };
   // `token-not-renewed` and `unconfirmed` get no Event.
-  const found: Record<Exclude<LeadersReason, 'token-not-renewed'>, PodProblem[]> = {
+  const found: Record<Exclude<LeadersReason, InOtherSamples>, RunningProblem[]> = {
     'secret-expires': [
       ...withoutSidecar({ token, deliveredAt: NOW }),
       ...withVariables({ ...token, expiring: names ?? ['DB_USER', 'DB_PASSWORD'] }, 'all'),
@@ -114,7 +114,7 @@ export function runningPods(names?: readonly string[]): Section[] {
     'secret-renewal-failing': withSidecar({ secretMs: 60_000 }),
     'token-renewal-failing': withSidecar({ tokenMs: 60_000 }),
   };
-  const risks = keysOf(RISKS)
+  const risks = keysOf(TOKEN_RISKS)
     .filter((risk) => risk !== 'unconfirmed')
     .flatMap((risk) => withoutSidecar({}, risk));
   const probe = encodeProbeWarning([{ reason: 'missing', names: NAMES.missing, time: NOW }]);
@@ -143,14 +143,16 @@ function entryWarnings(names: readonly string[] = ['Secret shop/db']): Message[]
     details: EntryDetails,
     namespace = 'shop',
   ) => {
-    const problems = [{ reason, names, time: NOW, entry: { key: 'db', ...details } }];
+    const problems = [
+      { reason, names, secrets: ['shop/db'], time: NOW, entry: { key: 'db', ...details } },
+    ];
     return withSidecar({ problems }, { ...POD, namespace, name: 'secrets-writer-5c8d7b9f4-q7m2z' })
       .flatMap(warningOf)
       .map((message) => ({ ...message, sample: `${reason}, ${variant}` }));
   };
   return [
     ...keysOf(NAMES)
-      .filter((reason) => entryWording(reason, {}))
+      .filter((reason) => explainForWriter(reason, {}))
       .flatMap((reason) => warning(reason, 'writer', {})),
     ...(['denied', 'entry-missing'] as const).flatMap((reason) =>
       warning(
@@ -176,7 +178,7 @@ export function expiringPod(sample: string, replacement: Replacement): Message[]
     .map((message) => ({ ...message, sample }));
 }
 
-function withSidecar(expiry: Expiry, pod = POD): PodProblem[] {
+function withSidecar(expiry: Expiry, pod = POD): RunningProblem[] {
   const state = { target: undefined, isReady: true, restartCount: 0, appStartedAt: 0 };
   return problemsWithSidecar({ ...pod, kind: 'sidecar', ...state }, { ...expiry, at: NOW });
 }
@@ -185,7 +187,7 @@ function withoutSidecar(
   changes: Partial<HeldSecrets>,
   risk?: TokenRisk,
   replacement?: Replacement,
-): PodProblem[] {
+): RunningProblem[] {
   const held = { token: TOKEN, deliveredAt: NOW - 55 * 60_000, ...changes };
   const keepAlive = risk && { outlook: () => ({ risk, endsAt: NOW }) };
   const problems = problemsWithoutSidecar(
@@ -200,7 +202,7 @@ function withoutSidecar(
 function withVariables(
   token: NonNullable<HeldSecrets['token']>,
   expiringVariables: 'all' | 'some',
-): PodProblem[] {
+): RunningProblem[] {
   const held = { token, deliveredAt: NOW };
   const problems = problemsWithoutSidecar(
     { ...POD, kind: 'no-sidecar', held, appRenewsToken: false, expiringVariables },
@@ -210,12 +212,12 @@ function withVariables(
   return problems === 'unknown' ? [] : problems;
 }
 
-function warningOf(problem: PodProblem): Message[] {
+function warningOf(problem: RunningProblem): Message[] {
   return eventsOf(problem.reason, [[problem]]).map((message) => ({ ...message, problem }));
 }
 
 /** @param checks the problems that the leader finds in each of its checks */
-function eventsOf(sample: string, checks: readonly PodProblem[][]): Message[] {
+function eventsOf(sample: string, checks: readonly RunningProblem[][]): Message[] {
   return writtenBy(sample, (outputs) => {
     const reporter = eventReporter(outputs);
     for (const problems of checks) {

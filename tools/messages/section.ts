@@ -1,10 +1,10 @@
 import type { DeliveryReport } from '../../src/controller/delivery/reporters/delivery-report.ts';
-import type { PodProblem } from '../../src/controller/freshness/problems.ts';
 import type { Writer } from '../../src/controller/freshness/writers/writer-checker.ts';
 import type { TrackedWorkload } from '../../src/controller/rollouts/tracked-workload.ts';
 import type { Logger } from '../../src/shared/base/logger.ts';
 import type { PodNotice } from '../../src/shared/kube/events/events-api.ts';
 import type { EventReason } from '../../src/shared/kube/events/reasons.ts';
+import type { RunningProblem } from '../../src/shared/wire/problems/running-pods.ts';
 
 export interface Message {
   /** The cause, by the name that the code has for it, and any variant after a comma. Tests use it to find the words. */
@@ -14,7 +14,7 @@ export interface Message {
   /** What has caused the Event of a starting pod. */
   readonly report?: DeliveryReport;
   /** What has caused the Event of a running pod. */
-  readonly problem?: PodProblem;
+  readonly problem?: RunningProblem;
   /** What a warning about rollouts is about. */
   readonly workload?: TrackedWorkload;
   /** The writer that is missing. */

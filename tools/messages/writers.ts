@@ -1,14 +1,11 @@
 import type { WriterDeployment } from '../../src/controller/freshness/writers/deployments.ts';
-import {
-  type Absence,
-  absenceReporter,
-  explainAbsence,
-} from '../../src/controller/freshness/writers/report.ts';
+import { absenceOf, absenceReporter } from '../../src/controller/freshness/writers/report.ts';
 import {
   explainForTeam,
   secretReporter,
   subjectOf,
 } from '../../src/controller/freshness/writers/secret-events.ts';
+import { type RunningProblem } from '../../src/shared/wire/problems/running-pods.ts';
 import { keysOf, type Message, type Section, writtenBy } from './section.ts';
 
 const WRITER: WriterDeployment = {
@@ -23,7 +20,7 @@ const WRITER: WriterDeployment = {
   refusal: undefined,
 };
 
-const CAUSES: Readonly<Record<Absence['cause'], Partial<WriterDeployment>>> = {
+const CAUSES: Readonly<Record<string, Partial<WriterDeployment>>> = {
   'no-ready-pod': {},
   'pod-refused': {
     refusal:
@@ -38,10 +35,10 @@ export const WRITERS: readonly Section[] = [
     messages: [
       ...keysOf(CAUSES).flatMap((cause) => {
         const deployment = { ...WRITER, ...CAUSES[cause] };
-        const writer = { deployment, absence: explainAbsence(deployment), downSince: 0, pods: [] };
+        const writer = { deployment, absence: absenceOf(deployment, 0), downSince: 0, pods: [] };
         return eventsOf(cause, [[writer.absence]]).map((message) => ({ ...message, writer }));
       }),
-      ...eventsOf('recovered', [[explainAbsence(WRITER)], []]).slice(1),
+      ...eventsOf('recovered', [[absenceOf(WRITER, 0)], []]).slice(1),
     ],
   },
   {
@@ -56,7 +53,7 @@ export const WRITERS: readonly Section[] = [
         entry,
       } as const;
       const reporter = secretReporter(outputs);
-      for (const problems of [explainForTeam(pod, [problem], 4), []]) {
+      for (const problems of [explainForTeam(pod, 'shop/db', [problem], 4), []]) {
         reporter.update(subjectOf('shop/db'), problems, 0);
         reporter.reportDue(0);
       }
@@ -65,7 +62,7 @@ export const WRITERS: readonly Section[] = [
 ];
 
 /** @param checks what the leader finds in each of its checks */
-function eventsOf(sample: string, checks: readonly Absence[][]): Message[] {
+function eventsOf(sample: string, checks: readonly RunningProblem[][]): Message[] {
   return writtenBy(sample, (outputs) => {
     const reporter = absenceReporter(outputs);
     for (const absences of checks) {

@@ -158,7 +158,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await move.follow('Install the writers');
     await statusSays(
       quoting(
-        'src/shared/wire/secret-problem.ts',
+        'src/shared/wire/problems/reported-by-pods.ts',
         /billing\/api\b.*/,
         'would change or remove',
         / the key key\b/,
@@ -202,7 +202,7 @@ describe('leaving External Secrets', { skip: !isOwnCluster() && 'runs Vault on t
     await reader.typed('vault kv put secret/apps/billing/later key=second');
     for (const step of STEPS.slice(0, 2)) await move.follow(step, 'billing');
     await statusSays(
-      quoting('src/shared/wire/secret-problem.ts', /billing\/later\b.*/, 'would change'),
+      quoting('src/shared/wire/problems/reported-by-pods.ts', /billing\/later\b.*/, 'would change'),
     );
     const [, refresh = ''] =
       /`(kubectl .*force-sync.*?)`/.exec(move.section('Check the result')) ?? [];

@@ -211,7 +211,7 @@ describe('a shared writer', { skip: !isOwnCluster() && 'runs Vault on the node' 
     await eventually('the team sees it', async () => missing.test(await events()), 180_000, 2_000);
     assert.doesNotMatch(await events(), /apps\/billing|gone\//);
     const both = quoting(
-      'src/shared/wire/entry-problem.ts',
+      'src/shared/wire/problems/writer-causes.ts',
       /^(?=.*billing\/db)(?=.*gone\/db).*/s,
       'remove its entries',
     );

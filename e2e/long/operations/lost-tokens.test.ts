@@ -24,7 +24,7 @@ import {
 import { PASSWORD, readingPod, runPod, SECRET } from './audited-installation.ts';
 
 const LOST = quoting(
-  'src/shared/wire/secret-problem.ts',
+  'src/shared/wire/problems/reported-by-pods.ts',
   /PASSWORD: /,
   'the sidecar has had no valid Vault token',
 );

@@ -232,7 +232,7 @@ describe('faults of the sidecar', { skip: !isOwnCluster() && 'runs programs on t
     await warningOf(
       pods[0],
       'ProbeWarning',
-      quoting('src/shared/wire/secret-problem.ts', 'no valid Vault token'),
+      quoting('src/shared/wire/problems/reported-by-pods.ts', 'no valid Vault token'),
     );
 
     await admin.typed(`vault kv put ${KV} value=second`);

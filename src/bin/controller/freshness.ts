@@ -33,6 +33,7 @@ export function monitorFreshness(
     kube,
     scope,
     tokens,
+    canUseVault,
     write,
     ask: (sidecar, signal, listsSecrets) => {
       const leader = { canUseVault: canUseVault() };
@@ -44,6 +45,6 @@ export function monitorFreshness(
       followProbeWarnings({ ...context, scope }, onWarning, signal),
     listWriters: (signal) => listWriters(kube, scope, signal),
   });
-  registerFreshnessMetrics(metrics, monitor, canUseVault);
+  registerFreshnessMetrics(metrics, monitor);
   return monitor;
 }

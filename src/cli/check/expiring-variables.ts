@@ -11,7 +11,7 @@ import { inFolder, type SecretRequest } from '../../pod/secrets/read/request.ts'
 import { requestsIn, type Template } from '../../pod/secrets/template/template.ts';
 import { findOutput, type Output } from '../../pod/secrets/write/outputs.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
-import { CHOOSE_ON_EXPIRY } from '../../shared/wire/secret-problem.ts';
+import { CHOOSE_ON_EXPIRY } from '../../shared/wire/problems/reported-by-pods.ts';
 import { InitError } from '../../shared/wire/termination.ts';
 import { type CallerRenderer, NoEngineError } from '../common/caller/render.ts';
 import { type Finding, mistake, note, unchecked } from '../common/lint/finding.ts';

@@ -5,6 +5,7 @@ import { type WakeTimer, wakeTimer } from '../../shared/base/driver.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
 import type { SecretChanges } from '../../shared/wire/secret-changes.ts';
 import type { PushTarget } from '../delivery/eligibility.ts';
 import { type EventReporter, eventReporter } from './event-reporter.ts';
@@ -14,7 +15,6 @@ import {
   canExpire,
   isSidecarFailure,
   NOT_CHECKED,
-  type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
   type Replacement,
@@ -31,6 +31,7 @@ import { WriterChecker, type WriterCheckerDeps, type WriterPod } from './writers
 
 export interface CheckerDeps extends WriterCheckerDeps, ServedSecretsDeps {
   readonly tokens: TokenKeepAlive;
+  readonly canUseVault: () => boolean;
   /** Undefined if rollouts are off. */
   readonly replacementOf?: ((uid: string) => Replacement | 'unknown' | undefined) | undefined;
   /** Asks a sidecar for its problems. Resolves to undefined if the sidecar does not answer. */
@@ -55,7 +56,7 @@ export interface CheckerDeps extends WriterCheckerDeps, ServedSecretsDeps {
 
 interface PodWithProblems {
   readonly pod: PodIdentity;
-  readonly problems: readonly PodProblem[];
+  readonly problems: readonly RunningProblem[];
 }
 
 export interface Findings {
@@ -269,8 +270,8 @@ export class Checker implements Disposable {
 
   /** Determines the pod's problems from what is already known, without contacting the pod. */
   #evaluate(pod: RunningPod): void {
-    const { tokens, clock } = this.#deps;
-    let problems: PodProblem[] = [];
+    const { tokens, canUseVault, clock } = this.#deps;
+    let problems: RunningProblem[] = [];
     if (pod.kind === 'sidecar') {
       const answer = this.#history.lastAnswers.get(pod.uid);
       if (answer !== undefined) problems = problemsWithSidecar(pod, answer);
@@ -283,7 +284,10 @@ export class Checker implements Disposable {
         this.#history.unchecked.add(pod.uid);
       } else {
         this.#history.unchecked.delete(pod.uid);
-        problems = result;
+        // Without Vault, no pod can be replaced, whatever else is in the way.
+        problems = result.map((one) =>
+          one.obstacle && !canUseVault() ? { ...one, owner: 'platform' } : one,
+        );
       }
     }
 

@@ -7,18 +7,18 @@ import {
 import { REPORTS_PER_SECOND } from '../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../shared/kube/events/standing-problems.ts';
 import { hasLostNamespace } from '../../shared/wire/entry-problem.ts';
-import { needsAction, type PodProblem } from './problems.ts';
+import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
+import { needsAction } from './problems.ts';
 import type { PodIdentity } from './running-pod.ts';
 
-export type EventReporter = StandingProblems<PodIdentity, PodProblem>;
+export type EventReporter = StandingProblems<PodIdentity, RunningProblem>;
 
 /** Writes a log line and a Kubernetes Event for each new problem of a pod, and for its recovery. */
 export function eventReporter({ logger, write }: EventReporterDeps): EventReporter {
   return new StandingProblems({
     maxPerSecond: REPORTS_PER_SECOND.runningPods,
     // A warning must not go on naming an obstacle or a cause that has given way to another one.
-    keyOf: ({ reason, impact, names, obstacle, entry }) =>
-      `${reason} ${impact} ${names} ${obstacle?.reason} ${obstacle?.subject} ${entry?.cause} ${entry?.dataKey}`,
+    keyOf: ({ reason, impact, topic }) => `${reason} ${impact} ${topic}`,
     needsAction,
     report(pod, problem, isNew) {
       const { reason, impact, message, remedy } = problem;

@@ -3,12 +3,8 @@ import {
   namespaceLabeler,
 } from '../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
-import { namespaceOf } from '../../shared/wire/secret-changes.ts';
-import { CAUSES } from './causes.ts';
+import type { RunningProblem } from '../../shared/wire/problems/running-pods.ts';
 import type { FreshnessMonitor } from './monitor.ts';
-import type { PodProblem } from './problems.ts';
-import type { PodIdentity } from './running-pod.ts';
-import { WRITER_MISSING } from './writers/report.ts';
 import type { Writer } from './writers/writer-checker.ts';
 
 /** Tenants choose the names of releases, so the number of their time series needs a limit. */
@@ -22,7 +18,6 @@ const NO_NAMES = { app_namespace: '', workload: '', subject: '' };
 export function registerFreshnessMetrics(
   metrics: Pick<Metrics, 'secrets' | 'onScrape'>,
   monitor: Pick<FreshnessMonitor, 'findings' | 'writers'>,
-  canUseVault: () => boolean,
 ): void {
   const { withProblems, appMistakes, unchecked, stranded, notReplaced, missingWriters } =
     metrics.secrets;
@@ -38,43 +33,40 @@ export function registerFreshnessMetrics(
     unchecked.set(findings.unchecked);
     countMissingWriters(metrics.secrets, monitor.writers()?.writers ?? []);
     // A problem that may be wrong or a duplicate is shown only by the status page and `doctor`.
-    const reported = findings.podsWithProblems
-      .flatMap(({ pod, problems }) => problems.map((one) => ({ ...one, pod })))
-      .filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics);
+    const ofPods = findings.podsWithProblems.map(({ problems }) =>
+      problems.filter(({ skipsEventsAndMetrics }) => !skipsEventsAndMetrics),
+    );
+    const reported = ofPods.flat();
     stranded.set(reported.filter((one) => one.obstacle && one.impact === 'at-risk').length);
     countNotReplaced(metrics.secrets, reported);
     // A writer can have two problems with one reason, but counts as one pod.
-    const distinct = new Map(
-      reported.map((one) => [`${one.pod.uid} ${one.reason} ${one.impact}`, one]),
-    );
-    for (const { reason, impact } of distinct.values()) withProblems.inc({ reason, impact });
+    for (const problems of ofPods) {
+      const distinct = new Map(problems.map((one) => [`${one.reason} ${one.impact}`, one]));
+      for (const { reason, impact } of distinct.values()) withProblems.inc({ reason, impact });
+    }
     const labelOf = namespaceLabeler();
-    // Without Vault, no pod can be replaced, whatever else is in the way.
-    const fixable = reported.filter(
-      (one) => !one.skipsAppAlert && (!one.obstacle || canUseVault()),
-    );
-    const ofApps = [
-      ...fixable.map(({ reason, time, pod }) => ({ reason, time, namespace: pod.namespace })),
-      ...(findings.servedSecrets ?? []).flatMap(({ secret, problems }) =>
-        problems.map(({ reason, time }) => ({ reason, time, namespace: namespaceOf(secret) })),
-      ),
-    ].filter(({ reason }) => CAUSES[reason].team === 'app');
-    for (const { reason, namespace } of ofApps.sort((a, b) => a.time - b.time))
-      appMistakes.inc({ reason, app_namespace: labelOf(namespace) });
+    const ofSecrets = (findings.servedSecrets ?? []).flatMap(({ problems }) => problems);
+    const ofApps = [...reported, ...ofSecrets].filter(({ owner }) => owner === 'app');
+    for (const { reason, subject } of ofApps.sort(oldestFirst))
+      appMistakes.inc({ reason, app_namespace: labelOf(subject.namespace) });
   });
+}
+
+function oldestFirst(a: RunningProblem, b: RunningProblem): number {
+  return a.since - b.since;
 }
 
 function countNotReplaced(
   { notReplaced }: Metrics['secrets'],
-  problems: readonly (PodProblem & { readonly pod: PodIdentity })[],
+  problems: readonly RunningProblem[],
 ): void {
   const named = new Set<string>();
-  for (const { pod, obstacle, reason, impact } of problems.toSorted((a, b) => a.time - b.time)) {
+  for (const { subject: pod, obstacle, isRevoked, impact } of problems.toSorted(oldestFirst)) {
     if (obstacle === undefined) continue;
     const key = `${pod.namespace} ${obstacle.workload}`;
     if (named.size < MAX_NAMED_WORKLOADS) named.add(key);
     const ending = impact === 'broken' ? 'expired' : 'expiring';
-    const secret = CAUSES[reason].isRevoked ? 'revoked' : ending;
+    const secret = isRevoked ? 'revoked' : ending;
     // A pod's ownerReferences and a budget's name can both contain commas, which could merge two series: see `Metrics`.
     const workload = obstacle.workload.replaceAll(',', ' ');
     const { subject, ...names } = named.has(key)
@@ -89,10 +81,12 @@ function countMissingWriters(
   { withProblems, missingWriters }: Metrics['secrets'],
   writers: readonly Writer[],
 ): void {
-  const releases = writers
-    .filter(({ absence }) => absence !== undefined)
-    .map(({ deployment }) => `${deployment.namespace}/${deployment.release}`);
-  if (releases.length > 0) withProblems.set(WRITER_MISSING, releases.length);
+  const releases: string[] = [];
+  for (const { absence, deployment } of writers) {
+    if (absence === undefined) continue;
+    withProblems.inc({ reason: absence.reason, impact: absence.impact });
+    releases.push(`${deployment.namespace}/${deployment.release}`);
+  }
   const byRelease = [...Map.groupBy(releases.sort(), (release) => release)];
   for (const [release, { length }] of byRelease.slice(0, MAX_NAMED_RELEASES))
     missingWriters.set({ writer_release: release }, length);

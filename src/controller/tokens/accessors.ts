@@ -1,9 +1,8 @@
-import { advise, runnable } from '../../shared/base/advice.ts';
 import { fields, text } from '../../shared/base/json.ts';
 import type { StrictFields } from '../../shared/base/strict-fields.ts';
 import { ask, type VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError } from '../../shared/vault/client/vault-error.ts';
-import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type { TokenRisk } from '../../shared/wire/problems/running-pods.ts';
 import type { TokenClaim } from './claim.ts';
 
 const VERBS = ['lookup', 'renew', 'revoke'] as const;
@@ -12,40 +11,6 @@ const pathOf = (verb: string) => `auth/token/${verb}-accessor`;
 /** The controller's policy needs `update` on these. */
 export const ACCESSOR_PATHS = VERBS.map(pathOf);
 export const LOOKUP_PATH = pathOf('lookup');
-
-/** Why a token will not last as long as its pod, and what to do. The keys are the values of a metric's label. */
-export const RISKS = {
-  'no-accessor': [
-    "the controllers cannot renew the pod's token, because the init container has not reported its accessor",
-    `update that container's image and remove its terminationMessagePath, or set the annotation ${ANNOTATION.keepAlive} to "false"`,
-  ],
-  batch: [
-    'the pod has a batch token, which cannot be renewed or revoked',
-    'set token_type=service on the AppRole, and recreate the pod',
-  ],
-  'no-period': [
-    "the pod's token has no period, so it expires at its maximum TTL",
-    'set token_period on the AppRole, and recreate the pod',
-  ],
-  limited: [
-    "the pod's token has a limit that renewals do not extend",
-    'remove token_explicit_max_ttl and token_num_uses from the AppRole, and recreate the pod',
-  ],
-  unconfirmed: [
-    'Vault does not confirm that the token belongs to this pod and role, so the controllers do not renew it',
-    'recreate the pod if it started before tokens.keepAlive was set, or while it opted out',
-  ],
-  gone: [
-    "the pod's token has expired, was revoked, or was lost in a restore of Vault",
-    `if the app has lost its access, check that a new pod gets its secrets, and only then recreate this one; if the app revokes its token on purpose, set the annotation ${ANNOTATION.keepAlive} to "false"`,
-  ],
-  failing: [
-    "the controllers' requests to Vault about the pod's token are failing",
-    advise`check that the AppRole still exists, and run ${runnable('kubernetes-vault doctor')}`,
-  ],
-} as const;
-
-export type TokenRisk = keyof typeof RISKS;
 
 export type AccessorLookup =
   | { readonly isOwn: false; readonly risk: TokenRisk }

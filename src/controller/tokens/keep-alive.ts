@@ -7,7 +7,9 @@ import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { hasEnded, type PodEvent } from '../../shared/kube/pod-facts.ts';
 import { Relist } from '../../shared/kube/relist.ts';
 import type { Metrics } from '../../shared/telemetry/metrics/metrics.ts';
-import { type AccessorLookup, type Accessors, RISKS, type TokenRisk } from './accessors.ts';
+import type { TokenRisk } from '../../shared/wire/problems/running-pods.ts';
+import { TOKEN_RISKS } from '../../shared/wire/problems/running-pods.ts';
+import { type AccessorLookup, type Accessors } from './accessors.ts';
 import { isWorthChecking, type PodWithTokenClaim, type TokenClaim } from './claim.ts';
 import {
   CheckRound,
@@ -307,7 +309,7 @@ export class KeepAlive implements Disposable {
 
   #note(token: Token, risk: TokenRisk | undefined, detail?: string): void {
     if (risk !== undefined && risk !== token.risk) {
-      const [message, remedy] = RISKS[risk];
+      const { message, remedy } = TOKEN_RISKS[risk].explain();
       this.#deps.logger.warn(
         { ...about(token.claim), reason: risk, detail, remedy: String(remedy) },
         message,

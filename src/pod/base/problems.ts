@@ -6,11 +6,14 @@ import type { Clock } from '../../shared/base/clock.ts';
 import { roundRobin } from '../../shared/base/round-robin.ts';
 import { commonDetails } from '../../shared/wire/entry-problem.ts';
 import type { ProblemsBySecret } from '../../shared/wire/failing-secrets.ts';
+import {
+  type ProblemReason,
+  REPORTED_BY_PODS,
+} from '../../shared/wire/problems/reported-by-pods.ts';
 import { namespaceOf } from '../../shared/wire/secret-changes.ts';
 import {
   fitProblems,
   groupProblems,
-  type ProblemReason,
   type SecretProblem,
 } from '../../shared/wire/secret-problem.ts';
 
@@ -18,24 +21,31 @@ import {
  * A problem that keeps one file or variable from being current, as this process records it before reporting it. Its
  * times are on the monotonic clock.
  */
-export interface LocalProblem {
-  readonly reason: ProblemReason;
+export interface LocalProblem extends Omit<SecretProblem, 'names' | 'time' | 'secrets'> {
   readonly name: string;
+  /** For a writer, the real Secret, as `NAMESPACE/NAME`. */
+  readonly secret?: string;
   /** The problem is reported only from this time on, which can be in the future. */
   readonly reportFrom: number;
   /** The time to show in the problem's message. It defaults to `reportFrom`. */
   readonly time?: number;
   /** Whether the app cannot work because of the problem. The pod then becomes unready, and leaves its Services. */
   readonly isFatal?: boolean;
-  readonly keys?: SecretProblem['keys'];
-  readonly editors?: SecretProblem['editors'];
-  readonly entry?: SecretProblem['entry'];
 }
+
+/** A problem that is not yet attributed to a file, a variable or a Secret. */
+export type UnnamedProblem = Omit<LocalProblem, 'name'>;
 
 /**
  * Vault may be unavailable for this long, for example during a leader election, before the pod gets a Warning Event.
  */
 export const OUTAGE_GRACE_MS = 30_000;
+/** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
+export const REJECTION_GRACE_MS = 5_000;
+
+export function graceMsOf(reason: ProblemReason): number {
+  return REPORTED_BY_PODS[reason].isOutage ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
+}
 
 /**
  * How long probes are answered with a warning. It exceeds the default probe period, so the kubelet sees each warning.
@@ -57,12 +67,12 @@ export function currentProblems(
   const now = clock.now();
   const begun = localProblems.filter(({ reportFrom }) => reportFrom <= now);
   // Only the first names fit, so a writer's namespaces take turns.
-  const inTurns = roundRobin(begun, (problem) => namespaceOf(secretOf(problem) ?? ''));
+  const inTurns = roundRobin(begun, ({ secret = '' }) => namespaceOf(secret));
   const problems = groupProblems(inTurns).map((matching) => {
     const [{ reason }] = matching;
     const times = matching.map(({ reportFrom, time = reportFrom }) => time);
     // An outdated variable is reported with its latest change. Other problems are reported with their earliest time.
-    const useLatest = reason === 'variable-expired' || reason === 'variable-outdated';
+    const useLatest = REPORTED_BY_PODS[reason].endsWithRestart;
     const unixMs = clock.wallClock() - now + (useLatest ? Math.max(...times) : Math.min(...times));
     const all = (of: (problem: LocalProblem) => string | readonly string[] | undefined) => [
       ...new Set(matching.flatMap((problem) => of(problem) ?? [])),
@@ -87,16 +97,12 @@ export function problemsBySecret(
   const begun = localProblems.filter(
     ({ reportFrom, time = reportFrom }) => Math.min(time, reportFrom) <= clock.now(),
   );
-  const groups = Map.groupBy(begun, secretOf);
+  const groups = Map.groupBy(begun, ({ secret }) => secret);
   return new Map(
     [...groups].flatMap(([secret, problems]) =>
       secret ? [[secret, currentProblems(problems, clock)] as const] : [],
     ),
   );
-}
-
-function secretOf({ name }: LocalProblem): string | undefined {
-  return /^Secret (\S+\/\S+)/.exec(name)?.[1];
 }
 
 /**

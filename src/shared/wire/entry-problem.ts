@@ -5,8 +5,7 @@
  * A cause refines a problem's reason and doesn't replace it, because a leader drops reasons that it doesn't know.
  */
 import { fields } from '../base/json.ts';
-
-export type EntryCause = keyof typeof BY_CAUSE;
+import { ENTRY_CAUSES, type EntryCause } from './problems/writer-causes.ts';
 
 export interface EntryDetails {
   /** The entry's key in the chart's value `secrets`. */
@@ -16,133 +15,6 @@ export interface EntryDetails {
   readonly dataKey?: string | undefined;
   /** The API server has answered that the Secret doesn't exist. */
   readonly isAbsent?: true | undefined;
-}
-
-type Wording = readonly [what: string, remedy: string];
-
-const REMOVE_ENTRIES = "remove its entries from the writer's values before the next helm upgrade";
-
-const BY_CAUSE = {
-  // These refine `entry-unusable`.
-  'missing-field': [
-    'the secret in Vault is missing a field that the entry reads',
-    "add the field in Vault, or correct the field's name in the entry",
-  ],
-  'no-fields': [
-    'the entry reads a secret or a value that has no fields',
-    'add the fields in Vault, or list a single value under keys in the entry',
-  ],
-  'invalid-field-name': [
-    "a field's name in Vault is not a valid key for a Secret",
-    'rename the field using only letters, digits, "-", "_" and ".", or list the fields under keys in the entry',
-  ],
-  'invalid-value': [
-    "a field's value in Vault does not have the format that the entry requires, such as base64 for binaryKeys",
-    'correct the value in Vault, or the entry',
-  ],
-  'invalid-source': [
-    'the entry has a source that is not a valid PATH or PATH#FIELD',
-    'correct the source in the entry',
-  ],
-  'invalid-template': ["the entry's template is invalid", 'correct the template'],
-  'template-failed': [
-    "the entry's template fails with the current values in Vault",
-    'correct the secret in Vault, or the template',
-  ],
-  leased: [
-    "the entry reads a secret with a lease, which would expire with the writer's pod",
-    'give the app the annotation pod.boostport.com/vault-as-secret instead, and remove the entry',
-  ],
-  generated: [
-    'the entry reads a path that returns a different value each time',
-    'store one value in a KV secret, and read that in the entry',
-  ],
-  'split-certificate': [
-    'the entry would get a certificate and its private key from different requests',
-    'use the same path and arguments for both',
-  ],
-  'key-mismatch': [
-    'tls.key does not match the first certificate in tls.crt',
-    "correct the pair in Vault, with the server's certificate before its CAs",
-  ],
-  'not-pem': [
-    'the value is not in unencrypted PEM format',
-    'store it in Vault as PEM, or list it under binaryKeys in the entry if it is in base64',
-  ],
-
-  // These refine `secret-not-written`.
-  'not-json': [
-    'the value is not a valid JSON object',
-    "use toJSON for each value in the entry's template, which escapes backslashes and quotes, or correct the JSON in Vault",
-  ],
-  'required-key': [
-    "a key that the Secret's type requires is missing or empty",
-    "add the key in Vault or in the entry, or correct the entry's type",
-  ],
-  'too-large': [
-    "the data exceeds Kubernetes' limit of 1 MiB",
-    'store less in the secret in Vault, or split the entry',
-  ],
-  immutable: [
-    'the existing Secret is immutable, or has a different type than the entry',
-    "correct the entry's type, or delete the Secret to have it written again",
-  ],
-  quota: [
-    "the namespace's ResourceQuota allows no more Secrets",
-    'delete Secrets that the namespace no longer needs, or raise the quota',
-  ],
-  'namespace-terminating': ['the namespace is being deleted', REMOVE_ENTRIES],
-  // The API server answers the same whether the namespace is deleted or recreated, or only the Role is missing.
-  'no-access': [
-    "the API server denies the writer access, as it does when the namespace or the writer's Role in it has been deleted",
-    `if the namespace is gone or another team has reused its name, ${REMOVE_ENTRIES}. Otherwise, upgrade the writer's release to restore the Role`,
-  ],
-} satisfies Record<string, Wording>;
-
-/** The usual messages for these reasons describe an app's pod, or refer to a log that the Secret's team can't read. */
-const BY_REASON: Readonly<Record<string, Wording>> = {
-  expired: [
-    'the value has expired and could not be replaced',
-    "check Vault and the writer's access to it",
-  ],
-  denied: [
-    'Vault denies the writer access to a path that the entry reads',
-    "correct the path in the entry, or add a grant for it. Restart the writer if that is its namespace's first grant or a new policy for its role",
-  ],
-  rejected: ["Vault rejects the entry's request", 'correct the entry or the secrets engine'],
-  'vault-unavailable': [
-    'Vault is unavailable to the writer',
-    'check Vault, and the network between it and the writer',
-  ],
-  'engine-changed': [
-    'the secrets engine was moved, removed or upgraded',
-    "adapt the entry's path or template to the engine",
-  ],
-  'entry-missing': [
-    'Vault has no secret at a path that the entry reads',
-    'write the secret in Vault, or correct the path in the entry',
-  ],
-  'entry-unusable': [
-    'the entry or its secret in Vault has an error',
-    'correct the secret or the entry',
-  ],
-  'secret-not-written': [
-    "the API server rejects the writer's request",
-    "check the namespace's ResourceQuotas, the cluster's admission policies, and the entry",
-  ],
-};
-
-const ENTRY_CAUSES = Object.keys(BY_CAUSE) as readonly EntryCause[];
-
-/** Returns undefined if the reason's usual message suits a writer too. */
-export function entryWording(
-  reason: string,
-  { cause, isAbsent }: EntryDetails,
-): Wording | undefined {
-  const wording = cause ? BY_CAUSE[cause] : BY_REASON[reason];
-  if (wording === undefined || reason === 'expired') return wording;
-  const [what, remedy] = wording;
-  return [`${what}, so the Secret ${isAbsent ? 'has not been created' : 'is not updated'}`, remedy];
 }
 
 /** Such a problem can't be reported in the Secret's namespace, so the writer's summary keeps it apart from others. */

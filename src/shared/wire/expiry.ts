@@ -1,6 +1,6 @@
 import { bounded } from '../base/bounded.ts';
 import { fieldsIn } from '../base/json.ts';
-import { type FailingSecrets, parseFailing } from './failing-secrets.ts';
+import { type FailingSecrets, parseFailing, withSecrets } from './failing-secrets.ts';
 import { parseChanges, type SecretChanges } from './secret-changes.ts';
 import { parseProblems, type SecretProblem } from './secret-problem.ts';
 
@@ -30,11 +30,13 @@ export function parseExpiry(body: string): Expiry {
   const { tokenMs, secretMs, problems, secrets, failing } = fieldsIn(body);
   const plausible = (ms: unknown) =>
     typeof ms === 'number' && Math.abs(ms) < TEN_YEARS_MS ? ms : undefined;
+  const list = failing === undefined ? undefined : parseFailing(failing);
+  const summary = parseProblems(problems).map((one) => (list ? withSecrets(one, list) : one));
   return {
     tokenMs: plausible(tokenMs),
     secretMs: plausible(secretMs),
-    ...(problems !== undefined && { problems: bounded(parseProblems(problems)) }),
+    ...(problems !== undefined && { problems: bounded(summary) }),
     ...(secrets !== undefined && { secrets: parseChanges(secrets) }),
-    ...(failing !== undefined && { failing: parseFailing(failing) }),
+    ...(list && { failing: list }),
   };
 }

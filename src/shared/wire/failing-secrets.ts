@@ -5,7 +5,7 @@
 import { elements, fields, text } from '../base/json.ts';
 import { roundRobin } from '../base/round-robin.ts';
 import { namespaceOf } from './secret-changes.ts';
-import { parseProblems, type SecretProblem } from './secret-problem.ts';
+import { parseProblems, rankOf, type SecretProblem } from './secret-problem.ts';
 
 /** With this header, the answer at `/expiry` has the list. A writer of 1.0.0 lists nothing without it. */
 export const LIST_FAILING_HEADER = 'x-list-failing';
@@ -45,4 +45,19 @@ export function parseFailing(json: unknown): FailingSecrets {
     if (SECRET.test(secret)) problems.set(secret, parseProblems(row[1]));
   }
   return { problems, isComplete: isComplete === true };
+}
+
+/** The leader keeps these names for each problem of each pod that claims to be a writer. */
+const MAX_KEPT_BYTES = 500;
+
+/** Adds the first of the affected Secrets to a problem of the writer's summary. */
+export function withSecrets(problem: SecretProblem, { problems }: FailingSecrets): SecretProblem {
+  const isSame = (one: SecretProblem) => rankOf(one) === rankOf(problem);
+  const secrets = [...problems].flatMap(([secret, own]) => (own.some(isSame) ? secret : []));
+  let room = MAX_KEPT_BYTES;
+  const fits = (secret: string) => {
+    room -= secret.length;
+    return room >= 0;
+  };
+  return { ...problem, secrets: roundRobin(secrets, namespaceOf).filter(fits) };
 }

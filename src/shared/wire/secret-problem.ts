@@ -8,17 +8,9 @@ import { formatTime } from '../base/duration.ts';
 import { asHeadline, capitalized, type Explanation, quoted } from '../base/explanation.ts';
 import { count, elements, fields } from '../base/json.ts';
 import { sanitize } from '../base/sanitize.ts';
-import {
-  type EntryDetails,
-  entryWording,
-  hasLostNamespace,
-  parseEntryDetails,
-} from './entry-problem.ts';
-import { A_REAL_SECRET } from './from-vault.ts';
-import { RAISE_MEMORY_LIMIT } from './raise-memory.ts';
-
-/** Why a secret is not up to date. These are also values of the metric label `reason`. */
-export type ProblemReason = keyof typeof MESSAGES;
+import { type EntryDetails, hasLostNamespace, parseEntryDetails } from './entry-problem.ts';
+import { type ProblemReason, REPORTED_BY_PODS } from './problems/reported-by-pods.ts';
+import { explainForWriter } from './problems/writer-causes.ts';
 
 export interface SecretProblem {
   readonly reason: ProblemReason;
@@ -37,165 +29,18 @@ export interface SecretProblem {
   readonly editors?: readonly string[];
   /** Only a writer sends this. */
   readonly entry?: EntryDetails | undefined;
+  /** The affected real Secrets, as `NAMESPACE/NAME`. They come from the writer's list in failing-secrets.ts. */
+  readonly secrets?: readonly string[];
 }
 
-/** A problem's details, as its message shows them. An empty list is an empty text. */
-type Details = Readonly<Record<'time' | 'keys' | 'editors', string>>;
-
-const SIDECAR_LOG = "the log of the pod's kubernetes-vault container";
-const FIND_CAUSE = `find the cause in ${SIDECAR_LOG}`;
-const APP_CANNOT_RESTART = 'so containers with files or variables from Vault cannot restart';
-const FOR_A_JOB = 'in a Job, read the secret from a file instead';
-
-/** A rollout comes first, because `restart` can stop all replicas at once, and gives a wrong value to all of them. */
-export const ADD_ON_CHANGE =
-  'add the annotation pod.boostport.com/vault-on-change: rollout (use the value restart instead for a static role, KV version 1, a lifetime under an hour, or a pod without rolling updates)';
-
-/** The three choices for an environment variable that expires. */
-export const CHOOSE_ON_EXPIRY = `${ADD_ON_CHANGE}, or pod.boostport.com/vault-on-expiry: ignore if the app doesn't need the value for that long`;
-
-/** A version keeps its deletion time when the setting changes, and a secret can't override its mount's setting with 0s. */
-export const AVOID_DELETION =
-  'write the secret again, and update any ?version= in its path. To keep new versions indefinitely, first set delete_version_after to 0s on both the secret and its mount';
-
-/** For each reason, a message that says what has happened, and a remedy that says what to do. Problems are listed in this order. */
-const MESSAGES = {
-  expired: () => [
-    `the secret has expired and could not be replaced, ${APP_CANNOT_RESTART}`,
-    `${FIND_CAUSE}, and check Vault and the role's permissions`,
-  ],
-  revoked: () => [
-    `the lease was revoked and the secret could not be replaced, ${APP_CANNOT_RESTART}`,
-    `${FIND_CAUSE}, and check the role's permissions and the secrets engine`,
-  ],
-  // This tells any caller that the value has a quote somewhere. That is little, and the app is down until someone knows.
-  'replacement-has-quote': () => [
-    'the last value no longer works, and the new one has a single quote, which the kubelet cannot pass in an environment variable',
-    'remove the quote from the password policy in Vault and rotate the secret again, or request the value as a file',
-  ],
-  'variable-expired': ({ time }) => [
-    `containers that started before ${time} hold a value that no longer works`,
-    `replace the pod, and ${ADD_ON_CHANGE}; ${FOR_A_JOB}. With vault-on-expiry: ignore, only the advance warning is omitted`,
-  ],
-  denied: () => [
-    'Vault denies access to the secret, so the app keeps the last value',
-    `follow the advice in ${SIDECAR_LOG}, and recreate the pod if you add the namespace's first grant or a new policy for the role`,
-  ],
-  missing: () => [
-    'the secret is no longer in Vault, so the app keeps the last value',
-    'write the secret again, or remove it from the pod. If its path has ?version=, specify a newer version instead',
-  ],
-  rejected: () => [
-    'Vault rejects the request for the secret, so the app keeps the last value',
-    `${FIND_CAUSE}, and correct the request or the secrets engine`,
-  ],
-  // The sidecar does not send the exact cause, which would tell any caller something about the value.
-  unusable: () => [
-    'the new value cannot be used (usually a field was removed or is null, or an environment variable would contain a single quote), so the app keeps the last value and new pods will not start',
-    `${FIND_CAUSE} and correct the secret, or put a value with a quote into a file or ${A_REAL_SECRET}`,
-  ],
-  'too-large': () => [
-    "with the new value, the pod's secrets are too large in total for the sidecar's memory limit, so the app keeps the last value and new pods will not start",
-    `make the secret smaller, or ${RAISE_MEMORY_LIMIT}`,
-  ],
-  'vault-unavailable': ({ time }) => [
-    `Vault has been unavailable since ${time}, so the secret may be out of date`,
-    'keep the pod, because a new one cannot start without Vault; check Vault, and the network between it and the pod',
-  ],
-  'token-lost': ({ time }) => [
-    `the sidecar has had no valid Vault token since ${time}, so the app keeps the last value`,
-    `keep the pod, because it recovers by itself, and a new one may not start; if this lasts, ${FIND_CAUSE}`,
-  ],
-  'write-failed': () => [
-    'the new value cannot be written, so the app keeps the last value',
-    `check that the pod's volume has free space, or ${FIND_CAUSE}`,
-  ],
-  'engine-changed': () => [
-    'the secrets engine was moved, removed or upgraded, so the app keeps the last value',
-    'adapt the path or the template to the engine, and recreate the pod',
-  ],
-  'renewal-denied': () => [
-    'the pod is not allowed to renew the lease, so the secret is replaced halfway through each TTL',
-    `allow update on sys/leases/renew in the role's policy, with the rule shown in ${SIDECAR_LOG}`,
-  ],
-  'notify-failed': () => [
-    'the file has changed, but the app has not acknowledged the notification to NOTIFY_URL, so it may still use the old value',
-    `check that the app responds to a POST to that URL with a 2xx status, or ${FIND_CAUSE}`,
-  ],
-  'deletion-scheduled': ({ time }) => [
-    `Vault will delete the secret's version at ${time} because of delete_version_after, and it can't be read after that`,
-    AVOID_DELETION,
-  ],
-  'entry-missing': () => [
-    'Vault has no secret at its path, so it is not written',
-    `write the secret at the path shown in ${SIDECAR_LOG}, or correct the path in the chart's values`,
-  ],
-  'entry-unusable': () => [
-    'its entry has an error, such as a missing field or a secret with a lease, so the Secret is not written',
-    `${FIND_CAUSE}, and correct the secret or the chart's values`,
-  ],
-  'secret-not-owned': () => [
-    'it belongs to another tool or release, so it is not written',
-    'choose another name, or take it over with takeOver: if-equal (docs/how-to/take-over.md)',
-  ],
-  'secret-not-equal': ({ keys }) => [
-    `its entry would change or remove ${keys || 'a key'}, so it is not taken over`,
-    "if the secret has just changed in Vault, let the tool that currently manages the Secret refresh it. Otherwise correct the entry, or accept the change with takeOver: true in the chart's values",
-  ],
-  'secret-type-differs': () => [
-    'its entry specifies a different type, so it is not taken over',
-    'change the type in the entry to that of the existing Secret',
-  ],
-  'secret-not-written': () => [
-    'the API server rejects the Secret',
-    `${FIND_CAUSE}, and check the Secret's type and keys. If the same team has recreated the namespace, upgrade the release; if another team has reused its name, remove its entries first`,
-  ],
-  'api-server-unavailable': ({ time }) => [
-    `the writer has not reached the API server since ${time}, so the Secret is not updated`,
-    'if a NetworkPolicy restricts egress, let the writer reach the API server (docs/how-to/network-policies.md)',
-  ],
-  'secret-contested': ({ keys, editors }) => [
-    `${editors || 'another party'} keeps ${keys ? `changing ${keys}` : 'taking it over'}, and the writer keeps reverting the change`,
-    "follow docs/how-to/take-over.md to stop the other party without losing the Secret, or remove the entry from the chart's values",
-  ],
-  'secret-has-owner': () => [
-    'it has an owner reference that the writer has no permission to remove, so deleting that owner would delete the Secret',
-    'keep the owner until you have protected the Secret and removed its metadata.ownerReferences (docs/how-to/take-over.md)',
-  ],
-  'ca-expires': ({ time }) => [
-    `a CA in the certificate's chain is valid only until ${time}, and clients reject the certificate after that`,
-    "renew that CA in Vault's PKI engine, and only then replace the certificate (docs/reference/expiry.md)",
-  ],
-  'connection-expires': ({ time }) => [
-    `a certificate for the connection to Vault is valid only until ${time}, and the sidecar cannot renew secrets after that`,
-    "renew it, and recreate the pod if Vault's CA is in the pod's spec (docs/reference/expiry.md)",
-  ],
-  'restart-postponed': ({ time }) => [
-    `the secret has changed, and the app keeps the old value until its restart at about ${time}`,
-    'wait, or recreate the pod to get the new value now',
-  ],
-  'variable-outdated': ({ time }) => [
-    `the secret has changed, and containers that started before ${time} still hold the old value`,
-    `replace the pod, or ${ADD_ON_CHANGE}; ${FOR_A_JOB}`,
-  ],
-  'variable-expires': ({ time }) => [
-    `the value stops working at ${time} at the latest, and a running container cannot get a new one`,
-    `${CHOOSE_ON_EXPIRY}. The app can also read the secret from a file instead`,
-  ],
-  'variable-empty': () => [
-    'the value in Vault is empty, so the environment variable is not set',
-    "write a value in Vault, or set the variable in the container's own env",
-  ],
-} satisfies Record<string, (details: Details) => readonly [string, string]>;
-
-export const PROBLEM_REASONS = Object.keys(MESSAGES) as readonly ProblemReason[];
+export const PROBLEM_REASONS = Object.keys(REPORTED_BY_PODS) as readonly ProblemReason[];
 
 /** Returns the text that Events, the status page and `doctor` show for a problem. */
 export function describeProblem(problem: SecretProblem): Explanation {
   const { reason, names, time, keys = [], editors = [], entry } = problem;
-  const [what, remedy] =
-    (entry && entryWording(reason, entry)) ??
-    MESSAGES[reason]({
+  const { message, remedy } =
+    (entry && explainForWriter(reason, entry)) ??
+    REPORTED_BY_PODS[reason].explain({
       time: formatTime(time),
       keys: keys.length === 0 ? '' : `the key${keys.length > 1 ? 's' : ''} ${listNames(keys)}`,
       editors: listNames(editors),
@@ -203,7 +48,7 @@ export function describeProblem(problem: SecretProblem): Explanation {
   const place = [entry?.key && `entry ${entry.key}`, entry?.dataKey && `key ${entry.dataKey}`]
     .filter(Boolean)
     .join(', ');
-  return { message: `${listNames(names)}${place && ` (${place})`}: ${what}`, remedy };
+  return { message: `${listNames(names)}${place && ` (${place})`}: ${message}`, remedy };
 }
 
 /** The names come from a pod, so any that could read as our own advice is quoted. */
@@ -283,13 +128,15 @@ export function fitNames(names: readonly string[], bytes: number): string[] {
   return more === 0 ? shown : [...shown, `${more} more`];
 }
 
+export function rankOf(problem: Pick<SecretProblem, 'reason' | 'entry'>): number {
+  return 2 * PROBLEM_REASONS.indexOf(problem.reason) + Number(hasLostNamespace(problem));
+}
+
 /** Groups the problems that are reported as one, the worst first. */
 export function groupProblems<Problem extends Pick<SecretProblem, 'reason' | 'entry'>>(
   problems: readonly Problem[],
 ): [Problem, ...Problem[]][] {
-  const rank = (one: Problem) =>
-    2 * PROBLEM_REASONS.indexOf(one.reason) + Number(hasLostNamespace(one));
-  return [...Map.groupBy(problems, rank)]
+  return [...Map.groupBy(problems, rankOf)]
     .sort(([a], [b]) => a - b)
     .map(([, group]) => group as [Problem, ...Problem[]]);
 }

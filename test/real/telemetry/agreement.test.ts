@@ -255,9 +255,7 @@ test("an alert fires for a running pod unless status shows only a notice, and na
         podsWithProblems: [{ pod, problems: [problem] }],
       };
       const monitor = { findings: () => findings, writers: () => undefined };
-      const samples = await scraped((metrics) =>
-        registerFreshnessMetrics(metrics, monitor, () => true),
-      );
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
       const { expiring, stale } = listRunning(findings, true);
       const [listed] = [...expiring, ...stale];
       assert.ok(listed);
@@ -332,9 +330,7 @@ test('a writer that status lists as missing is on the dashboard, and alerts', as
     MESSAGES.flatMap(({ writer }) => writer ?? []).map(async (writer, at) => {
       const found = { writers: [writer], skipped: 0, failure: undefined };
       const monitor = { findings: () => NO_FINDINGS, writers: () => found };
-      const samples = await scraped((metrics) =>
-        registerFreshnessMetrics(metrics, monitor, () => true),
-      );
+      const samples = await scraped((metrics) => registerFreshnessMetrics(metrics, monitor));
       const [listed] = listWriterStatuses(found, () => true, true).deployments;
       assert.equal(listed?.state, 'missing');
       return { cluster: String(at), samples, reason: listed.problems[0]?.reason ?? '' };

@@ -2,10 +2,7 @@ import assert from 'node:assert/strict';
 import { decodeWatchedPod } from '../../../src/bin/controller/watched-pod.ts';
 import { ObsoletePods } from '../../../src/controller/delivery/obsolete-pods.ts';
 import { InitImages } from '../../../src/controller/disruption/init-images.ts';
-import {
-  type PodProblem,
-  problemsWithoutSidecar,
-} from '../../../src/controller/freshness/problems.ts';
+import { problemsWithoutSidecar } from '../../../src/controller/freshness/problems.ts';
 import { Healer } from '../../../src/controller/healing/healer.ts';
 import { findReplacement } from '../../../src/controller/healing/replacement.ts';
 import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
@@ -20,6 +17,7 @@ import type { PodNotice } from '../../../src/shared/kube/events/events-api.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
+import type { RunningProblem } from '../../../src/shared/wire/problems/running-pods.ts';
 import type { KubeObject } from '../chart/rendered-chart.ts';
 import { asPod } from '../kube/pod-json.ts';
 import { seededRandom } from '../seeded-random.ts';
@@ -104,7 +102,7 @@ export class RolloutWorld {
   /** The state of each pod that the controller knows. */
   readonly #sentPods = new Map<string, string>();
   /** The last result of `problemOf` in this term, by the pod's UID. */
-  readonly #problems = new Map<string, PodProblem | undefined>();
+  readonly #problems = new Map<string, RunningProblem | undefined>();
   #metrics = createMetrics({ version: '', runtime: '' }, USAGE);
   #term = new AbortController();
   #isTermValid = true;
@@ -265,7 +263,7 @@ export class RolloutWorld {
   }
 
   /** What the leader would report about the pod's secrets now. */
-  problemOf(workload: ModelWorkload, pod = workload.pods[0]): PodProblem | undefined {
+  problemOf(workload: ModelWorkload, pod = workload.pods[0]): RunningProblem | undefined {
     const { uid, running } = this.#decode(workload, pod ?? assert.fail());
     assert.ok(this.#rollouts && typeof running === 'object' && running.kind === 'no-sidecar');
     const replacement = findReplacement(uid, this.#rollouts, this.#healer);

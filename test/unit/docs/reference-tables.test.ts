@@ -1,10 +1,11 @@
 /** The tables that are written by hand list the names that the programs have. What they say about a name is not tested. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { CAUSES } from '../../../src/controller/freshness/causes.ts';
-import { WRITER_MISSING } from '../../../src/controller/freshness/writers/report.ts';
 import { USAGE } from '../../../src/pod/settings/usage.ts';
+import { REPORTED_BY_PODS } from '../../../src/shared/wire/problems/reported-by-pods.ts';
+import { FOUND_BY_LEADER } from '../../../src/shared/wire/problems/running-pods.ts';
 import { FEATURES } from '../../../tools/tests/table.ts';
 import { sectionOf } from '../../support/docs/markdown.ts';
 import { alertRules } from '../../support/telemetry/monitoring-files.ts';
@@ -21,7 +22,7 @@ function firstColumn(text: string): string[] {
   return found(found(text, /^\| (`.*?) \|/gm).join(), /`([^`]+)`/g);
 }
 
-const staleReasons = [...Object.keys(CAUSES), WRITER_MISSING.reason].toSorted();
+const staleReasons = Object.keys({ ...REPORTED_BY_PODS, ...FOUND_BY_LEADER }).toSorted();
 
 test('the reference lists every reason for a stale secret, and no others', () => {
   const tables = ['Reported by the pod', 'Found by the leader'].map((it) => sectionOf(events, it));

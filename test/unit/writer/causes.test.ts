@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { EntryCause } from '../../../src/shared/wire/entry-problem.ts';
 import { parseExpiry } from '../../../src/shared/wire/expiry.ts';
+import type { EntryCause } from '../../../src/shared/wire/problems/writer-causes.ts';
 import { describeProblem } from '../../../src/shared/wire/secret-problem.ts';
 import type { Entry } from '../../../src/writer/list.ts';
 import { PAIRS, type WriterPod, WriterWorld } from '../../support/writer/writer-world.ts';

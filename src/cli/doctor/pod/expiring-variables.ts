@@ -1,9 +1,7 @@
 /** Finds the running apps whose environment variables expire, or have expired. There is no finding if all is well. */
 
 import { askSidecar } from '../../../controller/freshness/ask-sidecar.ts';
-import type { Reason } from '../../../controller/freshness/causes.ts';
 import {
-  type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
 } from '../../../controller/freshness/problems.ts';
@@ -17,6 +15,7 @@ import { advise, runnable } from '../../../shared/base/advice.ts';
 import { variableOrigins } from '../../../shared/kube/kubelet-versions.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
 import type { Pod } from '../../../shared/wire/kubernetes.ts';
+import type { RunningProblem, RunningReason } from '../../../shared/wire/problems/running-pods.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { KEPT_ALIVE, type SecretsDeps } from './secrets.ts';
@@ -28,7 +27,7 @@ const MAX_WORKLOADS = 500;
 const AT_ONCE = 50;
 
 /** The worst comes first. */
-const REASONS: readonly Reason[] = [
+const REASONS: readonly RunningReason[] = [
   'variable-expired',
   'secret-not-renewed',
   'variable-expires',
@@ -107,7 +106,7 @@ function startOf(pod: RunningPod): number {
   return pod.kind === 'sidecar' ? pod.appStartedAt : pod.held.deliveredAt;
 }
 
-function worstOf(problems: readonly PodProblem[]): PodProblem | undefined {
+function worstOf(problems: readonly RunningProblem[]): RunningProblem | undefined {
   return REASONS.flatMap((reason) => problems.filter((one) => one.reason === reason))[0];
 }
 
@@ -115,8 +114,8 @@ function worstOf(problems: readonly PodProblem[]): PodProblem | undefined {
 async function problemsOfSidecars(
   pods: readonly PodWithSidecar[],
   { clock }: Pick<SecretsDeps, 'clock'>,
-): Promise<Map<PodWithSidecar, PodProblem[]>> {
-  const problems = new Map<PodWithSidecar, PodProblem[]>();
+): Promise<Map<PodWithSidecar, RunningProblem[]>> {
+  const problems = new Map<PodWithSidecar, RunningProblem[]>();
   const ask = async (pod: PodWithSidecar): Promise<void> => {
     const answer = pod.target && (await askSidecar(pod.target, { clock }));
     if (answer) problems.set(pod, problemsWithSidecar(pod, answer));

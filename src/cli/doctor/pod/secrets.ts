@@ -1,6 +1,5 @@
 import { askSidecar } from '../../../controller/freshness/ask-sidecar.ts';
 import {
-  type PodProblem,
   problemsWithoutSidecar,
   problemsWithSidecar,
   type Replacement,
@@ -10,6 +9,7 @@ import { lifeOf } from '../../../controller/pods/verdict.ts';
 import { asHolder } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatTime } from '../../../shared/base/duration.ts';
+import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import type { FoundPod } from './pod-steps.ts';
@@ -78,7 +78,7 @@ export async function examinePodSecrets(
   return [it.warning('its sidecar does not answer, so a stale secret raises no alert', remedy)];
 }
 
-function findingsOf(problems: readonly PodProblem[], ifNone: string): Finding[] {
+function findingsOf(problems: readonly RunningProblem[], ifNone: string): Finding[] {
   if (problems.length === 0) return [about(CHECK).ok(ifNone)];
   return problems.map(({ reason, impact, message, remedy }) => {
     const { failed, warning } = about(CHECK, reason);

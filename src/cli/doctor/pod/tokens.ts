@@ -1,6 +1,6 @@
 /** Checks of the tokens of running pods that have no sidecar. They need the rights of `tokens.keepAlive`. */
 
-import { type Accessors, RISKS, vaultAccessors } from '../../../controller/tokens/accessors.ts';
+import { type Accessors, vaultAccessors } from '../../../controller/tokens/accessors.ts';
 import {
   isWorthChecking,
   type PodWithTokenClaim,
@@ -13,6 +13,7 @@ import { hasEnded } from '../../../shared/kube/pod-facts.ts';
 import type { VaultClient } from '../../../shared/vault/client/vault-client.ts';
 import { isVaultError, vaultFailure } from '../../../shared/vault/client/vault-error.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { TOKEN_RISKS } from '../../../shared/wire/problems/running-pods.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
 import { skipIfGivenUp } from '../vault/pace.ts';
@@ -58,7 +59,7 @@ async function examineSample(
   if (isVaultError(dead)) return [it.skipped(`a lookup failed: ${dead.detail}`)];
   const rest = step === 1 ? '' : `; kubernetes-vault status covers all ${claims.length}`;
   const summary = `${sample.length} looked up, ${dead.length} dead${rest}`;
-  const [reason, remedy] = RISKS.gone;
+  const { message: reason, remedy } = TOKEN_RISKS.gone.explain();
   return [
     it.ok(summary),
     ...dead.map(({ namespace, name }) =>
@@ -130,7 +131,7 @@ async function examineKept(vault: Accessors, claim: TokenClaim): Promise<Finding
   const found = await vault.lookUp(claim);
   const left = found.isOwn ? `; it has ${formatDuration(found.leftMs)} left` : '';
   if (found.risk === undefined) return it.ok(`its token can be kept alive${left}`);
-  const [reason, remedy] = RISKS[found.risk];
+  const { message: reason, remedy } = TOKEN_RISKS[found.risk].explain();
   return (found.risk === 'gone' ? it.failed : it.warning)(reason + left, remedy);
 }
 

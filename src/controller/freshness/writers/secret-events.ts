@@ -4,8 +4,10 @@ import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
 import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';
+import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
-import { needsAction, type PodProblem, toPodProblem } from '../problems.ts';
+import { reported } from '../from-table.ts';
+import { needsAction } from '../problems.ts';
 import type { PodIdentity } from '../running-pod.ts';
 
 interface Subject extends Ticket {
@@ -13,7 +15,7 @@ interface Subject extends Ticket {
   readonly name: string;
 }
 
-export type SecretReporter = StandingProblems<Subject, PodProblem>;
+export type SecretReporter = StandingProblems<Subject, RunningProblem>;
 
 /** @param secret `NAMESPACE/NAME`, which stands in for the UID in the queues */
 export function subjectOf(secret: string): Subject {
@@ -24,12 +26,13 @@ export function subjectOf(secret: string): Subject {
 /** @param omitted how many other Secrets of the namespace have the first problem, and get no Event */
 export function explainForTeam(
   writer: PodIdentity,
+  secret: string,
   problems: readonly SecretProblem[],
   omitted: number,
-): PodProblem[] {
+): RunningProblem[] {
   const others = `. This kind of problem affects ${omitted} more of the namespace's Secrets`;
-  return problems.map((reported, index) => {
-    const problem = toPodProblem(reported, writer);
+  return problems.map((one, index) => {
+    const problem = reported({ ...one, secrets: [secret] }, writer, subjectOf(secret));
     return index === 0 && omitted > 0 ? { ...problem, message: problem.message + others } : problem;
   });
 }
@@ -38,7 +41,7 @@ export function explainForTeam(
 export function secretReporter({ write }: EventReporterDeps): SecretReporter {
   return new StandingProblems({
     maxPerSecond: REPORTS_PER_SECOND.realSecrets,
-    keyOf: ({ reason, entry }) => `${reason} ${entry?.cause} ${entry?.dataKey}`,
+    keyOf: ({ reason, topic }) => `${reason} ${topic}`,
     needsAction,
     report(secret, problem) {
       write(leadersNotice(secret, 'VaultSecretStale', problem.reason, inSentences(problem)));

@@ -20,9 +20,10 @@ import {
 import { hasLostNamespace } from '../../../shared/wire/entry-problem.ts';
 import type { Expiry } from '../../../shared/wire/expiry.ts';
 import type { FailingSecrets, ProblemsBySecret } from '../../../shared/wire/failing-secrets.ts';
+import { REPORTED_BY_PODS } from '../../../shared/wire/problems/reported-by-pods.ts';
+import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import { namespaceOf } from '../../../shared/wire/secret-changes.ts';
-import type { ProblemReason, SecretProblem } from '../../../shared/wire/secret-problem.ts';
-import type { PodProblem } from '../problems.ts';
+import type { SecretProblem } from '../../../shared/wire/secret-problem.ts';
 import type { PodWithSidecar } from '../running-pod.ts';
 import { explainForTeam, type SecretReporter, secretReporter, subjectOf } from './secret-events.ts';
 
@@ -38,17 +39,13 @@ export interface ServedSecret {
   /** `NAMESPACE/NAME` */
   readonly secret: string;
   readonly reporter: Reporter;
-  readonly problems: readonly PodProblem[];
+  readonly problems: readonly RunningProblem[];
   /** In milliseconds, monotonic. */
   readonly verifiedAt: number;
 }
 
-/** How many of a namespace's Secrets are reported for one reason. An outage affects all of them in the same way. */
+/** How many of a namespace's Secrets are reported for one reason. An outage affects all of them in the same way, so it gets one Event. */
 const MAX_FOR_REASON = 10;
-const LOWER_LIMITS: Readonly<Partial<Record<ProblemReason, number>>> = {
-  'vault-unavailable': 1,
-  'api-server-unavailable': 1,
-};
 /** For all reasons and writers together. Only someone who may patch the namespace's Secrets can use this up. */
 const MAX_IN_NAMESPACE = 50;
 const VERIFY_AGAIN_MS = 10 * 60_000;
@@ -105,6 +102,7 @@ export class ServedSecrets {
     const keep = (secret: string, verifiedAt: number) => {
       const problems = explainForTeam(
         reporter,
+        secret,
         bounded(failing.problems.get(secret) ?? []),
         selected.get(secret) ?? 0,
       );
@@ -160,7 +158,7 @@ export class ServedSecrets {
     const selected = new Map<string, number>();
     for (const group of Map.groupBy(served, (one) => `${one.namespace} ${one.reason}`).values()) {
       const shown = group.filter(
-        ({ reason }, index) => index < (LOWER_LIMITS[reason] ?? MAX_FOR_REASON),
+        ({ reason }, index) => index < (REPORTED_BY_PODS[reason].isOutage ? 1 : MAX_FOR_REASON),
       );
       for (const { secret } of shown) selected.set(secret, group.length - shown.length);
     }

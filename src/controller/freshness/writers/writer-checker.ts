@@ -9,10 +9,11 @@ import { type WakeTimer, wakeTimer } from '../../../shared/base/driver.ts';
 import type { Term } from '../../../shared/base/term.ts';
 import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import type { EventReporterDeps } from '../../../shared/kube/events/events-api.ts';
-import { isSidecarFailure, type PodProblem } from '../problems.ts';
+import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
+import { isSidecarFailure } from '../problems.ts';
 import type { PodWithSidecar } from '../running-pod.ts';
 import type { WriterDeployment, WriterList } from './deployments.ts';
-import { type Absence, type AbsenceReporter, absenceReporter, explainAbsence } from './report.ts';
+import { type AbsenceReporter, absenceOf, absenceReporter } from './report.ts';
 
 export interface WriterCheckerDeps extends EventReporterDeps {
   readonly clock: Clock;
@@ -27,7 +28,7 @@ export interface WriterPod {
   readonly sidecar: 'answers' | 'silent' | 'not-yet-polled';
   /** The sidecar may be silent on purpose, so silence alone doesn't make this true. */
   readonly isUnchecked: boolean;
-  readonly problems: readonly PodProblem[];
+  readonly problems: readonly RunningProblem[];
 }
 
 interface JudgedWriter {
@@ -35,7 +36,7 @@ interface JudgedWriter {
   /** Since when it has shown no sign of life, in milliseconds since the Unix epoch. Undefined while it does. */
   readonly downSince: number | undefined;
   /** Undefined unless it is missing. */
-  readonly absence: Absence | undefined;
+  readonly absence: RunningProblem | undefined;
 }
 
 export interface Writer extends JudgedWriter {
@@ -173,5 +174,9 @@ function judge(
   const isOverdue = now - downSince >= GRACE_MS && !mayStillAnswer;
   // No pod is on its way to a Deployment without replicas, and it has no time that a new leader could take.
   const isMissing = isOverdue || deployment.isScaledToZero || previous?.absence !== undefined;
-  return { deployment, downSince, absence: isMissing ? explainAbsence(deployment) : undefined };
+  return {
+    deployment,
+    downSince,
+    absence: isMissing ? absenceOf(deployment, downSince) : undefined,
+  };
 }

@@ -1,17 +1,8 @@
 /** The findings about running pods, as the status shows them. */
-import { commandsIn } from '../../../shared/base/advice.ts';
-import type { Problem, Severity } from '../../../shared/wire/problems/problem.ts';
-import { CAUSES, type Impact } from '../../freshness/causes.ts';
+import type { Problem } from '../../../shared/wire/problems/problem.ts';
 import type { Findings } from '../../freshness/checker.ts';
-import type { PodProblem } from '../../freshness/problems.ts';
 import { counted } from '../describe.ts';
 import { type SurveyState, timeText } from '../status.ts';
-
-const SEVERITY: Readonly<Record<Impact, Severity>> = {
-  broken: 'problem',
-  'at-risk': 'warning',
-  notice: 'notice',
-};
 
 interface RunningPods {
   readonly expiring: readonly Problem[];
@@ -38,39 +29,9 @@ export function listRunning(
     const gap = isLeader ? 'Checking the running pods…' : null;
     return { expiring, stale, survey: { checked: null, gap } };
   }
-  for (const { pod, problems } of findings.podsWithProblems) {
-    const { namespace, name, role } = pod;
-    const podName = { namespace, name, role };
-    for (const problem of problems) {
-      const { reason, impact, message, remedy, time, isOverdue } = problem;
-      // An overdue renewal counts as a problem before the end, unless the app may take care of it.
-      const isProblem = isOverdue && !CAUSES[reason].isUncertain;
-      const severity = isProblem ? 'problem' : SEVERITY[impact];
-      const listed = {
-        reason,
-        subject: podName,
-        since: time,
-        severity,
-        owner: CAUSES[reason].team,
-      };
-      (isOverdue ? expiring : stale).push({
-        ...listed,
-        topic: subjectOf(problem),
-        message,
-        remedy,
-      });
-    }
-  }
+  for (const problem of findings.podsWithProblems.flatMap(({ problems }) => problems))
+    (problem.isOverdue ? expiring : stale).push(problem);
   return { expiring, stale, survey: hasCheckedWorkloads ? surveyOf(findings) : INCOMPLETE };
-}
-
-/** The remedy of a stranded pod says what is in its way. Its commands name the pod, so they must not split a group. */
-function subjectOf({ names, remedy, obstacle }: PodProblem): string {
-  if (!obstacle) return names;
-  return commandsIn(remedy).reduce(
-    (text, command) => text.replace(command, ''),
-    `${names} ${String(remedy)}`,
-  );
 }
 
 function surveyOf({ checkedAt, notYetPolled, unchecked }: Findings): SurveyState {

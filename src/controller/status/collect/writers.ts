@@ -1,9 +1,8 @@
 /** The writers of real Secrets, as the status shows them. */
 import { commandsIn } from '../../../shared/base/advice.ts';
-import type { Explanation } from '../../../shared/base/explanation.ts';
 import { roundRobin } from '../../../shared/base/round-robin.ts';
-import { needsAction, type PodProblem } from '../../freshness/problems.ts';
-import { WRITER_MISSING } from '../../freshness/writers/report.ts';
+import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
+import { needsAction } from '../../freshness/problems.ts';
 import { subjectOf } from '../../freshness/writers/secret-events.ts';
 import type { ServedSecret } from '../../freshness/writers/served-secrets.ts';
 import type { Writer, WriterFindings } from '../../freshness/writers/writer-checker.ts';
@@ -52,9 +51,7 @@ export function listWriterStatuses(
 /** A filter for a team's namespace shows a writer from another namespace, with only that team's problems. */
 function narrowedTo(secrets: readonly ServedSecret[], status: WriterStatus): WriterStatus[] {
   const problems = roundRobin(secrets, ({ secret }) => subjectOf(secret).namespace)
-    .flatMap((one) =>
-      one.problems.map((problem) => problemOf(problem.reason, [one.secret], problem)),
-    )
+    .flatMap((one) => one.problems.map(problemOf))
     .slice(0, MAX_SERVED_PROBLEMS);
   return problems.length === 0 ? [] : [{ ...status, problems }];
 }
@@ -73,7 +70,7 @@ function statusOf(writer: Writer): WriterStatus {
   const reported = new Map(
     pods
       .flatMap(({ problems }) => problems.filter(needsAction))
-      .map((problem) => [`${problem.reason} ${problem.names}`, problem]),
+      .map((problem) => [`${problem.reason} ${problem.topic}`, problem]),
   );
   return {
     namespace: deployment.namespace,
@@ -82,10 +79,7 @@ function statusOf(writer: Writer): WriterStatus {
     release: deployment.release,
     state: stateOf(writer, reported.size > 0),
     since: downSince === undefined ? null : timeText(downSince),
-    problems: [
-      ...(absence ? [problemOf(WRITER_MISSING.reason, [], absence)] : []),
-      ...Array.from(reported.values(), (one) => problemOf(one.reason, entriesOf(one), one)),
-    ],
+    problems: [...(absence ? [absence] : []), ...reported.values()].map(problemOf),
   };
 }
 
@@ -96,14 +90,11 @@ function stateOf({ absence, downSince, pods }: Writer, hasProblems: boolean): Wr
   return pods.some(({ isUnchecked }) => !isUnchecked) ? 'ready' : 'unchecked';
 }
 
-function entriesOf({ names }: PodProblem): string[] {
-  return names.split(', ').flatMap((name) => /^Secret (.+)/.exec(name)?.[1] ?? []);
-}
-
-function problemOf(
-  reason: string,
-  entries: readonly string[],
-  { message, remedy }: Explanation,
-): WriterProblem {
+function problemOf({
+  reason,
+  secrets: entries = [],
+  message,
+  remedy,
+}: RunningProblem): WriterProblem {
   return { reason, entries, message, remedy: String(remedy), commands: commandsIn(remedy) };
 }

@@ -1,6 +1,6 @@
 import type { Logger } from '../../../shared/base/logger.ts';
 import type { Environment } from '../../../shared/base/user-text.ts';
-import { ADD_ON_CHANGE, CHOOSE_ON_EXPIRY } from '../../../shared/wire/secret-problem.ts';
+import { ADD_ON_CHANGE, CHOOSE_ON_EXPIRY } from '../../../shared/wire/problems/reported-by-pods.ts';
 import type { LocalProblem } from '../../base/problems.ts';
 import type { PodSecretsDeps, VaultAccess } from '../../context/pod-secrets.ts';
 import type { SecretAnswer } from '../read/answer.ts';

@@ -9,9 +9,15 @@ import {
   MAX_ENGINE_ERROR_LENGTH,
   vaultFailure,
 } from '../../../shared/vault/client/vault-error.ts';
-import type { ProblemReason } from '../../../shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../../../shared/wire/problems/reported-by-pods.ts';
 import { type FailureReason, InitError } from '../../../shared/wire/termination.ts';
-import { type LocalProblem, OUTAGE_GRACE_MS } from '../../base/problems.ts';
+import {
+  graceMsOf,
+  type LocalProblem,
+  OUTAGE_GRACE_MS,
+  REJECTION_GRACE_MS,
+  type UnnamedProblem,
+} from '../../base/problems.ts';
 import type { PodSecretsDeps, TokenState } from '../../context/pod-secrets.ts';
 import { FULL_TTL_RATIO, RECHECK_MS, refreshDelayMs } from '../../credential/renewal.ts';
 import type { SecretPlan } from '../plan/plan.ts';
@@ -26,8 +32,6 @@ import type { PauseUntilRequest, RefreshRequests } from './refresh-requests.ts';
 import { deletionCheckAt, deletionWarning, withoutPastDeletions } from './scheduled-deletion.ts';
 
 export const RETRY_BACKOFF = { baseMs: 1_000, capMs: 30_000 };
-/** A rejection is reported only after this time, because a lagging Vault standby can briefly reject valid requests. */
-export const REJECTION_GRACE_MS = 5_000;
 
 export interface RefresherDeps extends PodSecretsDeps {
   readonly plan: SecretPlan;
@@ -47,9 +51,6 @@ export interface RefresherDeps extends PodSecretsDeps {
   /** Called after each refresh, and when a secret's end has moved. `hasChanged` is false if at most the expiry time has changed. */
   readonly onAnswer: (hasChanged: boolean) => void;
 }
-
-/** A problem that is not yet attributed to a file or variable. */
-type UnnamedProblem = Omit<LocalProblem, 'name'>;
 
 /** Keeps one secret fresh by renewing its lease or reading it again, until the signal aborts. */
 export class SecretRefresher {
@@ -284,8 +285,8 @@ export class SecretRefresher {
 
   #recordFailure(reason: ProblemReason, time: number): void {
     if (this.#failure?.reason === reason) return;
-    const graceMs = reason === 'vault-unavailable' ? OUTAGE_GRACE_MS : REJECTION_GRACE_MS;
-    this.#failure = { reason, reportFrom: Math.max(time + graceMs, this.#deps.clock.now()), time };
+    const reportFrom = Math.max(time + graceMsOf(reason), this.#deps.clock.now());
+    this.#failure = { reason, reportFrom, time };
   }
 
   #createsSecret(): boolean {

@@ -6,7 +6,7 @@
 import type { Clock } from '../../../shared/base/clock.ts';
 import { fields, time } from '../../../shared/base/json.ts';
 import { deletionWarningAt } from '../../../shared/wire/life.ts';
-import type { LocalProblem } from '../../base/problems.ts';
+import type { LocalProblem, UnnamedProblem } from '../../base/problems.ts';
 import { type SecretAnswer, secretVersionOf } from '../read/answer.ts';
 
 /** The warning waits this long for the read at `deletionCheckAt`. */
@@ -21,7 +21,7 @@ export function deletionCheckAt(answer: SecretAnswer | undefined, clock: Clock):
 export function deletionWarning(
   answer: SecretAnswer | undefined,
   clock: Clock,
-): Omit<LocalProblem, 'name'> | undefined {
+): UnnamedProblem | undefined {
   const deletion = deletionOf(answer, clock);
   if (deletion === undefined) return undefined;
   const { warnAt, deletesAt } = deletion;

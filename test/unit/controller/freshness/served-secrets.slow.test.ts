@@ -10,14 +10,14 @@ import {
 } from '../../../../src/pod/base/problems.ts';
 import { refusalError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { podScope } from '../../../../src/shared/kube/follow-pods.ts';
-import type { EntryCause } from '../../../../src/shared/wire/entry-problem.ts';
 import {
   encodeFailing,
   LIST_FAILING_HEADER,
   MAX_FAILING_BYTES,
 } from '../../../../src/shared/wire/failing-secrets.ts';
+import type { ProblemReason } from '../../../../src/shared/wire/problems/reported-by-pods.ts';
+import type { EntryCause } from '../../../../src/shared/wire/problems/writer-causes.ts';
 import { LIST_SECRETS_HEADER } from '../../../../src/shared/wire/secret-changes.ts';
-import type { ProblemReason } from '../../../../src/shared/wire/secret-problem.ts';
 import { KINDS } from '../../../embedded/api-server/kinds.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { aSidecarPod, FreshnessRig, ipOf, saying } from '../../../support/freshness.ts';
@@ -38,6 +38,7 @@ function failure(
   return {
     reason,
     name: `Secret ${secret}`,
+    secret,
     reportFrom: 0,
     entry: { key: secret.replace('/', '.'), cause },
   };

@@ -5,13 +5,7 @@ import { listWriterStatuses } from '../../../../src/controller/status/collect/wr
 import { parseFilter, timeText } from '../../../../src/controller/status/status.ts';
 import { podScope } from '../../../../src/shared/kube/follow-pods.ts';
 import { KINDS } from '../../../embedded/api-server/kinds.ts';
-import {
-  aSidecarPod,
-  FreshnessRig,
-  ipOf,
-  saying,
-  sidecarPods,
-} from '../../../support/freshness.ts';
+import { aSidecarPod, FreshnessRig, ipOf, sidecarPods } from '../../../support/freshness.ts';
 import { refusal } from '../../../support/kube/in-memory-kube.ts';
 import {
   aWriter,
@@ -23,7 +17,11 @@ import { messageFor } from '../../../support/messages.ts';
 import { aStatus } from '../../../support/status.ts';
 
 const QUOTA = 'pods "secrets-writer-x" is forbidden: exceeded quota: team';
-const BAD_ENTRY = saying('entry-missing', 'Secret registry', 'Secret tls');
+const missing = (...names: string[]) => [{ reason: 'entry-missing', names, time: 0 }];
+const BAD_ENTRY = JSON.stringify({
+  problems: missing('Secret shop/registry', 'Secret shop/tls'),
+  failing: { rows: ['shop/registry', 'shop/tls'].map((it) => [it, missing(`Secret ${it}`)]) },
+});
 const MISSING = [
   'with_stale_secrets{reason="writer-missing",impact="at-risk"} 1',
   'writers_missing{writer_release="shop/secrets"} 1',
@@ -190,11 +188,11 @@ test('a writer that is unready because of an entry is not missing, even to a new
   const [{ state, release, problems } = assert.fail()] = rig.writers().deployments;
   assert.deepEqual(
     [state, release, problems.map(({ reason, entries }) => [reason, entries])],
-    ['failing', 'secrets', [['entry-missing', ['registry', 'tls']]]],
+    ['failing', 'secrets', [['entry-missing', ['shop/registry', 'shop/tls']]]],
   );
   assert.match(
     rig.printed(),
-    /! shop\/\S+ release secrets, running, with problems\n +Secret regis/,
+    /! shop\/\S+ release secrets, running, with problems\n +Secret shop\/regis/,
   );
 });
 

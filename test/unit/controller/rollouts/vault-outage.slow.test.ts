@@ -67,7 +67,7 @@ test("a release that an outage interrupts doesn't alert its team", async () => {
   assert.ok((await withoutAppAlerts(world, 58)).includes('outdated failing-release'));
   assert.partialDeepStrictEqual(world.problemOf(web), {
     reason: 'secret-not-renewed',
-    skipsAppAlert: true,
+    owner: 'platform',
   });
 });
 

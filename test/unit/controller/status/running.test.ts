@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import {
+  problemsWithoutSidecar,
   problemsWithSidecar,
   type SidecarAnswer,
 } from '../../../../src/controller/freshness/problems.ts';
@@ -11,7 +12,7 @@ import { runningGroups, titleOf } from '../../../../src/controller/status/descri
 import { headline } from '../../../../src/controller/status/headline.ts';
 import type { Status } from '../../../../src/controller/status/status.ts';
 import { advise, runnable } from '../../../../src/shared/base/advice.ts';
-import type { ProblemReason } from '../../../../src/shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../../../../src/shared/wire/problems/reported-by-pods.ts';
 import { messageFor } from '../../../support/messages.ts';
 import { aStatus, NOW } from '../../../support/status.ts';
 
@@ -71,16 +72,17 @@ test('pods that cannot be replaced share a group only if the same thing is in th
   const podsWithProblems = ['a budget', 'a release', 'a budget'].map((obstacle, index) => {
     const name = `web-${index}`;
     const remedy = advise`fix ${obstacle}, or run: ${runnable(`kubectl delete pod ${name}`)}`;
-    const cause = { reason: 'revoked', impact: 'broken', names: 'DB_USER', message: '' } as const;
-    const problems = [
-      {
-        ...cause,
-        remedy,
-        time: at,
-        obstacle: { workload: 'deployment/web', reason: obstacle, subject: '' },
-      },
-    ];
-    return { pod: { ...POD, ...STATE, name }, problems };
+    const replacement = {
+      revokedPaths: ['database/creds/web'],
+      noticedAt: at,
+      remedy,
+      obstacle: { workload: 'deployment/web', reason: obstacle, subject: '' },
+    };
+    const held = { deliveredAt: at };
+    const pod = { ...POD, kind: 'no-sidecar', name, held, appRenewsToken: false } as const;
+    const problems = problemsWithoutSidecar(pod, undefined, at, replacement);
+    assert.ok(problems !== 'unknown');
+    return { pod, problems };
   });
   const findings = { podsWithProblems, unchecked: 0, notYetPolled: 0, checkedAt: at };
   const { groups } = groupPods(listRunning(findings, true).stale);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RISKS } from '../../../../src/controller/tokens/accessors.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
+import { TOKEN_RISKS } from '../../../../src/shared/wire/problems/running-pods.ts';
 import { NO_TOKEN } from '../../../../src/shared/wire/termination.ts';
 import { chargeForReadings } from '../../../support/busy-clock.ts';
 import { DAY, TokenWorld } from '../../../support/keep-alive.ts';
@@ -211,7 +211,7 @@ test('a sealed Vault, and then a node that lags for 25 s, raise no alarm about a
   await pass(25_000);
   world.lags = false;
   await pass(HOUR);
-  assert.ok(!leader.lines.join().includes(RISKS.gone[0]));
+  assert.ok(!leader.lines.join().includes(TOKEN_RISKS.gone.explain().message));
   assert.equal(valid(), 100);
 });
 

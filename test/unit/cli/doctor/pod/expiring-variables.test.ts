@@ -7,7 +7,7 @@ import {
 import { decodePodWithTokenClaim } from '../../../../../src/controller/tokens/claim.ts';
 import { ANNOTATION } from '../../../../../src/shared/wire/annotations.ts';
 import type { Pod } from '../../../../../src/shared/wire/kubernetes.ts';
-import type { ProblemReason } from '../../../../../src/shared/wire/secret-problem.ts';
+import type { ProblemReason } from '../../../../../src/shared/wire/problems/reported-by-pods.ts';
 import { encodeToken } from '../../../../../src/shared/wire/termination.ts';
 import { inShort } from '../../../../support/doctor/findings.ts';
 import { aSidecarPod, saying } from '../../../../support/freshness.ts';

@@ -25,7 +25,9 @@ function eventsOf(
   return writtenBy('', (outputs) => {
     const reporter = eventReporter(outputs);
     for (const entry of checks) {
-      const problems = [{ reason: 'secret-not-written', names, time: 0, entry }] as const;
+      const problems = [
+        { reason: 'secret-not-written', names, secrets: ['shop/db'], time: 0, entry },
+      ] as const;
       reporter.update(pod, problemsWithSidecar(pod, { problems, at: 0 }), 0);
       reporter.reportDue(0);
     }
