@@ -167,6 +167,8 @@ test('a pod without a sidecar is told at its start which secret expires, and aga
   const { code, findings } = await examined(home, { args: ['pod', pod.name] });
   assertFinds(findings, /^failed pod\.secrets secret-not-renewed: child\.json/);
   assert.equal(code, 1);
+  const ofAll = await examined(home);
+  assertFinds(ofAll.findings, new RegExp(`^warning pods\\.secrets ${pod.name}: child\\.json`));
 });
 
 test('the doctor accepts a pod that asks only for rollouts of a real Secret', async () => {

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { examineRealSecrets } from '../../src/cli/doctor/pod/real-secrets.ts';
 import { ServedSecrets } from '../../src/controller/freshness/writers/served-secrets.ts';
 import { systemClock } from '../../src/shared/base/clock.ts';
 import { WHOM_TO_ASK } from '../../src/shared/base/whom-to-ask.ts';
@@ -167,13 +166,9 @@ test("without rollouts, the team sees a shared writer's problem and recovery, bu
 
   await until('the Roles are in effect', () => isBelieved('platform', 'shop/db'));
   await teamSees(/Warning +VaultSecretStale +Secret\/db .*Vault has no secret.*platform team/);
-  const spec = { containers: [{ name: 'app', envFrom: [{ secretRef: { name: 'db' } }] }] };
-  const [finding] = await examineRealSecrets(client, 'shop', spec);
-  assert.match(finding?.reason ?? '', /Vault has no secret/);
   laterMs = 30_000;
   assert.ok(await isBelieved('platform', 'shop/db', false));
   await teamSees(/Normal +VaultSecretCurrent/);
-  assert.deepEqual(await examineRealSecrets(client, 'shop', spec), []);
   assert.equal(await isBelieved('platform', 'shop/other'), false);
   assert.equal(await isBelieved('bank', 'shop/db'), false);
   assert.equal(await isBelieved('platform', 'default/db'), false);

@@ -2,7 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
-import { clusterStatus, type StatusSource, statusAt } from '../../cli/status/cluster.ts';
+import {
+  clusterStatus,
+  type StatusSource,
+  statusAt,
+} from '../../cli/common/controllers/cluster-status.ts';
 import { type PodChoice, PortForwards } from '../../cli/status/port-forwards.ts';
 import { renderStatus } from '../../cli/status/terminal.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';

@@ -7,11 +7,12 @@ import { DEFAULT_TIMES, type TermEnd } from '../../controller/election/lease/mes
 import { reportLease } from '../../controller/election/lease/reporter.ts';
 import { startPeerServer, tcpTransport } from '../../controller/election/peer-port.ts';
 import { watchPeer } from '../../controller/election/peer-watch.ts';
+import { newStatusKey } from '../../controller/status/encrypted-status.ts';
 import { every } from '../../shared/base/clock.ts';
 import { hostPort, ownAddresses } from '../../shared/base/ip.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { Environment } from '../../shared/base/user-text.ts';
-import { LEADER_LEASE, type LeasesApi } from '../../shared/kube/leader-lease.ts';
+import { type LeasesApi, leaseWithStatusKey } from '../../shared/kube/leader-lease.ts';
 import { createLeaseApi } from '../../shared/kube/lease-api.ts';
 import { followPeers, type Peer } from '../../shared/kube/peers.ts';
 import type { ControllerContext } from './context.ts';
@@ -36,6 +37,8 @@ export interface Roster {
   peers: readonly Peer[];
   /** The identities of the last two leaders. */
   leaders: readonly string[];
+  /** The key in the Lease, with which the doctor asks for the status. */
+  statusKey?: string | undefined;
 }
 
 /** The controllers behind the Service. `self` is undefined while this one is not among them. */
@@ -62,7 +65,10 @@ export async function startElection(deps: ElectionDeps): Promise<StartedElection
     namespace: settings.kubernetes.serviceNamespace,
     name: settings.kubernetes.service,
   };
-  const api = createLeaseApi(LEADER_LEASE, kube, service, { clock, random });
+  const kind = leaseWithStatusKey(newStatusKey(), (key) => {
+    roster.statusKey = key;
+  });
+  const api = createLeaseApi(kind, kube, service, { clock, random });
   const startLease = (hooks: Partial<LeaseHooks>) => startByLease(deps, roster, api, hooks);
   let election: Election;
   if (engine.kind === 'raft') {

@@ -4,7 +4,7 @@ import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
 import type { PodEvent } from '../../shared/kube/pod-facts.ts';
-import { type ReadinessCheck, startHealthServer } from '../../shared/telemetry/health.ts';
+import type { ReadinessCheck } from '../../shared/telemetry/health.ts';
 import { MemoryMonitor } from '../../shared/telemetry/memory-monitor.ts';
 import { registerCertificateMetrics } from '../../shared/telemetry/metrics/certificate-expiry.ts';
 import { registerCheckMetrics } from '../../shared/telemetry/metrics/oldest-checks.ts';
@@ -82,8 +82,6 @@ export async function startController(
   const pods = podReadiness();
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
-  const healthEndpoint = { port: settings.health.port, portKey: 'health.port' };
-  starting.use(await startHealthServer(healthEndpoint, checks, context.logger));
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
   const shown = { checks, chains, oldestChecks, history, obsoletePods };
   starting.use(await serveStatus({ ...context, ...parts, ...shown }));

@@ -17,12 +17,14 @@ import { listRunning } from '../../controller/status/collect/running.ts';
 import { listWaiting } from '../../controller/status/collect/waiting.ts';
 import { groupWorkloads } from '../../controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
+import { encryptedStatusRoute } from '../../controller/status/encrypted-status.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import { parseFilter, timeText } from '../../controller/status/status.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import type { GetTextOptions } from '../../shared/base/get-text.ts';
 import { forEachInSlices } from '../../shared/base/time-slices.ts';
 import { DEFAULT_STATUS_PORT } from '../../shared/config/schema/configuration.ts';
+import { startHealthServer } from '../../shared/telemetry/health.ts';
 import { serve } from '../../shared/telemetry/http-server.ts';
 import type { OldestChecks } from '../../shared/telemetry/metrics/oldest-checks.ts';
 import type { Problem } from '../../shared/wire/problems/problem.ts';
@@ -39,15 +41,22 @@ interface StatusDeps extends ControllerContext, OwnController {
   readonly history: History;
 }
 
-/** @throws ListenError, unless the port is the default */
+/**
+ * Serves the health checks, and the status for the doctor and for the page.
+ * @throws ListenError, unless it is the default port of the page that is in use
+ */
 export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
-  const { settings, logger } = deps;
+  const { settings, logger, checks, roster } = deps;
   const { port } = settings.status;
-  const running = new DisposableStack();
-  if (port === 0) return running;
+  using running = new DisposableStack();
   // A request to a silent peer must not delay the controller's exit.
   const { signal } = running.adopt(new AbortController(), (requests) => requests.abort());
-  const server = statusServer(statusReader({ ...deps, signal }), (error) =>
+  const read = statusReader({ ...deps, signal });
+  const health = { port: settings.health.port, portKey: 'health.port' };
+  const forDoctor = encryptedStatusRoute(read, () => roster.statusKey);
+  running.use(await startHealthServer(health, checks, logger, forDoctor));
+  if (port === 0) return running.move();
+  const server = statusServer(read, (error) =>
     logger.error({ error }, 'could not serve the status page'),
   );
   try {
@@ -57,7 +66,7 @@ export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
     if (port !== DEFAULT_STATUS_PORT) throw error;
     logger.info({}, `running without the status page: ${messageOf(error)}`);
   }
-  return running;
+  return running.move();
 }
 
 function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {

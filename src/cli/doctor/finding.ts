@@ -4,6 +4,7 @@ import { stringify } from 'yaml';
 import type { Remedy } from '../../shared/base/advice.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags, withChoiceInRemedy } from '../../shared/kube/api/kubeconfig-choice.ts';
+import type { Problem, Team } from '../../shared/wire/problems/problem.ts';
 
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
 export type Finding = Named & (Good | Bad);
@@ -38,6 +39,10 @@ export interface FindingBuilder {
   skipped(reason: Remedy): Finding;
   warning(reason: string, remedy: Remedy): Finding;
   failed(reason: string, remedy: Remedy): Finding;
+  /** Only the platform's problem is a failure, because an app's own error must not fail `helm test`. */
+  problem(
+    problem: Pick<Problem, 'severity' | 'message' | 'remedy'> & { readonly owner?: Team },
+  ): Finding;
 }
 
 export function about(check: string, subject?: string): FindingBuilder {
@@ -55,6 +60,8 @@ export function about(check: string, subject?: string): FindingBuilder {
     skipped: (reason) => ({ ...advising(reason), result: 'skipped', reason: String(reason) }),
     warning: (reason, remedy) => bad('warning', reason, remedy),
     failed: (reason, remedy) => bad('failed', reason, remedy),
+    problem: ({ severity, owner, message, remedy }) =>
+      bad(severity === 'problem' && owner !== 'app' ? 'failed' : 'warning', message, remedy),
   };
 }
 

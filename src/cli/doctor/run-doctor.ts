@@ -1,4 +1,5 @@
 import { eligibilityOptions } from '../../controller/delivery/eligibility.ts';
+import { isOfLeader } from '../../controller/status/status.ts';
 import type { Clock } from '../../shared/base/clock.ts';
 import { type Environment, readTextSync } from '../../shared/base/user-text.ts';
 import { type LoadedSettings, loadSettings } from '../../shared/config/load-settings.ts';
@@ -14,7 +15,7 @@ import { choiceIn } from '../../shared/kube/api/kubeconfig.ts';
 import { PolicyProbe } from '../../shared/kube/policy-probe.ts';
 import { parseRoleName } from '../../shared/wire/role-name.ts';
 import { examineKubelets } from './cluster/api-server.ts';
-import { examineElection, examineRaftDir } from './cluster/election.ts';
+import { type Election, examineElection, examineRaftDir } from './cluster/election.ts';
 import { examineHealing } from './cluster/healing.ts';
 import { examineInjection } from './cluster/injection.ts';
 import { examineKubernetes } from './cluster/kubernetes.ts';
@@ -36,6 +37,8 @@ import { examineTokens } from './pod/tokens.ts';
 import { examineUnwatchedPods } from './pod/unwatched-pods.ts';
 import { examineRefusedPods } from './pod/variables.ts';
 import { startProgress } from './progress.ts';
+import { askControllers } from './status/ask-controllers.ts';
+import { statusFindings } from './status/status-findings.ts';
 import { examineLeaseMounts } from './vault/metadata-rights.ts';
 import { examineNamespaceRoles } from './vault/namespace-roles.ts';
 import { VaultPace } from './vault/pace.ts';
@@ -169,29 +172,35 @@ async function examineCluster(deps: DoctorDeps): Promise<Cluster> {
   const { settings, command, inPod, clock } = deps;
   const kubernetes = await examineKubernetes(deps);
   const client = kubernetes.clients?.controller;
-  const leader = command.pre ? [] : [await examineElection(client, settings.kubernetes, clock)];
+  const leader = command.pre
+    ? undefined
+    : await examineElection(client, settings.kubernetes, clock);
   const { election } = settings;
   const raftDir = election.kind === 'raft' ? [await examineRaftDir(election.raftDir, inPod)] : [];
   const pods =
     client && !command.pre ? await summarizePods(client, settings.kubernetes, deps) : undefined;
-  const podFindings = command.pre ? [] : await examineAllPods(client, pods, deps);
+  const podFindings = leader ? await examineAllPods(client, pods, leader, deps) : [];
   const workloads = isKubeError(pods) ? [] : [...(pods?.workloadByKind.values() ?? [])];
   const findings = [
     ...kubernetes.findings,
-    ...(await examineKubelets(kubernetes.clients?.own)),
+    ...(await examineKubelets(
+      kubernetes.clients?.own,
+      client && new PolicyProbe({ ...deps, client }).isInstalled,
+    )),
     ...(await examineRollouts(client, deps, workloads)),
     ...(await examineHealing(client, deps)),
-    ...leader,
+    ...(leader ? [leader.finding] : []),
     ...(command.pre ? [] : await examineSpread(kubernetes.clients?.own, settings.kubernetes)),
     ...raftDir,
   ];
   return { findings, podFindings, client, pods };
 }
 
-/** The admission policy, and the pods that have no credential. */
+/** The admission policy, the pods that have no credential, and whatever else the controllers report. */
 async function examineAllPods(
   client: KubeClient | undefined,
   pods: PodSummary | KubeError | undefined,
+  election: Election,
   deps: DoctorDeps,
 ): Promise<Finding[]> {
   if (client === undefined || pods === undefined) {
@@ -200,10 +209,17 @@ async function examineAllPods(
   const { kubernetes } = deps.settings;
   const policy = new PolicyProbe({ ...deps, client });
   const namespaces = isKubeError(pods) ? [] : [...pods.namespaces];
+  const [injection, { status, gaps }] = await Promise.all([
+    examineInjection(policy, kubernetes.watch, namespaces),
+    askControllers(deps, client, election),
+  ]);
   return [
-    ...(await examineInjection(policy, kubernetes.watch, namespaces)),
-    ...(await examinePods(pods, policy)),
-    ...(isKubeError(pods) ? [] : await pods.variables.findings(deps)),
+    ...injection,
+    ...(await examinePods(pods, policy, status && isOfLeader(status))),
+    ...(status
+      ? statusFindings(status, isKubeError(pods) ? undefined : pods.withExpiringVariables)
+      : []),
+    ...gaps,
     ...(await examineUnwatchedPods(client, kubernetes)),
     ...(await examineRefusedPods(client, kubernetes.watch)),
   ];

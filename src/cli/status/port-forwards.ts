@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { Clock } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
+import { type StatusSource, statusAt } from '../common/controllers/cluster-status.ts';
 import {
   type ControllerChoice,
   ControllerFinder,
@@ -9,7 +10,6 @@ import {
   lastLine,
   type SearchError,
 } from '../common/controllers/finder.ts';
-import { type StatusSource, statusAt } from './cluster.ts';
 
 export interface PodChoice extends ControllerChoice {
   /** Their `status.port`. */

@@ -57,6 +57,27 @@ export const LEADER_LEASE: LeaseKind<KubeLease, LeaseChange> = {
 };
 
 /**
+ * The same Lease, into which each leader also writes its key for reading the controllers' status.
+ * @param onKey gets the key of each Lease that is read or written
+ */
+export function leaseWithStatusKey(
+  ownKey: string,
+  onKey: (key: string | undefined) => void,
+): LeaseKind<KubeLease, LeaseChange> {
+  return {
+    ...LEADER_LEASE,
+    decode(value) {
+      onKey(leaseFields(value).annotations[LEASE_ANNOTATION.statusKey]);
+      return decodeLease(value);
+    },
+    content(change, now) {
+      const { annotations, spec } = content(change, now);
+      return { annotations: { ...annotations, [LEASE_ANNOTATION.statusKey]: ownKey }, spec };
+    },
+  };
+}
+
+/**
  * Invalid values count as missing, because people can edit the Lease.
  * @throws MalformedJsonError without a UID or version, which compare-and-swap needs
  */
@@ -96,6 +117,7 @@ export const LEASE_ANNOTATION = {
   takenByProbe: 'lease.boostport.com/taken-by-probe',
   claim: 'lease.boostport.com/raft-term',
   unfit: 'lease.boostport.com/unfit',
+  statusKey: 'lease.boostport.com/status-key',
 } as const;
 
 function content(change: LeaseChange, now: number): LeaseContent {

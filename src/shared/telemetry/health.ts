@@ -3,6 +3,7 @@ import type { Logger } from '../base/logger.ts';
 import {
   type ListenAddress,
   plainTextAnswer,
+  type Routes,
   SERVER_LIMITS,
   serve,
   type TextAnswer,
@@ -54,10 +55,12 @@ export async function startHealthServer(
   endpoint: ListenAddress,
   checks: readonly ReadinessCheck[],
   logger: Logger,
+  moreRoutes: Routes = {},
 ): Promise<Disposable> {
   const routes = {
     '/healthz': () => plainTextAnswer(200, 'ok'),
     '/readyz': (query: URLSearchParams) => readiness(checks, query.has('verbose')),
+    ...moreRoutes,
   };
   const handler = textHandler(routes, (error) =>
     logger.error({ error }, 'a health check threw an error'),

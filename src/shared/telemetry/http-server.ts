@@ -29,7 +29,7 @@ export interface TextAnswer {
 }
 
 /** Handlers of GET requests, by path. */
-type Routes = Readonly<
+export type Routes = Readonly<
   Record<string, (query: URLSearchParams) => TextAnswer | Promise<TextAnswer>>
 >;
 

@@ -251,7 +251,7 @@ for (const [source, tls] of Object.entries(METRICS_TLS)) {
   });
 }
 
-// Proves: startHealthServer podReadiness health.port
+// Proves: podReadiness health.port
 for (const [proxy, url] of [
   [vaultProxy, /token/],
   [kubeProxy, /pods/],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
+import { freePorts } from '../../support/installation/config.ts';
 import { assertFinds, examined, examinedAsText } from '../../support/installation/doctor.ts';
 import { sharedInstallation } from '../../support/installation/installation.ts';
 import { startControlPlane } from '../../support/real/control-plane.ts';
@@ -53,7 +54,15 @@ test('the doctor finds nothing wrong with a new installation', async () => {
     'ok vault.role web',
     'ok vault.role office',
     'ok pods',
+    'ok status',
   ]);
+});
+
+test('the doctor says so if it cannot ask the leader, and the health port tells strangers nothing', async () => {
+  const { code, findings } = await examined(home, { config: { ports: await freePorts() } });
+  assertFinds(findings, /^warning status: cannot ask the leader.*ECONNREFUSED.* → .*allow/);
+  assert.equal(code, 0);
+  assert.equal((await fetch(`${home.endpoints.health}/status`)).status, 403);
 });
 
 test('the doctor names the leader', async () => {

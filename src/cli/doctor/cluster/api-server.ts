@@ -8,7 +8,12 @@ import { PROXY_DEADLINE_MS, throughProxy } from '../../../shared/base/proxy.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeCredentials } from '../../../shared/kube/api/credentials.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
+import {
+  asKubeError,
+  formatRbacRule,
+  isKubeError,
+  type KubeError,
+} from '../../../shared/kube/api/kube-error.ts';
 import type { KubeAccess } from '../../../shared/kube/api/kubeconfig.ts';
 import { KubeconfigError } from '../../../shared/kube/api/kubeconfig-user.ts';
 import { collectionAt, listAll } from '../../../shared/kube/collections.ts';
@@ -102,10 +107,13 @@ function checkVersion(origin: string, status: number, body: string): Finding {
 
 /**
  * Names the nodes that would leave variables from Vault empty: those of `vault-env`, and those with a `secretKeyRef`.
- * There is no finding without the right to list nodes, which comes with the admission policy, or if the API server is
- * old enough to refuse such pods itself.
+ * There is no finding if the API server is old enough to refuse such pods itself.
+ * @param hasPolicy the admission policy is installed, which brings the permission to list nodes
  */
-export async function examineKubelets(client: KubeClient | undefined): Promise<Finding[]> {
+export async function examineKubelets(
+  client: KubeClient | undefined,
+  hasPolicy = false,
+): Promise<Finding[]> {
   if (client === undefined) return [];
   const server = await readVersion(client).catch(asKubeError);
   if (isKubeError(server) || isTooOldFor('variables', server)) return [];
@@ -114,8 +122,16 @@ export async function examineKubelets(client: KubeClient | undefined): Promise<F
     version: node.status?.nodeInfo?.kubeletVersion,
   }));
   const nodes = await listAll(all).catch(asKubeError);
-  if (isKubeError(nodes) || nodes.length === 0) return [];
   const it = about('kubernetes.kubelets');
+  if (isKubeError(nodes)) {
+    if (!hasPolicy) return [];
+    if (nodes.kind !== 'forbidden') return [it.skipped(nodes.message)];
+    const rule = formatRbacRule({ group: '', resource: 'nodes', verb: 'list' });
+    const reason =
+      'no permission to list nodes, so a kubelet that is too old for variables from Vault goes unnoticed';
+    return [it.warning(reason, `grant a ClusterRole with ${rule}`)];
+  }
+  if (nodes.length === 0) return [];
   const old = nodes.filter(({ version }) => isTooOldFor('variables', version));
   if (old.length === 0) return [it.ok('all of them support variables from Vault')];
   const names = sanitize(old.map(({ name, version }) => `${name} (${version})`).join(', '));

@@ -7,7 +7,7 @@ import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
-import { asKubeError, isKubeError } from '../../../shared/kube/api/kube-error.ts';
+import { asKubeError, isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import { podOfHolder, unfitReasonOf } from '../../../shared/kube/leader-lease.ts';
 import type { Lease } from '../../../shared/wire/kubernetes.ts';
 import { UNFIT_REASONS, type UnfitReason } from '../../../shared/wire/unfit.ts';
@@ -25,6 +25,12 @@ interface HeldLease {
   readonly unfit: UnfitReason | undefined;
 }
 
+export interface Election {
+  readonly finding: Finding;
+  /** No controller renews the Lease. False if that is unknown. */
+  readonly isLeaderless: boolean;
+}
+
 const it = about('kubernetes.election');
 /** The leader renews every 1.5 s. The Lease expires after 5 s (docs/adr/0010). */
 const EXPIRY_MS = 5_000;
@@ -39,15 +45,15 @@ export async function examineElection(
   client: KubeClient | undefined,
   own: OwnService,
   clock: Clock,
-): Promise<Finding> {
-  if (client === undefined) return it.skipped('cannot query the API server');
+): Promise<Election> {
+  if (client === undefined) return unknown('cannot query the API server');
   const first = await readLease(client, own);
-  if ('result' in first) return first;
+  if ('finding' in first) return first;
   if (isFresh(first, clock.wallClock())) return judgeLeader(first, clock.wallClock());
   for (let waited = 0; waited < EXPIRY_MS; waited += LOOK_EACH_MS) {
     await pause(clock, LOOK_EACH_MS);
     const later = await readLease(client, own);
-    if ('result' in later) return later;
+    if ('finding' in later) return later;
     if (later.renewedAt !== first.renewedAt) return judgeLeader(later, clock.wallClock());
   }
   const lease = `the Lease ${own.serviceNamespace}/${own.service}`;
@@ -58,14 +64,19 @@ function isFresh({ renewedAt }: HeldLease, now: number): boolean {
   return renewedAt !== undefined && Math.abs(now - renewedAt) <= EXPIRY_MS;
 }
 
-/** The Lease if it has a holder, and otherwise the finding. */
-async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Finding> {
+export function getLease(client: KubeClient, own: OwnService): Promise<Lease | KubeError> {
   const [namespace, name] = [own.serviceNamespace, own.service].map(encodeURIComponent);
   const path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases/${name}`;
-  const lease = await client.json<Lease>({ name: 'get the Lease', path }).catch(asKubeError);
+  return client.json<Lease>({ name: 'get the Lease', path }).catch(asKubeError);
+}
+
+/** The Lease if it has a holder, and otherwise the result. */
+async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease | Election> {
+  const { serviceNamespace: namespace, service: name } = own;
+  const lease = await getLease(client, own);
   if (isKubeError(lease)) {
     if (lease.kind === 'notFound') return noLeader(`there is no Lease ${namespace}/${name}`);
-    return it.skipped(`the leader is unknown: ${lease.message}`);
+    return unknown(`the leader is unknown: ${lease.message}`);
   }
   const { holderIdentity: holder, acquireTime, renewTime } = lease.spec ?? {};
   if (!holder) return noLeader(`no controller holds the Lease ${namespace}/${name}`);
@@ -81,8 +92,12 @@ async function readLease(client: KubeClient, own: OwnService): Promise<HeldLease
 const REMEDY =
   'start the controllers, or check the other findings, and /readyz?verbose and the log of a running controller';
 
-function noLeader(why: string): Finding {
-  return it.warning(`there is no leader: ${why}`, REMEDY);
+function noLeader(why: string): Election {
+  return { finding: it.warning(`there is no leader: ${why}`, REMEDY), isLeaderless: true };
+}
+
+function unknown(why: string): Election {
+  return { finding: it.skipped(why), isLeaderless: false };
 }
 
 function describeSilent({ holder, renewedAt }: HeldLease, lease: string, now: number): string {
@@ -91,13 +106,15 @@ function describeSilent({ holder, renewedAt }: HeldLease, lease: string, now: nu
   return `${since}; the last renewal was ${formatDuration(now - renewedAt)} ago, by this machine's clock`;
 }
 
-function judgeLeader(lease: HeldLease, now: number): Finding {
-  if (lease.unfit === undefined) return it.ok(describeLeader(lease, now));
-  const { cannot, advice } = UNFIT_REASONS[lease.unfit];
-  return it.warning(
-    `the leader ${lease.holder} cannot ${cannot}, and no standby has taken over`,
-    advice(),
-  );
+function judgeLeader(lease: HeldLease, now: number): Election {
+  const unfit = lease.unfit && UNFIT_REASONS[lease.unfit];
+  const finding = unfit
+    ? it.warning(
+        `the leader ${lease.holder} cannot ${unfit.cannot}, and no standby has taken over`,
+        unfit.advice(),
+      )
+    : it.ok(describeLeader(lease, now));
+  return { finding, isLeaderless: false };
 }
 
 function describeLeader(lease: HeldLease, now: number): string {
@@ -112,9 +129,8 @@ function describeLeader(lease: HeldLease, now: number): string {
 }
 
 /** Without a leader, a waiting pod gets no credential, so the warning becomes a failure. */
-export function checkElectionForPod(found: Finding): Finding {
-  if (found.result !== 'warning' || found.remedy !== REMEDY) return found;
-  return it.failed(`the pod is waiting because ${found.reason}`, found.remedy);
+export function checkElectionForPod({ finding, isLeaderless }: Election): Finding {
+  return isLeaderless ? it.failed(`the pod is waiting because ${finding.reason}`, REMEDY) : finding;
 }
 
 const UNWRITABLE: Readonly<Record<string, string>> = {

@@ -17,13 +17,12 @@ import { isServed, type PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../../shared/kube/policy-probe.ts';
 import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { oldKubeletProblem } from '../../../shared/wire/old-kubelet.ts';
-import { saysPodHasNotConnected } from '../../../shared/wire/released-sentences.ts';
 import { parseRoleName } from '../../../shared/wire/role-name.ts';
 import { listFew } from '../cluster/api-server.ts';
-import { checkElectionForPod, examineElection } from '../cluster/election.ts';
+import { checkElectionForPod, type Election, examineElection } from '../cluster/election.ts';
 import { examineKubernetes } from '../cluster/kubernetes.ts';
 import type { DoctorDeps } from '../deps.ts';
-import { about, type Finding } from '../finding.ts';
+import { about, type Finding, hasFailed } from '../finding.ts';
 import type { TlsProbe } from '../probe.ts';
 import { examineNamespaceRoles } from '../vault/namespace-roles.ts';
 import { examineVault } from '../vault/vault.ts';
@@ -38,7 +37,7 @@ import {
   type FoundPod,
 } from './pod-steps.ts';
 import { examinePort } from './port.ts';
-import { examineRealSecrets } from './real-secrets.ts';
+import { askAboutPod, type ReportedProblems, reportedFinding } from './reported-problems.ts';
 import { examinePodSecrets } from './secrets.ts';
 import { examineTokenAndLeases } from './tokens.ts';
 
@@ -53,18 +52,23 @@ export async function examinePod(deps: DoctorDeps, name: PodName): Promise<Findi
   }
   const [exists, found] = await findPod(clients.controller, name, podSelector);
   if (found === undefined) return [...findings, exists];
-  const steps = await examineSteps(deps, clients, found);
+  const election = await examineElection(clients.controller, deps.settings.kubernetes, deps.clock);
+  const reported = await askAboutPod(deps, clients.controller, election, found);
+  const steps = await examineSteps(deps, clients, found, { election, ...reported });
+  // A step that fails says more than the leader does, and usually about the same cause.
+  if (reported.waiting && reported.waiting.severity !== 'notice' && !hasFailed(steps))
+    steps.push(reportedFinding('pod.waiting', reported.waiting));
   const isWell =
     isServed(found.pod) && steps.every(({ result }) => result === 'ok' || result === 'skipped');
   const lastEvent = await examineLastEvent(clients.own, found.pod, deps.clock.wallClock(), isWell);
-  const realSecrets = await examineRealSecrets(clients.own, name.namespace, found.json.spec);
-  return [...findings, exists, ...steps, ...realSecrets, lastEvent];
+  return [...findings, exists, ...steps, ...reported.others, lastEvent];
 }
 
 async function examineSteps(
   deps: DoctorDeps,
   { controller: client, own }: { readonly controller: KubeClient; readonly own: KubeClient },
   found: FoundPod,
+  leader: ReportedProblems & { readonly election: Election },
 ): Promise<Finding[]> {
   const { pod } = found;
   const scope = podScope(deps.settings.kubernetes.watch);
@@ -82,11 +86,11 @@ async function examineSteps(
     ...checkSteps(found, scope, deps.eligibility, deps.clock.wallClock()),
     ...(isServed(pod) ? [] : checkMesh(found.json)),
     ...(await examineKubelet(deps, client, pod)),
-    ...(await examinePodSecrets(deps, found)),
+    ...(await examinePodSecrets(deps, found, leader.running)),
     ...(isServed(pod)
       ? await examineTokenAndLeases(deps, found)
-      : await examineDelivery(deps, client, found)),
-    ...(await examineConnections(deps, own, found)),
+      : await examineDelivery(deps, client, found, leader.election)),
+    ...(await examineConnections(deps, own, found, leader)),
   ];
 }
 
@@ -136,6 +140,7 @@ async function examineDelivery(
   deps: DoctorDeps,
   client: KubeClient,
   found: FoundPod,
+  election: Election,
 ): Promise<Finding[]> {
   const { settings, clock } = deps;
   const { approle = '', vaultRole, usesNamespaceRole } = found.pod;
@@ -152,7 +157,6 @@ async function examineDelivery(
   if (role !== undefined && mount !== undefined) {
     findings.push(await examineAppRole(vault.client, mount, role, roles));
   }
-  const election = await examineElection(client, settings.kubernetes, clock);
   return [...findings, checkElectionForPod(election)];
 }
 
@@ -164,6 +168,7 @@ async function examineConnections(
   deps: DoctorDeps,
   client: KubeClient,
   found: FoundPod,
+  { waiting }: ReportedProblems,
 ): Promise<Finding[]> {
   const { pod } = found;
   if (hasSucceeded(pod.initState)) return [];
@@ -172,11 +177,7 @@ async function examineConnections(
     return await examineNetwork(deps, client, found, { port: undefined, seen: 'unknown' });
   }
   // Only the leader sees whether a reverse connection arrives.
-  const lastEvent =
-    isWaiting && pod.connectsToControllers
-      ? await examineLastEvent(client, pod, deps.clock.wallClock())
-      : undefined;
-  const hasNotConnected = saysPodHasNotConnected(lastEvent?.reason ?? '');
+  const hasNotConnected = isWaiting && waiting?.reason === 'not-listening';
   const [finding, probe] = await examinePort(deps, found, hasNotConnected);
   const eligible = eligibilityIfRunning(pod, deps.eligibility);
   if (eligible.kind !== 'eligible') return isWaiting ? [finding] : [];

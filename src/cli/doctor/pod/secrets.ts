@@ -6,15 +6,17 @@ import {
 } from '../../../controller/freshness/problems.ts';
 import { decodeRunningPod } from '../../../controller/freshness/running-pod.ts';
 import { lifeOf } from '../../../controller/pods/verdict.ts';
+import type { PodGroup } from '../../../controller/status/status.ts';
 import { asHolder } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatTime } from '../../../shared/base/duration.ts';
 import type { RunningProblem } from '../../../shared/wire/problems/running-pods.ts';
 import type { DoctorDeps } from '../deps.ts';
 import { about, type Finding } from '../finding.ts';
+import { remedyOf } from '../status/status-findings.ts';
 import type { FoundPod } from './pod-steps.ts';
 
-export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 'clock'> {
+interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 'clock'> {
   readonly settings: {
     readonly tokens: { readonly keepAlive: boolean };
     readonly rollouts: { readonly enabled: boolean };
@@ -23,7 +25,7 @@ export interface SecretsDeps extends Pick<DoctorDeps, 'eligibility' | 'inPod' | 
 
 const CHECK = 'pod.secrets';
 /** The leader's view of the token is not known here. The check `pod.token` asks Vault instead. */
-export const KEPT_ALIVE = { outlook: () => undefined };
+const KEPT_ALIVE = { outlook: () => undefined };
 /** Only the leader knows whether it will replace a pod. */
 const ASK_THE_LEADER: Replacement = {
   revokedPaths: [],
@@ -31,8 +33,27 @@ const ASK_THE_LEADER: Replacement = {
   remedy: advise`keep the pod; its Event VaultSecretStale says when it will be replaced or what is in the way, and so does: ${runnable('kubernetes-vault status')}`,
 };
 
-/** Checks that the secrets of a running pod are current, by the leader's rules. No finding while it has none. */
+/**
+ * Checks that the secrets of a running pod are current. No finding while it has none.
+ * @param reported what the leader knows. The pod is asked too, because no leader may be running or have asked it lately
+ */
 export async function examinePodSecrets(
+  deps: SecretsDeps,
+  found: Pick<FoundPod, 'pod' | 'json'>,
+  reported: readonly PodGroup[] = [],
+): Promise<Finding[]> {
+  const own = await askPod(deps, found);
+  if (reported.length === 0) return own;
+  const isNew = ({ subject }: Finding) =>
+    subject && !reported.some((one) => one.reason === subject);
+  const findings = reported.map((group) => {
+    const { failed, warning } = about(CHECK, group.reason);
+    return (group.severity === 'problem' ? failed : warning)(group.message, remedyOf(group));
+  });
+  return [...findings, ...own.filter(isNew)];
+}
+
+async function askPod(
   { eligibility, settings, inPod, clock }: SecretsDeps,
   { pod: facts, json }: Pick<FoundPod, 'pod' | 'json'>,
 ): Promise<Finding[]> {

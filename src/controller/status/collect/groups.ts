@@ -42,7 +42,13 @@ export class PodGrouper {
     );
     const rankOf = ({ severity }: Problem) => SEVERITY_RANK[severity];
     all.sort((a, b) => rankOf(a) - rankOf(b) || b.count - a.count || a.since - b.since);
-    const groups = all.slice(0, MAX_GROUPS).map((one) => groupOf(one.id, one, one));
+    // The doctor fails only for the platform's problems, so those of many apps must not hide them all.
+    const ofPlatform = all.find(
+      ({ severity, owner }) => severity === 'problem' && owner === 'platform',
+    );
+    const groups = all
+      .filter((one, rank) => rank < MAX_GROUPS || one === ofPlatform)
+      .map((one) => groupOf(one.id, one, one));
     return { ...this.#counts, groups, omittedGroups: all.length - groups.length };
   }
 

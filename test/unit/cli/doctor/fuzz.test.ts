@@ -61,9 +61,9 @@ test('S18 any Lease leads to a readable report about the leader', async () => {
   await fc.assert(
     fc.asyncProperty(some({ spec }), async (answer) => {
       const clock = virtualClock();
-      const finding = examineElection(answering(answer), own, clock);
+      const election = examineElection(answering(answer), own, clock);
       await clock.advanceAsync(10_000);
-      isFit(await finding);
+      isFit((await election).finding);
     }),
   );
 });

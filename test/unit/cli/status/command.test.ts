@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { clusterStatus } from '../../../../src/cli/status/cluster.ts';
+import { clusterStatus } from '../../../../src/cli/common/controllers/cluster-status.ts';
 import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { askSidecar } from '../../../../src/controller/freshness/ask-sidecar.ts';
 import { peerHealth } from '../../../../src/controller/status/collect/controllers.ts';

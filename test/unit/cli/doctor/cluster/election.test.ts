@@ -29,9 +29,9 @@ function heldBy(holderIdentity: unknown, renewedMsAgo: number, acquiredMsAgo = 6
 async function examined(...answers: readonly unknown[]) {
   const clock = virtualClock();
   const client = answering(...answers);
-  const finding = examineElection(client, OWN, clock);
+  const election = examineElection(client, OWN, clock);
   await clock.advanceAsync(60_000);
-  return { finding: await finding, requests: client.requests };
+  return { ...(await election), requests: client.requests };
 }
 
 const LEADING = heldBy('kv-7d4f_0b6e', 300);
@@ -141,8 +141,7 @@ test('S18 any text in the Lease becomes readable', async () => {
 });
 
 test('while there is no leader, that is why a pod waits', async () => {
-  const forPod = async (answer: unknown) =>
-    inShort(checkElectionForPod((await examined(answer)).finding));
+  const forPod = async (answer: unknown) => inShort(checkElectionForPod(await examined(answer)));
   assert.match(
     await forPod(ABSENT),
     /^failed kubernetes\.election: the pod is waiting because there is no leader: there is no Lease kv\/vault → start/,

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { parseAllDocuments } from 'yaml';
-import { examineApiServer } from '../../../../../src/cli/doctor/cluster/api-server.ts';
+import {
+  examineApiServer,
+  examineKubelets,
+} from '../../../../../src/cli/doctor/cluster/api-server.ts';
 import {
   examineIdentity,
   examineRight,
@@ -158,4 +161,14 @@ test('rights that differ only in their namespace or their Lease are separate fin
   const subjects = new Set(found.map(({ subject }) => subject));
   assert.equal(subjects.size, rights.length);
   assert.ok(subjects.has('create roles in shop') && subjects.has('patch leases/vault-cluster'));
+});
+
+test('a denied list of nodes is a warning, if the admission policy should have brought that permission', async () => {
+  const stream = () => {
+    throw new FinalKubeError('forbidden', 'list nodes', 'HTTP 403');
+  };
+  const client = { ...answering({ gitVersion: 'v1.35.0' }), stream };
+  const report = (await examineKubelets(client, true)).map(inShort).join();
+  assert.match(report, /^warning kubernetes\.kubelets: no permission .* → grant .*\[nodes\]/);
+  assert.deepEqual(await examineKubelets(client, false), []);
 });

@@ -1,4 +1,4 @@
-import type { ReadStatus } from '../../controller/status/server.ts';
+import type { ReadStatus } from '../../../controller/status/server.ts';
 import {
   type DeliveredPod,
   deliveryKey,
@@ -7,12 +7,12 @@ import {
   parseFilter,
   type Status,
   unreachable,
-} from '../../controller/status/status.ts';
-import { type Clock, pause } from '../../shared/base/clock.ts';
-import { messageOf } from '../../shared/base/errors.ts';
-import { getText } from '../../shared/base/get-text.ts';
-import { fieldsIn } from '../../shared/base/json.ts';
-import { sanitize } from '../../shared/base/sanitize.ts';
+} from '../../../controller/status/status.ts';
+import { type Clock, pause } from '../../../shared/base/clock.ts';
+import { messageOf } from '../../../shared/base/errors.ts';
+import { getText } from '../../../shared/base/get-text.ts';
+import { fieldsIn } from '../../../shared/base/json.ts';
+import { sanitize } from '../../../shared/base/sanitize.ts';
 
 /** One controller. */
 export interface StatusSource {
