@@ -1,4 +1,4 @@
-import { MAX_MESSAGE_LENGTH } from '../../src/shared/kube/events/events-api.ts';
+import { MAX_MESSAGE_LENGTH } from '../../src/shared/base/explanation.ts';
 import { eventType } from '../../src/shared/kube/events/reasons.ts';
 import type { Message, Section } from './section.ts';
 

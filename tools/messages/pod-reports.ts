@@ -148,7 +148,10 @@ const FAILURES: Readonly<Record<FailureReason, readonly InitError[]>> = {
       'KEY = vault:secret/a#b',
       'A = secret/a#b B = secret/a#c',
     ].map(badLine),
-    new InitError('bad-settings', oldKubeletProblem('v1.34.3', 'vault-env') ?? ''),
+    new InitError('bad-settings', {
+      text: oldKubeletProblem('v1.34.3', 'vault-env') ?? '',
+      cause: 'old-kubelet',
+    }),
   ],
   'login-refused': [refusedLogin],
   'no-credential': [
@@ -214,10 +217,10 @@ export const POD_REPORTS: readonly Section[] = [
       ),
       ...reported(
         'bad certificate',
-        new InitError(
-          'vault-unavailable',
-          'the certificate of https://vault:8200 leads to a root that is not trusted here',
-        ),
+        new InitError('vault-unavailable', {
+          text: 'the certificate of https://vault:8200 leads to a root that is not trusted here',
+          cause: 'bad-certificate',
+        }),
       ),
       ...reported('bad-settings, in a StatefulSet', badLine('KEY'), {
         ...NAMESPACE_POD,

@@ -1,15 +1,12 @@
 /** What the controllers find out themselves about a pod that has not started. */
+
 import {
   type IneligibleReason,
   isNormalAtStart,
 } from '../../src/controller/delivery/eligibility.ts';
-import { MISSING_CAUSES } from '../../src/controller/delivery/missing-container.ts';
 import {
-  CERTAINTIES,
-  type DelayReason,
   type DeliveryReport,
   type PodRef,
-  waitReasonOf,
 } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
 import {
@@ -18,6 +15,10 @@ import {
 } from '../../src/controller/freshness/variables.ts';
 import { TIMEOUT_WORDS, TIMEOUTS } from '../../src/shared/base/timeouts.ts';
 import { oldKubeletProblem } from '../../src/shared/wire/old-kubelet.ts';
+import type { DELAYS as DELAY_ROWS } from '../../src/shared/wire/problems/starting/delays.ts';
+import { INTERCEPTIONS } from '../../src/shared/wire/problems/starting/delays.ts';
+import { MISSING_CAUSES } from '../../src/shared/wire/problems/starting/missing-container.ts';
+import type { Symptom, SymptomOf } from '../../src/shared/wire/problems/starting-pods.ts';
 import type { Result } from '../../src/shared/wire/push-answer.ts';
 import { namedRole, namespaceRole } from '../../test/support/delivery/roles.ts';
 import { keysOf, type Message, type Section, sampleName, writtenBy } from './section.ts';
@@ -81,26 +82,43 @@ const ANSWERS: Readonly<Record<Exclude<Result, 'exchanged' | 'busy' | 'done'>, s
     'Vault has no secret at secret/data/apps/shop/db: create it, correct the path, or mark its file [optional]',
 };
 
+const ANSWERED: readonly (Symptom & { variant?: string })[] = [
+  ...keysOf(ANSWERS).map((reason) => ({ reason, text: ANSWERS[reason] })),
+  {
+    variant: 'rate limit',
+    reason: 'vault-unreachable',
+    cause: 'rate-quota',
+    text: fromVault(429, 'request path "auth/approle/login": rate limit quota exceeded'),
+  },
+  {
+    variant: 'proxy',
+    reason: 'vault-unreachable',
+    cause: 'throttled',
+    text: fromVault(429, 'Too Many Requests'),
+  },
+];
+
+/** The other reasons of the table's part come with reports of their own. */
+type DelayReason = Exclude<
+  keyof typeof DELAY_ROWS | 'mint-limit',
+  'in-progress' | 'silent' | 'interception'
+>;
+
+type Details<One> = One extends unknown ? Omit<One, 'reason'> : never;
+
 const DELAYS: {
-  readonly [Kind in DelayReason['kind']]: readonly (Omit<DelayReason & { kind: Kind }, 'kind'> & {
-    variant?: string;
-  })[];
+  readonly [Reason in DelayReason]: readonly (Details<SymptomOf<Reason>> & { variant?: string })[];
 } = {
   'vault-unavailable': [
-    { variant: 'sealed', problem: 'unavailable', detail: fromVault(503, 'Vault is sealed') },
-    {
-      variant: 'unreachable',
-      problem: 'unreachable',
-      detail: 'connect ECONNREFUSED 10.96.0.20:8200',
-    },
-    { problem: 'throttled', detail: fromVault(429, 'rate limit quota exceeded') },
-    { variant: 'token-invalid', problem: 'token-invalid', detail: DENIED },
-    ...TIMEOUTS.map(
-      (timeout) => ({ problem: 'unreachable', detail: TIMEOUT_WORDS[timeout], timeout }) as const,
-    ),
+    { variant: 'sealed', cause: 'sealed', detail: fromVault(503, 'Vault is sealed') },
+    { variant: 'unreachable', detail: 'connect ECONNREFUSED 10.96.0.20:8200' },
+    { cause: 'rate-quota', detail: fromVault(429, 'rate limit quota exceeded') },
+    { variant: 'token-invalid', cause: 'token-invalid', detail: DENIED },
+    ...TIMEOUTS.map((cause) => ({ detail: TIMEOUT_WORDS[cause], cause })),
   ],
   'role-missing': [role, namespaceRole('shop.ledger')].map((one) => ({
     role: one,
+    hasMount: true,
     detail: fromVault(404, `role "${one.name}" does not exist`),
   })),
   'role-denied': [role, namespaceRole('shop')].map((one) => ({ role: one, detail: DENIED })),
@@ -112,15 +130,6 @@ const DELAYS: {
     { variant: 'both ways', address, detail: TIMEOUT_WORDS['tcp-timeout'], isBothWays: true },
     { address, detail: TIMEOUT_WORDS['tls-timeout'], timeout: 'tls-timeout' },
   ],
-  answered: [
-    ...keysOf(ANSWERS).map((result) => ({ result, detail: ANSWERS[result] })),
-    {
-      variant: 'rate limit',
-      result: 'vault-unreachable',
-      detail: fromVault(429, 'request path "auth/approle/login": rate limit quota exceeded'),
-    },
-    { variant: 'proxy', result: 'vault-unreachable', detail: fromVault(429, 'Too Many Requests') },
-  ],
   'foreign-answer': [{ status: 404, detail: 'Not Found' }],
   'no-answer': [
     { address, detail: 'the connection was closed' },
@@ -131,10 +140,7 @@ const DELAYS: {
     { isNativeSidecar: false },
     { variant: 'native sidecar', isNativeSidecar: true },
   ],
-  'mint-limit': [
-    {},
-    { after: { kind: 'answered', result: 'login-refused', detail: ANSWERS['login-refused'] } },
-  ],
+  'mint-limit': [{}, { after: { reason: 'login-refused', text: ANSWERS['login-refused'] } }],
   'address-shared': [{ address }],
 };
 
@@ -150,15 +156,21 @@ export const STARTING_PODS: readonly Section[] = [
   {
     title: 'A pod waits for its credential',
     messages: [
-      ...keysOf(DELAYS).flatMap((kind) =>
-        DELAYS[kind].flatMap(({ variant, ...details }) => {
-          const reason = { kind, ...details } as DelayReason;
-          const sample = sampleName(waitReasonOf(reason), variant);
-          return eventOf(sample, { kind: 'waiting', pod, role, reason });
+      ...[
+        ...keysOf(DELAYS).flatMap((reason) =>
+          DELAYS[reason].map((details) => ({ reason, ...details })),
+        ),
+        ...ANSWERED,
+      ].flatMap(({ variant, ...symptom }) =>
+        eventOf(sampleName(symptom.reason, variant), {
+          kind: 'waiting',
+          pod,
+          role,
+          symptom: symptom as Symptom,
         }),
       ),
       ...eventOf('ended', { kind: 'not-finished', pod, role, exitCode: 137 }),
-      ...CERTAINTIES.flatMap((certainty) =>
+      ...keysOf(INTERCEPTIONS).flatMap((certainty) =>
         eventOf(certainty, { kind: 'interception', certainty, ...known }),
       ),
     ],

@@ -1,3 +1,4 @@
+import { problemOf } from '../../controller/delivery/classify.ts';
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
 import type { ObsoletePods } from '../../controller/delivery/obsolete-pods.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
@@ -14,7 +15,6 @@ import {
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
 import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
-import { listWaiting } from '../../controller/status/collect/waiting.ts';
 import { groupWorkloads } from '../../controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../controller/status/collect/writers.ts';
 import { encryptedStatusRoute } from '../../controller/status/encrypted-status.ts';
@@ -80,8 +80,9 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const grouped = (all: readonly Problem[]) =>
       groupPods(all.filter(({ subject }) => filter(subject)));
     const waiting = new PodGrouper();
-    await forEachInSlices(clock, listWaiting(delivery.waitingPods(), clock, setup), (one) => {
-      if (filter(one.subject)) waiting.add(one);
+    await forEachInSlices(clock, delivery.waitingPods(), (pod) => {
+      const problem = problemOf(pod, clock, { setup });
+      if (filter(problem.subject)) waiting.add(problem);
     });
     delivery.confirmLead();
     const isLeader = election.leader()?.isUs === true;

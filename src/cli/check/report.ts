@@ -1,7 +1,8 @@
 /** Combines the verdicts, the findings, what the check could not see, and the advice. */
 
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
+import { isTooOldFor } from '../../shared/kube/versions.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../shared/wire/old-kubelet.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import type { Rendering } from '../common/inputs/render.ts';
 import type { Skipped } from '../common/inputs/skipped.ts';

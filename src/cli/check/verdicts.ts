@@ -2,8 +2,9 @@
 
 import { fields } from '../../shared/base/json.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
-import { FIRST_MINOR, isTooOldFor, OLDER_CLUSTERS_GUIDE } from '../../shared/kube/versions.ts';
+import { FIRST_MINOR, isTooOldFor } from '../../shared/kube/versions.ts';
 import { FROM_VAULT_PREFIX } from '../../shared/wire/from-vault.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../shared/wire/old-kubelet.ts';
 import { secretAt } from '../common/inputs/lookups.ts';
 import { lackedConnections } from '../common/lint/network.ts';
 import { type Origin, originOf } from '../common/manifests/origins.ts';

@@ -5,10 +5,9 @@
 
 import { isIPv4, isIPv6 } from 'node:net';
 import { type Clock, pause } from '../../shared/base/clock.ts';
-import { withoutAdvice } from '../../shared/base/connection-problem.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
 import type { Secret } from '../../shared/base/secret.ts';
-import type { Timeout } from '../../shared/base/timeouts.ts';
+import { diagnoseRequest } from '../../shared/vault/client/outage.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import {
   FinalVaultError,
@@ -23,9 +22,10 @@ import {
   mintSecretId,
 } from '../../shared/vault/secret-id.ts';
 import { allows, lookupSelf, readCapabilities } from '../../shared/vault/token.ts';
+import type { VaultCause } from '../../shared/wire/diagnosis.ts';
+import type { Role } from '../../shared/wire/role.ts';
 import { type RoleName, secretIdPath } from '../../shared/wire/role-name.ts';
 import type { PodRef, RoleProblem, VaultProblem } from './reporters/delivery-report.ts';
-import type { Role } from './role.ts';
 
 /**
  * A single-use token that wraps a secret_id. Each one is minted (requested from Vault) for one start of one init
@@ -65,9 +65,9 @@ export interface VaultFailure {
   readonly retryable: boolean;
   /** The error message, already sanitised. */
   readonly detail: string;
-  readonly timeout?: Timeout | undefined;
+  readonly vaultCause?: VaultCause | undefined;
   /** Says what is wrong with the role, in the cases where `kind` is not specific enough. */
-  readonly roleProblem?: RoleProblem['kind'];
+  readonly roleProblem?: RoleProblem['reason'];
 }
 
 /** The Vault operations that a delivery needs. The methods throw VaultError, except where noted. */
@@ -232,9 +232,12 @@ function falseIfVaultFails(error: unknown): false {
 }
 
 function problemOfOwnToken(error: unknown): VaultProblem {
-  const { kind, detail, timeout } = toVaultFailure(error);
-  const problem = kind === 'denied' ? 'token-invalid' : kind;
-  return { kind: 'vault-unavailable', problem, detail, timeout };
+  const { kind, detail, vaultCause } = toVaultFailure(error);
+  return {
+    reason: 'vault-unavailable',
+    cause: kind === 'denied' ? 'token-invalid' : vaultCause,
+    detail,
+  };
 }
 
 /**
@@ -243,9 +246,15 @@ function problemOfOwnToken(error: unknown): VaultProblem {
  */
 export function toVaultFailure(error: unknown): VaultFailure {
   if (isVaultError(error)) {
-    const { text, timeout } = withoutAdvice(error.detail, error.cause);
-    if (text === error.detail && !timeout) return error;
-    return { kind: error.kind, reason: error.reason, retryable: true, detail: text, timeout };
+    const { text, cause } = diagnoseRequest(error);
+    if (text === error.detail && !cause) return error;
+    return {
+      kind: error.kind,
+      reason: error.reason,
+      retryable: true,
+      detail: text,
+      vaultCause: cause,
+    };
   }
   const detail = sanitize(`internal error: ${String(error)}`);
   return { kind: 'malformed', retryable: true, detail };

@@ -2,7 +2,10 @@ import { type Backoff, backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
 import { ranOutOfMemory } from '../../shared/kube/init-facts.ts';
 import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
-import { type Reply, type Result, saysSecretIdRejected } from '../../shared/wire/push-answer.ts';
+import { reasonOfAnswer } from '../../shared/vault/client/vault-reason.ts';
+import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
+import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
+import { type Reply, type Result } from '../../shared/wire/push-answer.ts';
 import { isSafelyWithinTtl, toVaultFailure, type WrappingToken } from './credential-source.ts';
 import type { Delivery, LeadershipGuard, PositiveAnswer } from './delivery.ts';
 import type { EligibilityOptions } from './eligibility.ts';
@@ -11,7 +14,6 @@ import type { Backlog } from './queue/backlog.ts';
 import { mayLogInAt, type PodMintLimit, withRejectedLogin } from './queue/limits.ts';
 import type { QueueDeps } from './queue/mint-queue.ts';
 import type { Turn, WorkQueue } from './queue/work-queue.ts';
-import type { ConnectionFailure, DelayReason } from './reporters/delivery-report.ts';
 import type { PodReports } from './reporters/pod-reports.ts';
 import type { SecretIds } from './secret-ids.ts';
 
@@ -61,7 +63,7 @@ export interface SharedDeliveryDeps extends DeliveryDeps, LeadershipGuard {
 }
 
 /** How long the pod must wait before the next attempt, and why. Undefined means that there is no wait. */
-type Wait = { readonly ms: number; readonly reason: DelayReason } | undefined;
+type Wait = { readonly ms: number; readonly symptom: Symptom } | undefined;
 
 /**
  * Delivers a credential to one start of a pod's init container, and retries until the delivery succeeds or is
@@ -75,9 +77,12 @@ export async function deliver(delivery: Delivery, deps: SharedDeliveryDeps): Pro
     delivery.beginAttempt();
     const wait = await attempt(delivery, deps);
     if (wait !== undefined && !delivery.isInterrupted && delivery.outcome === undefined) {
-      delivery.step = { kind: wait.ms === Infinity ? 'given-up' : 'waiting', reason: wait.reason };
+      delivery.step = {
+        kind: wait.ms === Infinity ? 'given-up' : 'waiting',
+        symptom: wait.symptom,
+      };
       deps.backlog.remove(delivery);
-      deps.reports.waiting(delivery, wait.reason);
+      deps.reports.waiting(delivery, wait.symptom);
       await waitForRetry(delivery, wait, deps);
     }
     if (delivery.isInterrupted) discardUnsent(delivery, deps);
@@ -87,11 +92,11 @@ export async function deliver(delivery: Delivery, deps: SharedDeliveryDeps): Pro
 /** A pod that could not be reached ends the wait by opening a reverse connection. */
 async function waitForRetry(
   delivery: Delivery,
-  { ms, reason }: NonNullable<Wait>,
+  { ms, symptom }: NonNullable<Wait>,
   { clock, pusher }: SharedDeliveryDeps,
 ): Promise<void> {
   const { connectsFrom } = delivery.target;
-  if (reason.kind !== 'not-listening' || !connectsFrom) return await delivery.pause(clock, ms);
+  if (symptom.reason !== 'not-listening' || !connectsFrom) return await delivery.pause(clock, ms);
   const waiting = new AbortController();
   await Promise.race([delivery.pause(clock, ms), pusher.arrival(connectsFrom, waiting.signal)]);
   waiting.abort();
@@ -107,14 +112,15 @@ async function attempt(delivery: Delivery, deps: SharedDeliveryDeps): Promise<Wa
   const task = unsentToken !== undefined ? 'push' : mustProbe ? 'probe' : 'mint';
   const limitMs = task === 'mint' ? mintLimitDelayMs(delivery, deps) : 0;
   const after = delivery.pod.lastSetback;
-  if (limitMs > 0) return { ms: limitMs, reason: { kind: 'mint-limit', ...(after && { after }) } };
+  if (limitMs > 0)
+    return { ms: limitMs, symptom: { reason: 'mint-limit', ...(after && { after }) } };
 
   const turnOrReason = await queue.waitForTurn(delivery, task, (problem) =>
     reports.waiting(delivery, problem),
   );
   if (turnOrReason === 'interrupted') return undefined;
   if (turnOrReason === 'address-shared') {
-    return { ms: ADDRESS_RETRY_MS, reason: { kind: 'address-shared', address } };
+    return { ms: ADDRESS_RETRY_MS, symptom: { reason: 'address-shared', address } };
   }
   using turn = turnOrReason;
   deps.backlog.remove(delivery);
@@ -213,13 +219,13 @@ async function push(
     reply.kind === 'answered' && reply.tokenUsed && FAILURES_AFTER_UNWRAP.includes(reply.result);
   if (isUsedByPod) reports.answerContradicted(delivery);
   else void checkForInterception(delivery, token, 'suspected', deps);
-  const reason = toDelayReason(reply);
-  report({ kind: 'push-failed', ...podAndRole, reason });
+  const symptom = toSymptom(reply);
+  report({ kind: 'push-failed', ...podAndRole, symptom });
   // `done` means that the init container already has a credential from an earlier push.
   if (reply.kind === 'answered' && reply.result === 'done') {
     return await confirm(delivery, token, 'done', deps);
   }
-  return handleErrorAnswer(delivery, reason, deps);
+  return handleErrorAnswer(delivery, symptom, deps);
 }
 
 /**
@@ -246,11 +252,11 @@ async function confirm(
     if (kind !== 'ready' || answer === 'taken') break;
     const { initState } = delivery.pod.facts;
     const isNativeSidecar = initState.kind === 'running' && initState.isNativeSidecar === true;
-    reports.waiting(delivery, { kind: 'keeps-running', isNativeSidecar });
+    reports.waiting(delivery, { reason: 'keeps-running', isNativeSidecar });
   }
   reports.notFinished(delivery);
   secretIds.forget(token, delivery.pod.facts.uid);
-  return backOff(delivery, { kind: 'not-finished' }, deps);
+  return backOff(delivery, { reason: 'not-finished' }, deps);
 }
 
 /**
@@ -263,7 +269,7 @@ function handleUnsent(
   deps: SharedDeliveryDeps,
 ): Wait {
   const wait = handleNotListening(delivery, failure, deps);
-  deps.report({ kind: 'push-failed', ...delivery.podAndRole, reason: wait.reason });
+  deps.report({ kind: 'push-failed', ...delivery.podAndRole, symptom: wait.symptom });
   return deps.confirmLead() ? wait : discardUnsent(delivery, deps);
 }
 
@@ -274,34 +280,31 @@ function handleUnsent(
 function handleUnanswered(
   delivery: Delivery,
   token: WrappingToken,
-  failure: ConnectionFailure,
+  { detail, timeout }: ConnectionFailure,
   deps: SharedDeliveryDeps,
 ): Wait {
   if (delivery.outcome === 'succeeded') return undefined;
-  const reason = { ...failure, kind: 'no-answer', address: delivery.address } as const;
-  deps.report({ kind: 'push-failed', ...delivery.podAndRole, reason });
+  const symptom = { detail, timeout, reason: 'no-answer', address: delivery.address } as const;
+  deps.report({ kind: 'push-failed', ...delivery.podAndRole, symptom });
   deps.secretIds.markUnanswered(token, delivery.pod.facts.uid);
   void checkForInterception(delivery, token, 'possible', deps);
-  return backOff(delivery, reason, deps);
+  return backOff(delivery, symptom, deps);
 }
 
-function handleErrorAnswer(
-  delivery: Delivery,
-  reason: DelayReason,
-  deps: SharedDeliveryDeps,
-): Wait {
-  if (reason.kind !== 'answered') return backOff(delivery, reason, deps);
-  if (saysSecretIdRejected(reason.detail)) {
+function handleErrorAnswer(delivery: Delivery, symptom: Symptom, deps: SharedDeliveryDeps): Wait {
+  if (!('text' in symptom)) return backOff(delivery, symptom, deps);
+  // The pod passes on Vault's words for its refusal.
+  if (reasonOfAnswer(400, symptom.text) === 'secret-id-rejected') {
     delivery.pod.rejectedLogins = withRejectedLogin(delivery.pod.rejectedLogins, deps.clock.now());
   }
   // A new token would not help: the init container waits for a secret, or has to restart first.
-  if (reason.result === 'write-failed') {
-    delivery.pod.lastSetback = reason;
-    return { ms: Infinity, reason };
+  if (symptom.reason === 'write-failed') {
+    delivery.pod.lastSetback = symptom;
+    return { ms: Infinity, symptom };
   }
-  if (reason.result !== 'busy') return backOff(delivery, reason, deps);
+  if (symptom.reason !== 'busy') return backOff(delivery, symptom, deps);
   delivery.busyAnswers += 1;
-  return { ms: backoffDelay(POD_BACKOFF, delivery.busyAnswers, 1), reason };
+  return { ms: backoffDelay(POD_BACKOFF, delivery.busyAnswers, 1), symptom };
 }
 
 /**
@@ -340,22 +343,24 @@ function handleNotListening(
   const { address, target } = delivery;
   if (target.connectsFrom && failure.timeout === 'tls-timeout') delivery.stall = failure;
   const bothWays = target.connectsFrom && !delivery.stall && { isBothWays: true };
-  const reason = {
-    ...(delivery.stall ?? failure),
-    kind: 'not-listening',
+  const { detail, timeout } = delivery.stall ?? failure;
+  const symptom = {
+    detail,
+    ...(timeout && { timeout }),
+    reason: 'not-listening',
     address,
     ...bothWays,
   } as const;
-  return { ms: backoffDelay(LISTEN_BACKOFF, delivery.failedConnections, random()), reason };
+  return { ms: backoffDelay(LISTEN_BACKOFF, delivery.failedConnections, random()), symptom };
 }
 
 /**
  * Counts a failure of the pod itself, and returns the growing delay before the next attempt, which needs a new token.
  */
-function backOff(delivery: Delivery, reason: DelayReason, { random }: SharedDeliveryDeps): Wait {
+function backOff(delivery: Delivery, symptom: Symptom, { random }: SharedDeliveryDeps): Wait {
   delivery.failures += 1;
-  delivery.pod.lastSetback = reason;
-  return { ms: backoffDelay(POD_BACKOFF, delivery.failures, random()), reason };
+  delivery.pod.lastSetback = symptom;
+  return { ms: backoffDelay(POD_BACKOFF, delivery.failures, random()), symptom };
 }
 
 function discardUnsent(delivery: Delivery, { secretIds }: SharedDeliveryDeps): undefined {
@@ -390,11 +395,9 @@ async function checkForInterception(
 }
 
 /** The texts in the reply come from the pod. The pusher has already sanitised them and removed the token from them. */
-function toDelayReason(reply: Exclude<Reply, { kind: 'taken' }>): DelayReason {
-  if (reply.kind === 'answered') {
-    const { result, reason: detail, tokenUsed, diagnosis } = reply;
-    return { kind: 'answered', result, detail, tokenUsed, ...(diagnosis && { diagnosis }) };
-  }
+function toSymptom(reply: Exclude<Reply, { kind: 'taken' }>): Symptom {
+  if (reply.kind === 'answered')
+    return { reason: reply.result, tokenUsed: reply.tokenUsed, ...reply.diagnosis };
   // The response is not in the init container's format, so another program is probably listening on that port.
-  return { kind: 'foreign-answer', status: reply.status, detail: reply.text };
+  return { reason: 'foreign-answer', status: reply.status, detail: reply.text };
 }

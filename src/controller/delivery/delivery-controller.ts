@@ -2,6 +2,8 @@ import { type Cancel, pause, stoppable } from '../../shared/base/clock.ts';
 import type { Term } from '../../shared/base/term.ts';
 import { exitCodeOf, sameStart, successfulStart } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodEvent, type PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
+import { qualifiedName } from '../../shared/wire/role.ts';
 import { type DeliveryDeps, deliver, type SharedDeliveryDeps } from './deliver.ts';
 import { Delivery, type KnownPod } from './delivery.ts';
 import { checkEligibility, type EligiblePod, type Ineligible } from './eligibility.ts';
@@ -9,10 +11,9 @@ import { followWait } from './follow-wait.ts';
 import { Backlog } from './queue/backlog.ts';
 import { PodMintLimit } from './queue/limits.ts';
 import { WorkQueue } from './queue/work-queue.ts';
-import type { DelayReason, WaitingPod } from './reporters/delivery-report.ts';
+import type { WaitingPod } from './reporters/delivery-report.ts';
 import { ManifestWarnings } from './reporters/manifest-warnings.ts';
 import { PodReports, type ReportDeps } from './reporters/pod-reports.ts';
-import { qualifiedName } from './role.ts';
 import { SecretIds } from './secret-ids.ts';
 
 /**
@@ -257,7 +258,7 @@ export class DeliveryController {
       const told = warning?.report.kind === 'init-waiting' && { told: warning.report.failure };
       if (ineligible !== undefined) yield { ...ineligible, facts, sinceMs: seenAt, ...told };
       if (delivery === undefined) continue;
-      const reason = this.#mintProblemOf(delivery)?.kind ?? delivery.waitReason;
+      const reason = this.#mintProblemOf(delivery)?.reason ?? delivery.waitReason;
       const needsMint = delivery.step.kind === 'queued' || delivery.step.kind === 'minting';
       const mintProblem = this.#deps.queue.mints.lastProblemFor(
         facts.namespace,
@@ -270,7 +271,7 @@ export class DeliveryController {
   }
 
   /** If the pod is queued for a secret_id, returns the problem with Vault or with its role that holds it up. */
-  #mintProblemOf({ step, unsentToken, pod, target }: Delivery): DelayReason | undefined {
+  #mintProblemOf({ step, unsentToken, pod, target }: Delivery): Symptom | undefined {
     if (step.kind !== 'queued' || unsentToken !== undefined) return undefined;
     return this.#deps.queue.mints.problemFor(pod.facts.namespace, target.role);
   }

@@ -7,18 +7,17 @@ import type { Clock } from '../../shared/base/clock.ts';
 import { hostPort } from '../../shared/base/ip.ts';
 import { type InitFailure, sameStart, successfulStart } from '../../shared/kube/init-facts.ts';
 import type { PodFacts } from '../../shared/kube/pod-facts.ts';
+import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
+import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import type { WrappingToken } from './credential-source.ts';
 import type { EligiblePod, Ineligible } from './eligibility.ts';
-import type { ProblemReport } from './explain/explain.ts';
 import type { RejectedLogins } from './queue/limits.ts';
+import type { ProblemReport } from './reporters/delivery-report.ts';
 import {
-  type ConnectionFailure,
-  type DelayReason,
   type PodAndRole,
   type PodRef,
   type StepTimes,
   type WaitReason,
-  waitReasonOf,
 } from './reporters/delivery-report.ts';
 
 /** A pod that asks for a credential and has none yet. */
@@ -37,7 +36,7 @@ export interface KnownPod {
   /** This leader's last report on why the pod waits, and its time (ms, monotonic). */
   warning?: { readonly report: ProblemReport; readonly at: number } | undefined;
   /** The last problem that has cost the pod a secret_id, in any start of the init container. */
-  lastSetback?: DelayReason;
+  lastSetback?: Symptom;
   /** Whether `followWait` is running for this pod. */
   isFollowed?: boolean;
   /** The pod needs no credential any more, or is gone. */
@@ -66,7 +65,7 @@ export type PositiveAnswer = 'exchanged' | 'done' | 'taken';
  */
 type Step =
   | { readonly kind: 'queued' | 'minting' | 'probing' | 'connecting' }
-  | { readonly kind: 'waiting' | 'given-up'; readonly reason: DelayReason }
+  | { readonly kind: 'waiting' | 'given-up'; readonly symptom: Symptom }
   /** The token was sent. `answer` is set once the init container says that it has a credential. */
   | { readonly kind: 'sent'; readonly token: WrappingToken; readonly answer?: PositiveAnswer };
 
@@ -111,7 +110,7 @@ export class Delivery {
   /** The last wait reason that was reported since this controller became the leader. */
   reportedReason: string | undefined;
   /** The last problem with the pod itself. Unlike `step`, it is kept during the next attempt. */
-  problem: DelayReason | undefined;
+  problem: Symptom | undefined;
   /** The outcome is undefined while the delivery is in progress. */
   outcome: 'succeeded' | 'cancelled' | undefined;
   /** Whether the current attempt should stop, because the delivery has ended or the leadership has changed. */
@@ -232,7 +231,7 @@ export class Delivery {
 
   get waitReason(): WaitReason {
     const { step } = this;
-    if ('reason' in step) return waitReasonOf(step.reason);
+    if ('symptom' in step) return step.symptom.reason;
     if (step.kind === 'queued') return 'queued';
     return this.#answer === undefined ? 'in-progress' : 'confirmation';
   }

@@ -1,5 +1,5 @@
 /** Decides from a pod's manifest and status whether the controller may push a credential to it, and if not, why. */
-import type { Remedy } from '../../shared/base/advice.ts';
+
 import { unfitPodIp } from '../../shared/base/ip.ts';
 import type { AuthorizationRule, Pattern } from '../../shared/base/pattern.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
@@ -10,13 +10,18 @@ import {
   type RunningContainer,
 } from '../../shared/kube/init-facts.ts';
 import { hasEnded, type PodFacts, roleOf } from '../../shared/kube/pod-facts.ts';
-import type { PolicyState } from '../../shared/kube/policy-probe.ts';
-import type { UnservedReference } from '../../shared/kube/unserved-reference.ts';
 import { AGENT_INJECT, type UnservedRequest } from '../../shared/kube/unserved-request.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import type {
+  REFUSALS,
+  RefusalDetails,
+  RuleMismatch,
+} from '../../shared/wire/problems/starting/refusals.ts';
+import type { StartReason } from '../../shared/wire/problems/starting-pods.ts';
+import { severityOf } from '../../shared/wire/problems/starting-pods.ts';
 import { DEFAULT_INIT_PORT } from '../../shared/wire/push.ts';
+import type { Role } from '../../shared/wire/role.ts';
 import { parseRoleName, type RoleName } from '../../shared/wire/role-name.ts';
-import type { Role } from './role.ts';
 
 /** The address at which a pod's init container listens. */
 export interface PushTarget {
@@ -42,67 +47,15 @@ export interface EligiblePod extends PushTarget {
 }
 
 /** Why the controller sends nothing to a pod that has no credential yet. */
-export type IneligibleReason =
-  | 'mirror-pod'
-  | 'no-approle-annotation'
-  | 'no-init-container-annotation'
-  | 'annotated-late'
-  | 'agent-not-injected'
-  | 'init-container-absent'
-  | 'init-container-not-running'
-  | 'init-image-unavailable'
-  | 'init-image-broken'
-  /** Only a label for reports. If the pod can still use a credential, it gets one. */
-  | 'init-container-obsolete'
-  | 'no-ip'
-  | 'unfit-ip'
-  | 'bad-role-name'
-  | 'bad-port'
-  | 'not-authorized'
-  | 'namespace-roles-off'
-  | 'namespace-not-allowed'
-  | 'namespace-of-controllers'
-  | 'role-of-another-namespace'
-  | 'sidecar-not-native'
-  | 'own-login';
-
-export interface Ineligible {
+export type Ineligible = {
   readonly kind: 'ineligible';
   readonly reason: IneligibleReason;
-  /** The value that the reason is about, such as a role's name. It is already sanitised. */
-  readonly detail: string;
-  /** This is set only for the reason `not-authorized`. */
-  readonly mismatch?: RuleMismatch;
-  /** Whether the pod lacks our init container, so that its app starts without its secrets. */
-  readonly lacksContainer?: boolean;
-  /** Why the init container is missing. This is set only if the admission policy should have added it. */
-  readonly cause?: MissingCause;
-  /** A virtual Secret that the pod without our init container names. It is already sanitised. */
-  readonly secret?: string;
-  /** What healing does about the pod, if that replaces the usual advice for an obsolete pod, or for the cause `serves`. */
-  readonly healing?: Remedy | undefined;
-}
+} & RefusalDetails;
 
-/**
- * Why a pod lacks our init container. The cause is `unknown` until the API server has been asked, or if that request
- * fails. `serves` means that the admission policy would add the container to a new pod.
- */
-export type MissingCause =
-  | Exclude<PolicyState, 'login-off'>
-  | 'vault-role-off'
-  | 'no-role'
-  | 'from-vault-off'
-  | NonNullable<UnservedReference['blocker']>
-  | 'unknown';
+export type IneligibleReason = keyof typeof REFUSALS;
 
-/** The key that excludes the pod, in the authorization rule that comes closest to allowing it. */
-export type RuleMismatch =
-  | { readonly key: 'namespaces' | 'approles' | 'hostNetwork' }
-  | { readonly key: 'serviceAccounts'; readonly serviceAccount: string };
-
-/** These reasons apply to healthy pods for a moment while they start, so they cause no warning. */
-export function isNormalAtStart(reason: IneligibleReason): boolean {
-  return reason === 'init-container-not-running' || reason === 'no-ip' || reason === 'own-login';
+export function isNormalAtStart(reason: StartReason): boolean {
+  return severityOf({ reason }) === 'notice';
 }
 
 export type Eligibility =

@@ -2,9 +2,9 @@ import { formatDuration } from '../../shared/base/duration.ts';
 import type { VaultClient } from '../../shared/vault/client/vault-client.ts';
 import { FinalVaultError, vaultFailure } from '../../shared/vault/client/vault-error.ts';
 import { allows, readCapabilities } from '../../shared/vault/token.ts';
+import { type NamespaceRole, qualifiedName } from '../../shared/wire/role.ts';
 import type { CredentialSource, VaultFailure } from './credential-source.ts';
 import type { DeliveryReport } from './reporters/delivery-report.ts';
-import { type NamespaceRole, qualifiedName } from './role.ts';
 
 /** The limits of a namespace's role, whoever creates it. The durations are in seconds, as Vault returns them. */
 export const NAMESPACE_ROLE_LIMITS = {

@@ -8,6 +8,7 @@ import { type Clock, pause } from '../../shared/base/clock.ts';
 import { failedConnection } from '../../shared/base/connection-problem.ts';
 import { readHead } from '../../shared/base/read-head.ts';
 import { isTimeout } from '../../shared/base/timeouts.ts';
+import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
 import { encodePush, type Push } from '../../shared/wire/push.ts';
 import {
   MAX_ANSWER_BYTES,
@@ -20,7 +21,6 @@ import { type Failure, parseFailure, waitReasonPath } from '../../shared/wire/te
 import type { WrappingToken } from './credential-source.ts';
 import type { PushTarget } from './eligibility.ts';
 import { CONNECT_DEADLINE_MS, connectToPod } from './pod-connection.ts';
-import type { ConnectionFailure } from './reporters/delivery-report.ts';
 import type { ReverseConnections } from './reverse-connections.ts';
 
 /** The result of a probe. */

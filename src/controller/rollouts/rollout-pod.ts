@@ -104,10 +104,11 @@ export function decodeRolloutPod(
 
 /** Whether the init container has exited because of what it has read. A failure has the reason of its first problem only. */
 function rejectsValue({ failure, waitsForSecrets }: PodFacts): boolean {
-  const { reason, diagnosis } = failure ?? {};
-  if (reason === 'secret-unusable' || (diagnosis && blamesVersion(diagnosis))) return true;
+  if (failure === undefined) return false;
+  const { reason, mistakes, more } = failure;
+  if (reason === 'secret-unusable' || blamesVersion(failure)) return true;
   // A container that waits for a secret also exits, at its timeout. That must not halt the versions of its other secrets.
-  const hasOnlyWaited = waitsForSecrets && diagnosis?.mistakes !== undefined && !diagnosis.more;
+  const hasOnlyWaited = waitsForSecrets && mistakes !== undefined && !more;
   return reason === 'secret-missing' && !hasOnlyWaited;
 }
 

@@ -2,7 +2,9 @@ import { backoffDelay } from '../../shared/base/backoff.ts';
 import { pause } from '../../shared/base/clock.ts';
 import { formatDuration } from '../../shared/base/duration.ts';
 import { sanitize } from '../../shared/base/sanitize.ts';
+import { diagnoseRequest } from '../../shared/vault/client/outage.ts';
 import type { CallOptions, VaultClient } from '../../shared/vault/client/vault-client.ts';
+import type { VaultError } from '../../shared/vault/client/vault-error.ts';
 import { isVaultError, RetryableVaultError } from '../../shared/vault/client/vault-error.ts';
 import { readCredential, UnreadableCredentialError } from '../../shared/vault/own-token/sources.ts';
 import { RefusedLoginError } from '../../shared/vault/refused-login.ts';
@@ -81,8 +83,7 @@ export async function logInByServiceAccount(
   try {
     const token = await requestTokenWithRetries(pod, connection.vault, serviceAccountLogin, {
       timeoutAt,
-      onOutage: ({ detail }) =>
-        serveWaitReason(pod, server, new InitError('vault-unavailable', detail)),
+      onOutage: (error) => serveWaitReason(pod, server, outage(error)),
     });
     serveWaitReason(pod, server, undefined);
     return loginWithToken(connection, token, role, clock.now());
@@ -90,8 +91,12 @@ export async function logInByServiceAccount(
     connection.vault.close();
     if (!isVaultError(error)) throw error;
     const problem = `could not log in within ${formatDuration(settings.timeoutMs)} (TIMEOUT)`;
-    throw new InitError('vault-unavailable', `${problem}: ${error.detail}`);
+    throw outage(error, `${problem}: ${error.detail}`);
   }
+}
+
+function outage(error: VaultError, text = error.detail): InitError {
+  return new InitError('vault-unavailable', { ...diagnoseRequest(error), text });
 }
 
 interface RetryOptions extends Pick<CallOptions, 'signal'> {

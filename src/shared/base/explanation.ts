@@ -7,6 +7,9 @@ export interface Explanation {
   readonly remedy: Remedy;
 }
 
+/** An Event's message is cut after this many characters. */
+export const MAX_MESSAGE_LENGTH = 1_024;
+
 export type AssignedExplanation = Explanation & { readonly remedy: AssignedAdvice };
 
 /** Returns the text of a warning, as an Event shows it: the cause, the steps, and then whom to ask. */

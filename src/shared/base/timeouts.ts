@@ -15,7 +15,6 @@ export const TIMEOUTS = [
 
 export type Timeout = (typeof TIMEOUTS)[number];
 
-/** The controllers look for these words in termination messages (src/shared/wire/released-sentences.ts). */
 export const TIMEOUT_WORDS: Readonly<Record<Timeout, string>> = {
   'socket-timeout': 'the wait for a connection timed out',
   'dns-timeout': 'the DNS lookup timed out',
@@ -65,6 +64,11 @@ export function timeoutRemedy(
       // A connection from the pool may have been cut since its last use.
       return `check whether ${server} is overloaded or hangs, or the network to it has just failed`;
   }
+}
+
+/** A NetworkPolicy that lets TCP connect also lets the rest through. */
+export function hasConnected(timeout: Timeout | undefined): boolean {
+  return timeout === 'tls-timeout' || timeout === 'response-timeout';
 }
 
 export function isTimeout(value: unknown): value is Timeout {

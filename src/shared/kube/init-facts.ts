@@ -186,7 +186,7 @@ export function settingIn(value: string | undefined): string | undefined {
 
 const OUT_OF_MEMORY: Failure = {
   reason: 'out-of-memory',
-  message: 'the container was killed because it ran out of memory (OOMKilled)',
+  text: 'the container was killed because it ran out of memory (OOMKilled)',
 };
 
 /** The kubelet copies the container's termination message into its status. A container that was killed has left none. */

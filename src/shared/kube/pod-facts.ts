@@ -101,8 +101,7 @@ export function decodePod(json: Pod): PodFacts | undefined {
 }
 
 function outlastsCorrection({ failure }: InitFacts, { ownerReferences }: ObjectMeta): boolean {
-  if (failure?.reason !== 'bad-settings' || failure.diagnosis?.cause === 'old-kubelet')
-    return false;
+  if (failure?.reason !== 'bad-settings' || failure.cause === 'old-kubelet') return false;
   return ownerReferences?.find(({ controller }) => controller)?.kind === 'StatefulSet';
 }
 

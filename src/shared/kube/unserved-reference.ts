@@ -5,7 +5,7 @@
 
 import { shortened } from '../base/bounded.ts';
 import { ANNOTATION } from '../wire/annotations.ts';
-import { FROM_VAULT_PREFIX } from '../wire/from-vault.ts';
+import { FROM_VAULT_PREFIX, SEARCH_LIMITS } from '../wire/from-vault.ts';
 import type { PodSpec, StringMap } from '../wire/kubernetes.ts';
 import { allContainers } from './containers.ts';
 import { namedSecrets } from './named-secrets.ts';
@@ -38,9 +38,6 @@ export function unservedReference(
     kind: defined.has(name) ? 'defined' : 'from-vault',
   };
 }
-
-/** The limits in deploy/policies/pieces/names-from-vault.cel. They apply only to a pod without our annotations. */
-export const SEARCH_LIMITS = { containers: 1_000, volumes: 1_000, entries: 20_000 } as const;
 
 /** Counts the entries in `env`, `envFrom` and projected volumes. */
 export function countEntries(spec: PodSpec = {}): number {

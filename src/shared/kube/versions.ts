@@ -21,8 +21,6 @@ export const FIRST_MINOR = {
 
 export type Feature = keyof typeof FIRST_MINOR;
 
-export const OLDER_CLUSTERS_GUIDE = 'docs/how-to/older-clusters.md';
-
 /** Whether a version such as `v1.33.4-eks-1a2b3c` is too old for a feature. A version that cannot be read is not. */
 export function isTooOldFor(feature: Feature, version: string | undefined): boolean {
   return Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) < FIRST_MINOR[feature];

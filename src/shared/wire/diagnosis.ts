@@ -13,13 +13,21 @@ import {
   type MistakeKind,
   parseMistakes,
 } from './mistakes.ts';
-import { diagnosisIn } from './released-sentences.ts';
 
-/**
- * The kubelet is too old for variables, no grant can allow a path, the text suggests a rule for a Vault policy, or a
- * request to Vault timed out.
- */
-const CAUSES = ['old-kubelet', 'needs-own-role', 'missing-rule', ...TIMEOUTS] as const;
+/** Why Vault has not served a request, in the cases that have a remedy of their own. `throttled` is any other 429. */
+export const VAULT_CAUSES = [
+  'sealed',
+  'bad-certificate',
+  'internal-error',
+  'rate-quota',
+  'throttled',
+  ...TIMEOUTS,
+] as const;
+
+export type VaultCause = (typeof VAULT_CAUSES)[number];
+
+/** The kubelet is too old for variables, no grant can allow a path, or the text suggests a rule for a Vault policy. */
+const CAUSES = ['old-kubelet', 'needs-own-role', 'missing-rule', ...VAULT_CAUSES] as const;
 
 export interface Diagnosis {
   /** For people. It does not mention the grant. */
@@ -93,28 +101,24 @@ export function fitMistakes({ mistakes = [] }: Diagnosis): Pick<Diagnosis, 'mist
 }
 
 /**
- * Returns a pod's message in sanitised form, with its diagnosis if that says more than the message. A pod can send
- * anything, so invalid fields are left out. So is an unknown cause, which a newer init container may send.
- * @param json the fields that came with the message, if there were any
+ * Reads and sanitises what a pod has sent. A pod can send anything, so invalid fields are left out. So is an unknown
+ * cause, which a newer init container may send.
+ * @param message ends with the grant, if the fields have one
  */
 export function readDiagnosis(
   message: string,
   json?: unknown,
   secrets: readonly Secret[] = [],
-): { readonly message: string; readonly diagnosis?: Diagnosis } {
-  const given = fields(json);
-  const sent = textOf(given['text']) === undefined ? fields(diagnosisIn(message)) : given;
-  const text = fitText(sanitize(textOf(sent['text']) ?? '', secrets, 2 * MAX_TEXT_LENGTH));
+): Diagnosis {
+  const sent = fields(json);
   const grant = parseGrant(sent['grant'], secrets);
   const cause = CAUSES.find((known) => known === sent['cause']);
-  const mistakes = parseMistakes(given['mistakes'], secrets);
-  const listed = mistakes && {
-    mistakes,
-    more: count(given['more']),
-    waits: given['waits'] === true,
-  };
+  const mistakes = parseMistakes(sent['mistakes'], secrets);
+  const text = textOf(sent['text']) ?? message.replace(withGrant('', grant), '');
   return {
-    message: withGrant(text, grant),
-    ...((grant ?? cause ?? listed) && { diagnosis: { text, grant, cause, ...listed } }),
+    text: fitText(sanitize(text, secrets, 2 * MAX_TEXT_LENGTH)),
+    ...(grant && { grant }),
+    ...(cause && { cause }),
+    ...(mistakes && { mistakes, more: count(sent['more']), waits: sent['waits'] === true }),
   };
 }

@@ -53,7 +53,7 @@ function quoteIfNeeded(text: string): string {
 const MAX_TEXT_LENGTH = 3_000;
 const MAX_PATHS_LENGTH = 360;
 
-/** Appends the grant, if there is one, to the text of an error. Released controllers look for these very words. */
+/** Appends the grant, if there is one, to the text of an error. Controllers of 1.0.0 find the grant by these words. */
 export function withGrant(text: string, grant: MissingGrant | undefined): string {
   if (grant === undefined) return text;
   return `${shortened(text, MAX_TEXT_LENGTH)}; to allow it, add this line under grants in access.yaml: ${formatGrant(grant)}`;

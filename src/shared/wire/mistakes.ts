@@ -43,6 +43,8 @@ interface Wording {
   readonly predicate: string;
   readonly plural?: string;
   readonly remedy: AssignedAdvice | undefined;
+  /** Without it, the owner is that of the failure's reason. */
+  readonly owner?: 'platform' | undefined;
 }
 
 const unfitValue =
@@ -55,12 +57,13 @@ const unfitValue =
   });
 
 const pathIs =
-  (state: string, remedy: Wording['remedy']) =>
+  (state: string, remedy: Wording['remedy'], owner?: Wording['owner']) =>
   ({ path }: Details): Wording => ({
     subject: path,
     predicate: ` is ${state}`,
     plural: ` are ${state}`,
     remedy,
+    owner,
   });
 
 const missingRule =
@@ -198,22 +201,27 @@ const WORDINGS = {
   'lease-quota': pathIs(
     'over a lease count quota',
     forPlatform`raise the quota (sys/quotas/lease-count), or revoke unused leases`,
+    'platform',
   ),
   'rate-limit': pathIs(
     'over a rate limit quota',
     forPlatform`raise the quota (sys/quotas/rate-limit)`,
+    'platform',
   ),
   'engine-error': pathIs(
     'failing with an error in Vault',
     forPlatform`read the error in the init container's log, and check the system behind the engine, such as its database`,
+    'platform',
   ),
   'engine-timeout': pathIs(
     'taking too long in Vault',
     forPlatform`check that Vault can reach the system behind the engine, such as its database, and that both are responding`,
+    'platform',
   ),
   'no-answer': pathIs(
     'unavailable, because Vault is unreachable or not serving requests',
     forPlatform`check Vault, and the network between it and the pod`,
+    'platform',
   ),
   'value-too-large': unfitValue('more than 63 KiB'),
   'value-binary': unfitValue('binary data'),
@@ -245,10 +253,16 @@ const WORDINGS = {
     subject: 'the pod gave up waiting for its Vault credential',
     predicate: '',
     remedy: forPlatform`check that the controllers run, and search their log for this pod`,
+    owner: 'platform',
   }),
 } satisfies Record<string, (details: Details) => Wording>;
 
 export type MistakeKind = keyof typeof WORDINGS;
+
+export function ownerOfMistake({ kind }: Mistake): Wording['owner'] {
+  const wording: Wording = WORDINGS[kind](NO_DETAILS);
+  return wording.owner;
+}
 
 /** Whether a write to Vault corrects the mistake. */
 export function isMissing({ kind }: Mistake): boolean {

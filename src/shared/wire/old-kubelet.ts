@@ -6,7 +6,6 @@ export type VariableOrigin = 'vault-env' | 'secretKeyRef';
 /** An older kubelet leaves a `fileKeyRef` empty. With its alpha gate EnvFiles, 1.34 keeps the quotes around the value. */
 export const FIRST_KUBELET_WITH_VARIABLES = 35;
 
-/** The controllers recognize a termination message by these words (released-sentences.ts). */
 const NEEDS = `needs kubelet 1.${FIRST_KUBELET_WITH_VARIABLES}, and this node has`;
 
 /**
@@ -23,3 +22,5 @@ export function oldKubeletProblem(
     ? `vault-env ${NEEDS} 1.${minor}: upgrade the node, or ask for files with vault-secrets`
     : `a secretKeyRef to Vault ${NEEDS} 1.${minor}: upgrade the node, or mount the Secret as a volume`;
 }
+
+export const OLDER_CLUSTERS_GUIDE = 'docs/how-to/older-clusters.md';

@@ -29,7 +29,7 @@ export interface Answer {
   readonly reason: string;
   /** Whether this init container has used up the wrapping token. */
   readonly tokenUsed: boolean;
-  /** The reason as fields, with `write-failed` and after a timeout. */
+  /** The reason as fields, if they say more than it does. */
   readonly diagnosis?: Diagnosis;
 }
 
@@ -62,11 +62,13 @@ export function encodeAnswer(answer: Answer): string {
   return JSON.stringify(answer);
 }
 
+type ReadAnswer = Required<Omit<Answer, 'reason'>>;
+
 /** What a receiver's HTTP answer means to the controller. */
 export type Reply =
   /** A 2xx without our answer: an init container of the original, which exchanges the token only now. */
   | { readonly kind: 'taken' }
-  | ({ readonly kind: 'answered' } & Answer)
+  | ({ readonly kind: 'answered' } & ReadAnswer)
   /** Not an answer of this protocol. */
   | { readonly kind: 'foreign'; readonly status: number; readonly text: string };
 
@@ -80,14 +82,12 @@ export function parseReply(status: number, body: string, secrets: readonly Secre
   return { kind: 'foreign', status, text: sanitize(body, secrets) };
 }
 
-function parseAnswer(body: string, secrets: readonly Secret[]): Answer | undefined {
+function parseAnswer(body: string, secrets: readonly Secret[]): ReadAnswer | undefined {
   const { result, reason, tokenUsed, diagnosis } = fieldsIn(body);
   if (typeof result !== 'string' || !Object.hasOwn(STATUS_OF, result)) return undefined;
-  const { message, ...diagnosed } = readDiagnosis(text(reason) ?? '', diagnosis, secrets);
-  return { result: result as Result, reason: message, tokenUsed: tokenUsed === true, ...diagnosed };
-}
-
-/** Whether Vault counts a refused login for the user lockout, by its words. Older versions say `invalid secret id`. */
-export function saysSecretIdRejected(words: string): boolean {
-  return /invalid (?:role or )?secret[ _]id/i.test(words);
+  return {
+    result: result as Result,
+    tokenUsed: tokenUsed === true,
+    diagnosis: readDiagnosis(text(reason) ?? '', diagnosis, secrets),
+  };
 }

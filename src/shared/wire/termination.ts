@@ -55,14 +55,16 @@ export function mergeErrors(first: InitError, ...others: readonly InitError[]): 
 const MAX_MESSAGE_BYTES = 4_096;
 const TRUNCATION_SUFFIX = "… (the rest is in the container's log)";
 
-/** Returns the termination message for a failure, as `REASON: MESSAGE`. Any mistakes follow as a line of JSON. */
-export function encodeFailure({ reason, message, diagnosis = { text: message } }: Failure): string {
+/** Returns the termination message for a failure, as `REASON: MESSAGE`. Any fields follow as a line of JSON. */
+export function encodeFailure({ reason, message, diagnosis }: InitError): string {
   const text = `${reason}: ${message}`;
+  const { cause, grant, waits } = diagnosis;
   const listed = fitMistakes(diagnosis);
-  const json = listed.mistakes ? `\n${JSON.stringify({ ...listed, waits: diagnosis.waits })}` : '';
+  const hasFields = listed.mistakes ?? cause ?? grant;
+  const json = hasFields ? `\n${JSON.stringify({ ...listed, waits, cause, grant })}` : '';
   if (Buffer.byteLength(text + json) <= MAX_MESSAGE_BYTES) return text + json;
   // The grant is at the end of the message, and must not be lost.
-  const end = withGrant(TRUNCATION_SUFFIX, diagnosis.grant) + json;
+  const end = withGrant(TRUNCATION_SUFFIX, grant) + json;
   const room = new Uint8Array(MAX_MESSAGE_BYTES - Buffer.byteLength(end));
   return text.slice(0, new TextEncoder().encodeInto(text, room).read) + end;
 }
@@ -76,10 +78,8 @@ export function waitReasonPath(podUid: string): string {
 }
 
 /** A failure as the controllers read it, with sanitised texts. */
-export interface Failure {
+export interface Failure extends Diagnosis {
   readonly reason: FailureReason;
-  readonly message: string;
-  readonly diagnosis?: Diagnosis;
 }
 
 /** Returns the failure, or undefined if the text is not a failure of our init container. */

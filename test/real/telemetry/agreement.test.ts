@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import {
   type DeliveryReport,
   type WaitingPod,
-  waitReasonOf,
 } from '../../../src/controller/delivery/reporters/delivery-report.ts';
 import {
   measureWaiting,
@@ -15,7 +14,6 @@ import { registerFreshnessMetrics } from '../../../src/controller/freshness/metr
 import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
 import { groupPods } from '../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../src/controller/status/collect/running.ts';
-import { listWaiting } from '../../../src/controller/status/collect/waiting.ts';
 import { listWorkloads } from '../../../src/controller/status/collect/workloads.ts';
 import { listWriterStatuses } from '../../../src/controller/status/collect/writers.ts';
 import { createMetrics, type Metrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
@@ -23,6 +21,7 @@ import type { Message } from '../../../tools/messages/section.ts';
 import { SECTIONS } from '../../../tools/messages/sections.ts';
 import { aPod } from '../../support/delivery/pods.ts';
 import { leading } from '../../support/delivery/rig.ts';
+import { listWaiting } from '../../support/delivery/waiting.ts';
 import { promtool } from '../../support/real/prometheus.ts';
 import { ScratchFolder } from '../../support/real/scratch-folder.ts';
 import { dashboardExpressions, monitoringFile } from '../../support/telemetry/monitoring-files.ts';
@@ -71,8 +70,8 @@ function podsAfter(report: DeliveryReport): WaitingPod[] {
         {
           ...running,
           kind: 'waiting',
-          reason: waitReasonOf(report.reason),
-          problem: report.reason,
+          reason: report.symptom.reason,
+          problem: report.symptom,
         },
       ];
     case 'ineligible':
@@ -185,12 +184,12 @@ test('the dashboard counts every pod that status lists as a problem, and an aler
 /** The failed request that has led to this delay, if there was one. */
 function failureBefore(report: DeliveryReport | undefined): DeliveryReport[] {
   if (report?.kind !== 'waiting') return [];
-  const { pod, role, reason } = report;
+  const { pod, role, symptom } = report;
   const mint = { kind: 'mint-failed', pod, role, detail: '' } as const;
-  if (reason.kind === 'vault-unavailable') return [mint];
-  if ('role' in reason) return [{ ...mint, problem: reason }];
-  const wasPushed = reason.kind === 'answered' || reason.kind === 'no-answer';
-  return wasPushed ? [{ kind: 'push-failed', pod, role, reason }] : [];
+  if (symptom.reason === 'vault-unavailable') return [mint];
+  if ('role' in symptom) return [{ ...mint, problem: symptom }];
+  const wasPushed = 'text' in symptom || symptom.reason === 'no-answer';
+  return wasPushed ? [{ kind: 'push-failed', pod, role, symptom }] : [];
 }
 
 test('whatever counts as a failed mint or push raises that alert, except for an outage', async () => {

@@ -12,7 +12,7 @@ const ROLES = ['web', 'db', 'WEB', '../bad', 'forbidden'];
 const FAILURES = (['missing', 'denied', 'rejected', 'unavailable', 'malformed'] as const).map(
   vaultError,
 );
-const SELF = [undefined, vaultProblem('token-invalid'), vaultProblem('unreachable')];
+const SELF = [undefined, vaultProblem('token-invalid'), vaultProblem()];
 const PROBES = [REFUSED, { kind: 'listening' }, { kind: 'ready' }] as const;
 const REPLIES = [
   replied({ kind: 'taken' }),

@@ -30,6 +30,7 @@ export class PodBuilder {
   /** Its init container opens reverse connections. */
   connecting = (usesNamespaceRole = true) =>
     this.#but({ connectsToControllers: true, usesNamespaceRole });
+  withVariables = () => this.#but({ variables: { node: 'node-1', origin: 'vault-env' } });
   onHostNetwork = () => this.#but({ hostNetwork: true });
   mirrored = () => this.#but({ mirror: true });
   deleting = () => this.#but({ deleting: true });
@@ -44,11 +45,11 @@ export class PodBuilder {
   ended = (exitCode = 0) => this.#but({ container: 'ended', exitCode });
 
   /** The init container's last start failed with a termination message. */
-  saying(reason: FailureReason, message: string): PodBuilder {
+  saying(reason: FailureReason, message: string, fields = {}): PodBuilder {
     const pod = this.#pod;
     const last = pod.container === 'ended' ? pod.starts : pod.starts - 1;
     return this.#but({
-      failure: { containerId: containerId(pod, last), reason, ...readDiagnosis(message) },
+      failure: { containerId: containerId(pod, last), reason, ...readDiagnosis(message, fields) },
     });
   }
 

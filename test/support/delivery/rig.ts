@@ -16,7 +16,6 @@ import type {
 } from '../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../src/controller/delivery/reporters/event-reporter.ts';
 import type { ReportDeps } from '../../../src/controller/delivery/reporters/pod-reports.ts';
-import type { Role } from '../../../src/controller/delivery/role.ts';
 import type { AuthorizationRule } from '../../../src/shared/base/pattern.ts';
 import { Secret } from '../../../src/shared/base/secret.ts';
 import { decodePod, type PodEvent } from '../../../src/shared/kube/pod-facts.ts';
@@ -26,6 +25,8 @@ import {
   type VaultErrorKind,
 } from '../../../src/shared/vault/client/vault-error.ts';
 import type { Reply, Result } from '../../../src/shared/wire/push-answer.ts';
+import { encodeAnswer, parseReply, STATUS_OF } from '../../../src/shared/wire/push-answer.ts';
+import type { Role } from '../../../src/shared/wire/role.ts';
 import type { Failure } from '../../../src/shared/wire/termination.ts';
 import type { PodJson } from '../kube/pod-json.ts';
 import { microtasksDone, virtualClock } from '../virtual-clock.ts';
@@ -346,7 +347,8 @@ export async function answered(reply: Result | Reply, more = {}): Promise<Rig> {
 
 export function replied(result: Result | Reply, more = {}): PushOutcome {
   if (typeof result !== 'string') return { kind: 'replied', reply: result };
-  return replied({ kind: 'answered', result, reason: 'its words', tokenUsed: false, ...more });
+  const answer = encodeAnswer({ result, reason: 'its words', tokenUsed: false, ...more });
+  return replied(parseReply(STATUS_OF[result], answer));
 }
 
 export function vaultError(kind: VaultErrorKind): Error {
@@ -355,8 +357,8 @@ export function vaultError(kind: VaultErrorKind): Error {
     : new RetryableVaultError(kind, 'a request', `Vault says ${kind}`);
 }
 
-export function vaultProblem(problem: VaultProblem['problem']): VaultProblem {
-  return { kind: 'vault-unavailable', problem, detail: 'its words' };
+export function vaultProblem(cause?: VaultProblem['cause']): VaultProblem {
+  return { reason: 'vault-unavailable', cause, detail: 'its words' };
 }
 
 function isFor(pod: PodBuilder, call: { kind: string; pod?: PodRef; ip?: string }): boolean {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Role } from '../../../src/controller/delivery/role.ts';
+import type { Role } from '../../../src/shared/wire/role.ts';
 import { parseRoleName } from '../../../src/shared/wire/role-name.ts';
 
 export function namedRole(name: string): Role {

@@ -10,6 +10,10 @@ import { ScratchFolder } from '../real/scratch-folder.ts';
 import { until, within } from '../until.ts';
 import { post } from './post.ts';
 
+/** A reply, with the `reason` of an answer as it was sent. */
+export type SentReply =
+  Exclude<Reply, { kind: 'answered' }> | (Reply & { kind: 'answered'; reason: string });
+
 const nextAddress = podAddresses();
 const PORT = 50_000;
 
@@ -91,11 +95,11 @@ export class InitContainer implements AsyncDisposable {
   }
 
   /** Pushes, and returns the answer as a controller would read it. */
-  async push(push: Push): Promise<Reply> {
+  async push(push: Push): Promise<SentReply> {
     return await this.post(encodePush(push));
   }
 
-  async post(body: string): Promise<Reply> {
+  async post(body: string): Promise<SentReply> {
     const reply = await post({ host: this.host, port: this.port, body });
     const parsed = parseReply(reply.status, reply.body);
     // The texts stay as they were sent, so that a test sees what a controller would cut.

@@ -1,4 +1,5 @@
 /** What a pod costs the controller, whatever is written in it. The pods pass through the controller's own watch. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podReadiness, watchPods } from '../../../src/bin/controller/pod-watch.ts';
@@ -9,7 +10,7 @@ import type { KubeRequest } from '../../../src/shared/kube/api/kube-client.ts';
 import type { PodEvent } from '../../../src/shared/kube/pod-facts.ts';
 import { createMetrics } from '../../../src/shared/telemetry/metrics/metrics.ts';
 import { ANNOTATION } from '../../../src/shared/wire/annotations.ts';
-import { encodeFailure, encodeToken } from '../../../src/shared/wire/termination.ts';
+import { encodeFailure, encodeToken, InitError } from '../../../src/shared/wire/termination.ts';
 import { AT_SCALE } from '../../support/brief.ts';
 import { atTheEnd } from '../../support/config/config-text.ts';
 import { settingsOf } from '../../support/config/load.ts';
@@ -91,10 +92,7 @@ const DELIVERED = encodeToken(
   },
   { vaultNamespace: 'team', replaceAfterSeconds: 1, unfollowed: [], versions: [HELD] },
 );
-const DENIED = encodeFailure({
-  reason: 'secret-denied',
-  message: 'Vault denies secret/default/api',
-});
+const DENIED = encodeFailure(new InitError('secret-denied', 'Vault denies secret/default/api'));
 
 const ASKING = aPod({ name: 'shop-frontend-web-5d4f-abcde' })
   .annotated('web')

@@ -131,7 +131,7 @@ test('a sidecar that resumes its token and waits for a secret tells the controll
   await rig.advanceSeconds(30);
   const told = parseFailure((await rig.pod.sidecar.get('/waiting/uid')).body);
   assert.deepEqual(
-    [told?.diagnosis?.mistakes?.[0]?.kind, await rig.pod.sidecar.push()],
+    [told?.mistakes?.[0]?.kind, await rig.pod.sidecar.push()],
     ['missing-role', 'write-failed'],
   );
   rig.vault.missingRoles.clear();

@@ -1,4 +1,5 @@
 /** Combines the options with what the cluster and the shell say. This needs no token for Vault, and changes nothing. */
+
 import type { Clock } from '../../../shared/base/clock.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Environment, ReadFile } from '../../../shared/base/user-text.ts';
@@ -10,9 +11,9 @@ import {
   FIRST_MINOR,
   findPolicyApi,
   isTooOldFor,
-  OLDER_CLUSTERS_GUIDE,
   readVersion,
 } from '../../../shared/kube/versions.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../../shared/wire/old-kubelet.ts';
 import { readClusterId } from '../access/cluster-id.ts';
 import { invocationOf } from '../access/invocation.ts';
 import { type SetupCommand, SetupError, type SetupOptions } from '../access/options/options.ts';

@@ -2,12 +2,8 @@
 
 import type { KubeconfigChoice } from '../../../shared/kube/api/kubeconfig.ts';
 import { choiceFlags, withChoiceInCommand } from '../../../shared/kube/api/kubeconfig-choice.ts';
-import {
-  FIRST_MINOR,
-  isTooOldFor,
-  OLDER_CLUSTERS_GUIDE,
-  type PolicyApi,
-} from '../../../shared/kube/versions.ts';
+import { FIRST_MINOR, isTooOldFor, type PolicyApi } from '../../../shared/kube/versions.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../../shared/wire/old-kubelet.ts';
 import type { SetupPlan } from '../access/plan.ts';
 
 /** One sentence for each thing that works differently in this cluster than in a current one. */

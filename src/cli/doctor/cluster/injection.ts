@@ -5,8 +5,8 @@ import type { WatchedNamespaces } from '../../../shared/base/pattern.ts';
 import { isKubeError, type KubeError } from '../../../shared/kube/api/kube-error.ts';
 import { EVENTS_RBAC_RULE } from '../../../shared/kube/events/events-api.ts';
 import type { PolicyProbe, PolicyState } from '../../../shared/kube/policy-probe.ts';
-import { OLDER_CLUSTERS_GUIDE } from '../../../shared/kube/versions.ts';
 import { ANNOTATION } from '../../../shared/wire/annotations.ts';
+import { OLDER_CLUSTERS_GUIDE } from '../../../shared/wire/old-kubelet.ts';
 import { about, type Finding } from '../finding.ts';
 
 const it = about('injection');

@@ -1,5 +1,6 @@
-import { grantRemedy } from '../../../controller/delivery/explain/pod-failures.ts';
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
+import { withGrant } from '../../../shared/wire/grant.ts';
+import { grantRemedy } from '../../../shared/wire/problems/starting/pod-failures.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 
 /**
@@ -10,8 +11,8 @@ export function describeInitFailure(
   pod: PodFacts,
   setup: KnownSetup | undefined,
 ): string | undefined {
-  const { message, diagnosis } = pod.failure ?? {};
-  if (diagnosis === undefined) return message;
-  const remedy = grantRemedy(diagnosis, pod, setup);
-  return remedy === undefined ? message : `${diagnosis.text}; ${remedy.text}`;
+  const { failure } = pod;
+  if (failure === undefined) return undefined;
+  const remedy = grantRemedy(failure, { pod, setup });
+  return remedy ? `${failure.text}; ${remedy.text}` : withGrant(failure.text, failure.grant);
 }

@@ -1,14 +1,13 @@
-import { explainIneligible } from '../../../controller/delivery/explain/ineligible.ts';
 import { findObsolescence } from '../../../controller/delivery/obsolete-pods.ts';
 import { decodeRolloutPod } from '../../../controller/rollouts/rollout-pod.ts';
 import { decodePodWithTokenClaim } from '../../../controller/tokens/claim.ts';
 import { advise, runnable } from '../../../shared/base/advice.ts';
 import { formatDuration } from '../../../shared/base/duration.ts';
+import { MAX_MESSAGE_LENGTH } from '../../../shared/base/explanation.ts';
 import { time } from '../../../shared/base/json.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { MAX_MESSAGE_LENGTH } from '../../../shared/kube/events/events-api.ts';
 import { describeReason } from '../../../shared/kube/events/reasons.ts';
 import { podScope } from '../../../shared/kube/follow-pods.ts';
 import { hasSucceeded } from '../../../shared/kube/init-facts.ts';
@@ -17,6 +16,7 @@ import { isServed, type PodFacts } from '../../../shared/kube/pod-facts.ts';
 import { PolicyProbe } from '../../../shared/kube/policy-probe.ts';
 import type { KubeEvent, Pod } from '../../../shared/wire/kubernetes.ts';
 import { oldKubeletProblem } from '../../../shared/wire/old-kubelet.ts';
+import { explain } from '../../../shared/wire/problems/starting-pods.ts';
 import { parseRoleName } from '../../../shared/wire/role-name.ts';
 import { listFew } from '../cluster/api-server.ts';
 import { checkElectionForPod, type Election, examineElection } from '../cluster/election.ts';
@@ -77,7 +77,7 @@ async function examineSteps(
   // The other checks would blame the network, or Vault.
   const obsolete = await findObsolescence(pod, policy, deps.clock.wallClock());
   if (obsolete) {
-    const { message, remedy } = explainIneligible(obsolete);
+    const { message, remedy } = explain(obsolete);
     return [about('pod.init-container').failed(message, remedy)];
   }
   const { hasOnlyRealSecrets, realSecrets = [] } = decodeRolloutPod(pod, found.json, false) ?? {};

@@ -1,5 +1,5 @@
+import { qualifiedName } from '../../../shared/wire/role.ts';
 import type { Delivery } from '../delivery.ts';
-import { qualifiedName } from '../role.ts';
 
 /** The leader needs about half a minute to serve this many pods. */
 export const MAX_QUEUED = 5_000;

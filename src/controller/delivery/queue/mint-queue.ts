@@ -2,10 +2,9 @@ import { type Backoff, backoffDelay } from '../../../shared/base/backoff.ts';
 import type { Timing } from '../../../shared/base/clock.ts';
 import { FairQueue, type Ticket } from '../../../shared/base/fair-queue.ts';
 import { TokenBucket } from '../../../shared/base/token-bucket.ts';
-import { saysOverRateQuota } from '../../../shared/vault/client/vault-error.ts';
+import { qualifiedName, type Role } from '../../../shared/wire/role.ts';
 import type { CredentialSource, VaultFailure } from '../credential-source.ts';
 import type { DeliveryReport, RoleProblem, VaultProblem } from '../reporters/delivery-report.ts';
-import { qualifiedName, type Role } from '../role.ts';
 
 export interface MintTicket extends Ticket {
   /** The queues group tickets by `role`, which is the `qualifiedName` of this role. */
@@ -32,7 +31,7 @@ interface Pause<Problem> {
   trial?: MintTicket;
 }
 
-const REFUSALS: Partial<Record<VaultFailure['kind'], RoleProblem['kind']>> = {
+const REFUSALS: Partial<Record<VaultFailure['kind'], RoleProblem['reason']>> = {
   denied: 'role-denied',
   missing: 'role-missing',
 };
@@ -146,10 +145,10 @@ export class MintQueue<Pod extends MintTicket> {
   }
 
   failed(mint: MintTicket, failure: VaultFailure): void {
-    const { kind, detail, timeout } = failure;
+    const { kind, detail, vaultCause: cause } = failure;
     const refusal = this.refusalIn(failure, mint.appRole);
     if (refusal === undefined) {
-      return this.#vaultFailed(mint, { kind: 'vault-unavailable', problem: kind, detail, timeout });
+      return this.#vaultFailed(mint, { reason: 'vault-unavailable', cause, detail });
     }
     this.#resumeVault(mint.namespace);
     if (kind === 'denied') return void this.#diagnoseDenial(refusal);
@@ -160,9 +159,16 @@ export class MintQueue<Pod extends MintTicket> {
   /** Returns what a failed mint says about its role, or undefined if Vault itself has failed. */
   refusalIn(failure: VaultFailure, role: Role): RoleProblem | undefined {
     if (failure.retryable) return undefined;
-    const kind = failure.roleProblem ?? REFUSALS[failure.kind] ?? 'role-rejected';
+    const reason = failure.roleProblem ?? REFUSALS[failure.kind] ?? 'role-rejected';
     const hasWorked = this.wasAccepted(role) || this.#seenWorking.has(qualifiedName(role));
-    return { kind, role, detail: failure.detail, ...(hasWorked && { wasAccepted: true }) };
+    const hasMount = failure.reason === 'role-missing';
+    return {
+      reason,
+      role,
+      detail: failure.detail,
+      ...(hasMount && { hasMount }),
+      ...(hasWorked && { wasAccepted: true }),
+    };
   }
 
   /** Whether the namespace has a pause of its own. Without a namespace, whether all requests to Vault are paused. */
@@ -279,7 +285,7 @@ export class MintQueue<Pod extends MintTicket> {
     const pause: Pause<VaultProblem> = { failures, problem };
     if (namespace === ALL_NAMESPACES) this.#vaultPauses.clear();
     this.#vaultPauses.set(namespace, pause);
-    const backoff = saysOverRateQuota(problem.detail) ? QUOTA_BACKOFF : VAULT_BACKOFF;
+    const backoff = problem.cause === 'rate-quota' ? QUOTA_BACKOFF : VAULT_BACKOFF;
     const retryInMs = backoffDelay(backoff, failures, this.#deps.random());
     if (failures === 1) this.#deps.report({ kind: 'vault-paused', namespace, problem, retryInMs });
     for (const pod of [...this.#unaccepted, ...this.#accepted]) {

@@ -1,6 +1,6 @@
 import { FairQueue } from '../../../shared/base/fair-queue.ts';
+import { qualifiedName } from '../../../shared/wire/role.ts';
 import type { Delivery, LeadershipGuard } from '../delivery.ts';
-import { qualifiedName } from '../role.ts';
 import { FairSemaphore } from './limits.ts';
 import { MintQueue, type MintTicket, type QueueDeps } from './mint-queue.ts';
 

@@ -2,14 +2,17 @@
  * The events and states that the controller reports while it delivers credentials. In a delivery, it gets ("mints") a
  * wrapped secret_id from Vault, and sends ("pushes") the wrapping token to the pod's init container.
  */
-import { isTimeout, type Timeout } from '../../../shared/base/timeouts.ts';
+
 import type { PodFacts } from '../../../shared/kube/pod-facts.ts';
-import type { VaultErrorKind } from '../../../shared/vault/client/vault-error.ts';
-import type { Diagnosis } from '../../../shared/wire/diagnosis.ts';
-import type { Result } from '../../../shared/wire/push-answer.ts';
+import type { Certainty, VaultDetails } from '../../../shared/wire/problems/starting/delays.ts';
+import type {
+  StartReason,
+  Symptom,
+  SymptomOf,
+} from '../../../shared/wire/problems/starting-pods.ts';
+import type { Role } from '../../../shared/wire/role.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import type { Ineligible } from '../eligibility.ts';
-import type { Role } from '../role.ts';
 
 /** A pod, and the AppRole that it asks for. */
 export interface PodAndRole {
@@ -18,20 +21,13 @@ export interface PodAndRole {
 }
 
 /**
- * How certain it is that someone other than the init container has used the wrapping token that was meant for it. These
- * are values of a metric label.
- */
-export const CERTAINTIES = ['suspected', 'possible', 'delivered-but-not-seen-to-finish'] as const;
-export type Certainty = (typeof CERTAINTIES)[number];
-
-/**
  * Something that happened during a delivery. The reporters turn it into log lines, Events and metrics. A report
  * contains no secrets, and any text from pods or from Vault is already sanitised.
  */
 export type DeliveryReport =
   /** `isUpdate` means that this leader has reported the same pod before. */
   | (Ineligible & { readonly pod: PodRef; readonly isUpdate?: true })
-  | (PodAndRole & { readonly kind: 'waiting'; readonly reason: DelayReason })
+  | (PodAndRole & { readonly kind: 'waiting'; readonly symptom: Symptom })
   | (PodAndRole & { readonly kind: 'minted'; readonly accessor: string | undefined })
   /** `role` is set only if Vault has accepted the role before, so that made-up names do not become metric labels. */
   | {
@@ -43,7 +39,7 @@ export type DeliveryReport =
       readonly detail: string;
     }
   | (PodAndRole & { readonly kind: 'pushed' })
-  | (PodAndRole & { readonly kind: 'push-failed'; readonly reason: DelayReason })
+  | (PodAndRole & { readonly kind: 'push-failed'; readonly symptom: Symptom })
   /** The wrapping token expired before the init container was listening. */
   | (PodAndRole & { readonly kind: 'undelivered' })
   | (PodAndRole & {
@@ -130,87 +126,53 @@ export type WaitingPod = {
   | {
       readonly kind: 'waiting';
       readonly reason: WaitReason;
-      readonly problem: DelayReason | undefined;
+      readonly problem: Symptom | undefined;
     }
   | Ineligible
 );
 
 /** The values of the label `reason` in the metrics about waiting pods. */
-export type WaitReason = 'queued' | 'in-progress' | 'confirmation' | DelayReason['kind'] | Result;
-
-/** An answer from the init container is labelled with its result, such as `login-refused`. */
-export function waitReasonOf(reason: DelayReason): WaitReason {
-  return reason.kind === 'answered' ? reason.result : reason.kind;
-}
-
-/** The step that has timed out, in the controller's request or in the pod's request to Vault. */
-export function timeoutOf(reason: DelayReason): Timeout | undefined {
-  if (reason.kind !== 'answered') return 'timeout' in reason ? reason.timeout : undefined;
-  const cause = reason.diagnosis?.cause;
-  return isTimeout(cause) ? cause : undefined;
-}
-
-/** Why a request of the controller got no answer. */
-export interface ConnectionFailure {
-  /** Already sanitised. */
-  readonly detail: string;
-  readonly timeout?: Timeout | undefined;
-}
-
-/** Why an eligible pod has no credential yet. */
-export type DelayReason =
-  | VaultProblem
-  | RoleProblem
-  /** `isBothWays` means that the pod should have opened a reverse connection, and none has worked either. */
-  | (ConnectionFailure & {
-      readonly kind: 'not-listening';
-      readonly address: string;
-      readonly isBothWays?: boolean;
-    })
-  /** The init container answered with something other than success. `detail` is its own message. */
-  | {
-      readonly kind: 'answered';
-      readonly result: Result;
-      readonly detail: string;
-      readonly tokenUsed?: boolean;
-      readonly diagnosis?: Diagnosis;
-    }
-  /** The answer did not come from kubernetes-vault-init, but from another program at that address. */
-  | { readonly kind: 'foreign-answer'; readonly status: number; readonly detail: string }
-  | (ConnectionFailure & { readonly kind: 'no-answer'; readonly address: string })
-  | { readonly kind: 'not-finished' }
-  /** The init container keeps running as a sidecar would, but the pod's status does not show a started sidecar. */
-  | { readonly kind: 'keeps-running'; readonly isNativeSidecar: boolean }
-  /** `after` is the problem that has used up the pod's attempts. */
-  | { readonly kind: 'mint-limit'; readonly after?: DelayReason }
-  | { readonly kind: 'address-shared'; readonly address: string };
+export type WaitReason = 'queued' | 'confirmation' | StartReason;
 
 /** Why Vault does not issue secret_ids for a role. */
-export interface RoleProblem {
-  readonly kind:
-    | 'role-missing'
-    | 'role-denied'
-    | 'role-rejected'
-    /** The next two occur only for the AppRoles that the controller creates, one for each namespace. */
-    | 'mount-missing'
-    | 'role-not-created';
-  readonly role: Role;
-  /** Vault's error message, already sanitised. */
-  readonly detail: string;
-  /** Vault has issued a secret_id for the role before, so its name is not mistyped. */
-  readonly wasAccepted?: true;
-}
-
-/** Vault also answers 404 if the whole mount is missing, but in other words. */
-export function lacksOnlyRole(detail: string): boolean {
-  return detail.includes('does not exist');
-}
+export type RoleProblem = SymptomOf<
+  `role-${'missing' | 'denied' | 'rejected' | 'not-created'}` | 'mount-missing'
+>;
 
 /** Why requests for secret_ids are paused, for one namespace or for all. */
-export interface VaultProblem {
-  readonly kind: 'vault-unavailable';
-  readonly problem: VaultErrorKind | 'token-invalid';
-  /** The error message, already sanitised. */
-  readonly detail: string;
-  readonly timeout?: Timeout | undefined;
+export type VaultProblem = VaultDetails & { readonly reason: 'vault-unavailable' };
+
+/** The reports that say what is wrong with a pod. */
+export type ProblemReport = Extract<
+  DeliveryReport,
+  {
+    kind:
+      | 'ineligible'
+      | 'waiting'
+      | 'not-finished'
+      | 'init-failed'
+      | 'init-waiting'
+      | 'interception';
+  }
+>;
+
+export function symptomIn(report: ProblemReport): Symptom {
+  switch (report.kind) {
+    case 'ineligible':
+      return report;
+    case 'waiting':
+      return report.symptom;
+    case 'not-finished':
+      return { reason: 'not-finished', exitCode: report.exitCode };
+    case 'init-failed':
+    case 'init-waiting':
+      return report.failure ?? { reason: 'silent' };
+    case 'interception':
+      return { reason: 'interception', certainty: report.certainty };
+  }
+}
+
+/** Users' alert routes know every problem with a secret as `write-failed`. Such problems also share one Event. */
+export function waitReasonOf({ reason }: Symptom): StartReason {
+  return reason.startsWith('secret-') ? 'write-failed' : reason;
 }

@@ -1,12 +1,12 @@
 import { formatDuration } from '../../../shared/base/duration.ts';
 import type { Explanation } from '../../../shared/base/explanation.ts';
 import type { LogFields, Logger } from '../../../shared/base/logger.ts';
+import { explain } from '../../../shared/wire/problems/starting-pods.ts';
+import { qualifiedName } from '../../../shared/wire/role.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { isNormalAtStart } from '../eligibility.ts';
-import { explainDelay } from '../explain/delays.ts';
-import { explain } from '../explain/explain.ts';
-import { qualifiedName } from '../role.ts';
-import { type DeliveryReport, type PodRef, waitReasonOf } from './delivery-report.ts';
+import type { PodRef, ProblemReport } from './delivery-report.ts';
+import { type DeliveryReport, symptomIn } from './delivery-report.ts';
 
 export function logDeliveryReport(
   logger: Logger,
@@ -27,14 +27,21 @@ function logPodReport(
   fields: LogFields,
   setup: KnownSetup | undefined,
 ): void {
+  const words = (problem: ProblemReport) =>
+    explain(symptomIn(problem), { pod: problem.pod, setup });
   switch (report.kind) {
     case 'ineligible':
-      if (isNormalAtStart(report.reason)) return logger.debug(fields, explain(report).message);
-      return warn(logger, fields, explain(report, setup));
-    case 'waiting':
-      if (waitReasonOf(report.reason) === 'busy')
-        return logger.info(fields, explain(report).message);
-      return warn(logger, { ...fields, reason: report.reason.kind }, explain(report, setup));
+      if (isNormalAtStart(report.reason)) return logger.debug(fields, words(report).message);
+      return warn(logger, fields, words(report));
+    case 'waiting': {
+      const { symptom } = report;
+      if (isNormalAtStart(symptom.reason)) return logger.info(fields, words(report).message);
+      return warn(
+        logger,
+        { ...fields, reason: 'text' in symptom ? 'answered' : symptom.reason },
+        words(report),
+      );
+    }
     case 'minted':
       // Vault's audit log names a pod only by its address, unless `vault.secretIdMetadata` is set.
       return logger.info({ ...fields, ips: report.pod.ips }, 'minted a wrapped secret_id');
@@ -43,7 +50,7 @@ function logPodReport(
     case 'pushed':
       return logger.debug(fields, 'pushed');
     case 'push-failed':
-      return logger.debug(fields, explainDelay(report.reason).message);
+      return logger.debug(fields, explain(report.symptom).message);
     case 'undelivered':
       return logger.debug(
         fields,
@@ -58,17 +65,17 @@ function logPodReport(
     case 'delivered-by-another':
       return logger.debug(fields, 'the init container has succeeded, as its status shows');
     case 'not-finished':
-      return warn(logger, { ...fields, exitCode: report.exitCode }, explain(report, setup));
+      return warn(logger, { ...fields, exitCode: report.exitCode }, words(report));
     case 'init-waiting':
     case 'init-failed':
-      return warn(logger, fields, explain(report, setup));
+      return warn(logger, fields, words(report));
     case 'manifest-warning':
       return logger.warn(
         { ...fields, words: report.detail },
         "a part of the pod's annotations has no effect",
       );
     case 'interception': {
-      const { message, remedy } = explain(report);
+      const { message, remedy } = words(report);
       return logger.error(
         { ...fields, certainty: report.certainty, remedy: String(remedy) },
         message,
@@ -88,7 +95,7 @@ function logVaultReport(
       return warn(
         logger,
         { role: qualifiedName(problem.role), retryInMs },
-        explainDelay(problem, {}, setup),
+        explain(problem, { setup }),
       );
     }
     case 'role-accepted':
@@ -97,7 +104,7 @@ function logVaultReport(
       return logger.info({ role: qualifiedName(report.role) }, 'created the role of a namespace');
     case 'vault-paused': {
       const { namespace, problem, retryInMs } = report;
-      return warn(logger, { namespace, retryInMs }, explainDelay(problem, {}, setup));
+      return warn(logger, { namespace, retryInMs }, explain(problem, { setup }));
     }
     case 'vault-resumed':
       return logger.info({ namespace: report.namespace }, 'Vault is responding again');

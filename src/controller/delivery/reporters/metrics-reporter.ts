@@ -2,11 +2,14 @@ import type { Clock } from '../../../shared/base/clock.ts';
 import { forEachInSlices } from '../../../shared/base/time-slices.ts';
 import { namespaceLabeler } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { DeliveryStep, Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
+import { INTERCEPTIONS } from '../../../shared/wire/problems/starting/delays.ts';
+import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
+import { ownerOf } from '../../../shared/wire/problems/starting-pods.ts';
+import type { Role } from '../../../shared/wire/role.ts';
 import { FAILURE_REASONS } from '../../../shared/wire/termination.ts';
-import { classify, isAppMistake, isDelayedByApp, type WaitCause } from '../classify.ts';
-import type { Role } from '../role.ts';
+import { lacksContainer, severityAt, symptomOf } from '../classify.ts';
+import { isNormalAtStart } from '../eligibility.ts';
 import {
-  CERTAINTIES,
   type DeliveryReport,
   type WaitingPod,
   type WaitReason,
@@ -30,7 +33,7 @@ export function metricsReporter(
   clock: Clock,
 ): (report: DeliveryReport) => void {
   initializeSeries(metrics, '');
-  for (const certainty of CERTAINTIES) metrics.interceptions.inc({ certainty }, 0);
+  for (const certainty of Object.keys(INTERCEPTIONS)) metrics.interceptions.inc({ certainty }, 0);
   for (const reason of FAILURE_REASONS) metrics.initFailures.inc({ reason }, 0);
   return (report) => count(metrics, clock, report);
 }
@@ -55,17 +58,14 @@ function count(metrics: DeliveryMetrics, clock: Clock, report: DeliveryReport): 
       return metrics.mints.inc({ approle });
     case 'mint-failed':
       metrics.mints.inc({ approle });
-      if (report.problem && isDelayedByApp(report.problem, report.pod)) return;
+      if (report.problem && ownerOf(report.problem, report) === 'app') return;
       return metrics.mintFailures.inc({ approle });
     case 'pushed':
       return metrics.pushes.inc({ approle });
     case 'push-failed':
       // Nothing was pushed yet, and the same token will be pushed again.
-      if (report.reason.kind === 'not-listening') return;
-      if (
-        LOGGED_IN.includes(waitReasonOf(report.reason)) ||
-        isDelayedByApp(report.reason, report.pod)
-      )
+      if (report.symptom.reason === 'not-listening') return;
+      if (LOGGED_IN.includes(report.symptom.reason) || ownerOf(report.symptom, report) === 'app')
         return metrics.pushes.inc({ approle });
       return countFailedPush(metrics, approle);
     case 'undelivered':
@@ -130,7 +130,7 @@ export function measureWaiting(
     controller.confirmLead();
     const groups = new Map<string, WaitLabels & { count: number; sinceMs: number }>();
     await forEachInSlices(clock, controller.waitingPods(), (pod) => {
-      const labels = labelsOf(pod, classify(pod, now), canUseVault());
+      const labels = labelsOf(pod, now, !canUseVault());
       const key = JSON.stringify(labels);
       const group = groups.get(key) ?? { ...labels, count: 0, sinceMs: now };
       groups.set(key, group);
@@ -180,34 +180,27 @@ interface WaitLabels {
   readonly appNamespace: string | undefined;
 }
 
-function labelsOf(pod: WaitingPod, cause: WaitCause, canUseVault: boolean): WaitLabels {
-  const lacksContainer = cause.kind === 'refused' && cause.ineligible.lacksContainer === true;
-  const isStuck = cause.isStuck && !lacksContainer;
+/** This leaves out the problem's words, which would cost a scrape too much with thousands of pods. */
+function labelsOf(pod: WaitingPod, now: number, isVaultAway: boolean): WaitLabels {
+  const symptom = symptomOf(pod);
+  const isProblem = severityAt(symptom, pod, now) === 'problem';
+  const isStuck = isProblem && !lacksContainer(symptom);
+  const isOfApp = isStuck && ownerOf(symptom, { pod: pod.facts, isVaultAway }) === 'app';
   return {
-    waiting: waitLabel(pod, cause),
+    waiting: waitLabel(pod, symptom, isProblem),
     ineligible: pod.kind === 'ineligible' ? pod.reason : undefined,
-    stuck: isStuck ? cause.reason : undefined,
-    lacksContainer,
-    appNamespace:
-      isStuck && isAppMistake(cause, pod.facts, canUseVault) ? pod.facts.namespace : undefined,
+    stuck: isStuck ? symptom.reason : undefined,
+    lacksContainer: lacksContainer(symptom),
+    appNamespace: isOfApp ? pod.facts.namespace : undefined,
   };
 }
 
 /** Returns the label `reason` of `pods_waiting`, or undefined if the pod is not waiting for a credential or a secret. */
-function waitLabel(pod: WaitingPod, { kind, reason, isStuck }: WaitCause): string | undefined {
-  switch (kind) {
-    case 'refused':
-      return undefined;
-    case 'delayed':
-      return reason;
-    case 'failed':
-      // Users' alert routes know every problem with a secret by this value.
-      return reason.startsWith('secret-') ? 'write-failed' : reason;
-    case 'starting': {
-      // A container that has never run waits for a node, its image, or another init container.
-      const { initState } = pod.facts;
-      const hasRun = initState.kind !== 'waiting' || initState.hasRun;
-      return pod.kind === 'waiting' || (isStuck && hasRun) ? pod.reason : undefined;
-    }
-  }
+function waitLabel(pod: WaitingPod, symptom: Symptom, isProblem: boolean): string | undefined {
+  if (pod.kind === 'ineligible' && !isNormalAtStart(pod.reason)) return undefined;
+  if (!isNormalAtStart(symptom.reason)) return waitReasonOf(symptom);
+  // A container that has never run waits for a node, its image, or another init container.
+  const { initState } = pod.facts;
+  const hasRun = initState.kind !== 'waiting' || initState.hasRun;
+  return pod.kind === 'waiting' || (isProblem && hasRun) ? pod.reason : undefined;
 }

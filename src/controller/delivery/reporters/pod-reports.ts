@@ -3,19 +3,15 @@ import { type Clock, pause } from '../../../shared/base/clock.ts';
 import { inSentences } from '../../../shared/base/explanation.ts';
 import { REPEAT_MS } from '../../../shared/kube/events/standing-problems.ts';
 import { ranOutOfMemory } from '../../../shared/kube/init-facts.ts';
+import type { ConnectionFailure } from '../../../shared/wire/problems/starting/delays.ts';
+import type { Symptom } from '../../../shared/wire/problems/starting-pods.ts';
+import { explain } from '../../../shared/wire/problems/starting-pods.ts';
 import type { Failure } from '../../../shared/wire/termination.ts';
 import { type Delivery, type KnownPod, type LeadershipGuard, podRef } from '../delivery.ts';
 import { type Ineligible, isNormalAtStart } from '../eligibility.ts';
-import { explainDelay } from '../explain/delays.ts';
-import { explain, type ProblemReport } from '../explain/explain.ts';
 import { type PolicyStates, withCause } from '../missing-container.ts';
-import {
-  type ConnectionFailure,
-  type DelayReason,
-  type DeliveryReport,
-  timeoutOf,
-  waitReasonOf,
-} from './delivery-report.ts';
+import type { ProblemReport } from './delivery-report.ts';
+import { type DeliveryReport, symptomIn } from './delivery-report.ts';
 
 type ServedReport = Extract<DeliveryReport, { kind: 'delivered-by-another' }>;
 
@@ -85,7 +81,7 @@ export class PodReports {
       this.initFailed(pod, false);
       if (pod.ineligible && !isNormalAtStart(pod.ineligible.reason)) this.ineligible(pod);
       if (pod.delivery?.step.kind === 'given-up') {
-        this.waiting(pod.delivery, pod.delivery.step.reason);
+        this.waiting(pod.delivery, pod.delivery.step.symptom);
       }
     }
     for (const { report, dueAt } of this.#servedByLeader.splice(0).reverse()) {
@@ -144,25 +140,27 @@ export class PodReports {
    * Reports why a pod is waiting. For each start of the init container, each leader reports the first reason and every
    * change of it or of its remedy, so that the newest warning is the true one.
    */
-  waiting(delivery: Delivery, reason: DelayReason): void {
+  waiting(delivery: Delivery, symptom: Symptom): void {
     if (!this.#confirmLead()) return;
-    if (reason.kind === 'not-listening' && !isSilentTooLong(delivery, reason, this.#clock.now()))
-      return;
-    // A container that has its credential and then stops listening has exited, and the kubelet has yet to report that.
-    if (reason.kind === 'not-listening' && delivery.unconfirmedToken !== undefined) return;
+    if (symptom.reason === 'not-listening') {
+      if (!isSilentTooLong(delivery, symptom, this.#clock.now())) return;
+      // A container that has its credential and then stops listening has exited, and the kubelet has yet to report that.
+      if (delivery.unconfirmedToken !== undefined) return;
+    }
     // The queue keeps track of the problems that hold up a queued pod, so those are not stored here.
-    if (delivery.step.kind !== 'queued') delivery.problem = reason;
-    const key = [waitReasonOf(reason), timeoutOf(reason), explainDelay(reason).remedy].join();
+    if (delivery.step.kind !== 'queued') delivery.problem = symptom;
+    const timeout = 'timeout' in symptom ? symptom.timeout : undefined;
+    const key = [symptom.reason, timeout, explain(symptom).remedy].join();
     if (delivery.reportedReason === key) return;
     delivery.reportedReason = key;
-    this.#warn(delivery.pod, { kind: 'waiting', ...delivery.podAndRole, reason });
+    this.#warn(delivery.pod, { kind: 'waiting', ...delivery.podAndRole, symptom });
   }
 
   /** Reports what a running init container says about its wait, unless the pod's last warning says the same. */
   initWaiting(pod: KnownPod, failure: Failure | undefined): void {
     const report = { kind: 'init-waiting', pod: podRef(pod.facts), failure } as const;
-    const isNews =
-      !pod.warning || inSentences(explain(pod.warning.report)) !== inSentences(explain(report));
+    const textOf = (one: ProblemReport) => inSentences(explain(symptomIn(one), one));
+    const isNews = !pod.warning || textOf(pod.warning.report) !== textOf(report);
     if (this.#confirmLead() && isNews) this.#warn(pod, report);
   }
 
@@ -221,7 +219,7 @@ export class PodReports {
     if (exitCode === undefined) return;
     // A sidecar learns the kubelet's version from its probes, and so only after it has answered the push. It says so in
     // its termination message, which only the real container can write.
-    if (isExplained && failure.diagnosis?.cause === 'old-kubelet') return;
+    if (isExplained && failure.reason === 'bad-settings' && pod.facts.variables) return;
     // A container can run out of memory at any time, also right after a true answer.
     if (ranOutOfMemory(target.start, pod.facts)) return;
     this.answerContradicted(delivery);

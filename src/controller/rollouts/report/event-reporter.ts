@@ -1,12 +1,12 @@
 import { forPlatform, runnable } from '../../../shared/base/advice.ts';
-import { type Explanation, inSentences } from '../../../shared/base/explanation.ts';
+import {
+  type Explanation,
+  inSentences,
+  MAX_MESSAGE_LENGTH,
+} from '../../../shared/base/explanation.ts';
 import type { Ticket } from '../../../shared/base/fair-queue.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
-import {
-  type EventReporterDeps,
-  leadersNotice,
-  MAX_MESSAGE_LENGTH,
-} from '../../../shared/kube/events/events-api.ts';
+import { type EventReporterDeps, leadersNotice } from '../../../shared/kube/events/events-api.ts';
 import { REPORTS_PER_SECOND } from '../../../shared/kube/events/rates.ts';
 import type { EventReason } from '../../../shared/kube/events/reasons.ts';
 import { StandingProblems } from '../../../shared/kube/events/standing-problems.ts';

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../shared/base/clock.ts';
 import type { PodNotice } from '../../../shared/kube/events/events-api.ts';
 import { eventType } from '../../../shared/kube/events/reasons.ts';
+import { subjectOf } from '../../delivery/classify.ts';
 import type { DeliveryReport } from '../../delivery/reporters/delivery-report.ts';
 import {
   type DeliveredPod,
@@ -11,7 +12,6 @@ import {
   type PodFilter,
   timeText,
 } from '../status.ts';
-import { podNameOf } from './waiting.ts';
 
 const MAX_WARNINGS = 1_000;
 
@@ -35,7 +35,7 @@ export class History {
     if (report.kind === 'delivered') {
       const { minted = 0, pushed = 0, answered = 0, delivered } = report.times;
       prepend(this.#deliveries, MAX_DELIVERIES, {
-        ...podNameOf(report.pod),
+        ...subjectOf(report.pod),
         seen: timeText(now - delivered),
         // The next try may have minted already when an unanswered push turns out to have worked.
         mintedMs: Math.round(Math.min(minted, pushed)),
@@ -51,7 +51,7 @@ export class History {
       const { uid } = report.pod;
       // Each new term reports the refused pods again, although nothing has failed a second time.
       if (report.kind === 'ineligible') this.#forgetWarning(uid, message);
-      const warning = { ...podNameOf(report.pod), uid, time: timeText(now), message };
+      const warning = { ...subjectOf(report.pod), uid, time: timeText(now), message };
       prepend(this.#warnings, MAX_WARNINGS, warning);
     }
   }

@@ -3,13 +3,14 @@
  * one, so each token is first looked up in Vault, which does not use it up. Only then is a token exchanged for the
  * pod's credential.
  */
+
 import { type Backoff, backoffDelay } from '../../../shared/base/backoff.ts';
 import { type Cancel, pause, type Timing } from '../../../shared/base/clock.ts';
-import { withoutAdvice } from '../../../shared/base/connection-problem.ts';
 import { messageOf } from '../../../shared/base/errors.ts';
 import type { Logger } from '../../../shared/base/logger.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { Secret } from '../../../shared/base/secret.ts';
+import { diagnoseRequest } from '../../../shared/vault/client/outage.ts';
 import {
   type CallOptions,
   DEFAULT_DEADLINE_MS,
@@ -59,12 +60,11 @@ type FailedRequest = Pick<Answer, 'reason' | 'diagnosis'>;
 
 /** @param secrets those of earlier requests, which Vault may echo in its errors */
 export function failedRequest(error: Error, secrets: readonly Secret[] = []): FailedRequest {
-  // The controller's warning has advice of its own, and the name of our request would mean nothing there.
-  const detail = isVaultError(error) ? error.detail : error.message;
-  const { text, timeout: cause } = withoutAdvice(detail, error.cause);
   const reason = sanitize(error.message, secrets);
-  if (text === detail && !cause) return { reason };
-  return { reason, diagnosis: { text: sanitize(text, secrets), ...(cause && { cause }) } };
+  if (!isVaultError(error)) return { reason };
+  const diagnosis = diagnoseRequest(error);
+  if (diagnosis.text === error.detail && !diagnosis.cause) return { reason };
+  return { reason, diagnosis: { ...diagnosis, text: sanitize(diagnosis.text, secrets) } };
 }
 
 /** A push that has not been answered yet, and the Vault at which to exchange it. */

@@ -114,7 +114,7 @@ export function explainSlowEngine(path: string, engine: Engine | undefined): Dia
 
 function explainOutage(error: VaultError, path: string, engine: Engine | undefined): Diagnosis {
   const { kind, reason, cause } = error;
-  if (reason === 'sealed') return { text: 'Vault is sealed: unseal it' };
+  if (reason === 'sealed') return { text: 'Vault is sealed: unseal it', cause: 'sealed' };
   const { problem, detail: step } = failedConnection(cause);
   const slowEngine = problem === 'response-timeout' && explainSlowEngine(path, engine);
   if (slowEngine) return slowEngine;
@@ -124,6 +124,9 @@ function explainOutage(error: VaultError, path: string, engine: Engine | undefin
   }
   if (reason === 'rate-quota') return diagnose({ kind: 'rate-limit', path });
   if (kind === 'throttled')
-    return { text: `Vault did not deliver ${sanitize(path)}: too many requests (HTTP 429)` };
+    return {
+      text: `Vault did not deliver ${sanitize(path)}: too many requests (HTTP 429)`,
+      cause: 'throttled',
+    };
   return diagnose({ kind: isEngineError(error) ? 'engine-error' : 'no-answer', path });
 }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { bounded, shortened } from '../../base/bounded.ts';
 import { formatTime } from '../../base/duration.ts';
+import { MAX_MESSAGE_LENGTH } from '../../base/explanation.ts';
 import type { Logger } from '../../base/logger.ts';
 import { SENTENCE_BY_CONTACT } from '../../base/whom-to-ask.ts';
 import type { KubeEvent, Sent } from '../../wire/kubernetes.ts';
@@ -75,7 +76,6 @@ export interface KnownEvent {
 export const EVENTS_RBAC_RULE = '{apiGroups: [""], resources: [events], verbs: [create, patch]}';
 
 const MAX_NAME_LENGTH = 253;
-export const MAX_MESSAGE_LENGTH = 1_024;
 
 declare const isCompact: unique symbol;
 

@@ -96,26 +96,6 @@ export function isEngineError(error: unknown): boolean {
   );
 }
 
-/** Vault and OpenBao answer with these words until they are unsealed. */
-export function saysSealed(detail: string): boolean {
-  return detail.includes('Vault is sealed');
-}
-
-/** Whether the client has reached Vault, but has not accepted its certificate. */
-export function saysBadCertificate(detail: string): boolean {
-  return detail.includes('the certificate of ');
-}
-
-/** Whether Vault, or a proxy in front of it, has answered that there are too many requests. */
-export function saysThrottled(detail: string): boolean {
-  return detail.includes('HTTP 429');
-}
-
-/** Vault and OpenBao answer with these words over a quota's rate, and then for the rest of its `block_interval`. */
-export function saysOverRateQuota(detail: string): boolean {
-  return detail.includes('rate limit quota');
-}
-
 /** For `.catch()`: makes a VaultError the result, and throws any other error again. */
 export function vaultFailure(error: unknown): VaultError {
   if (isVaultError(error)) return error;

@@ -40,9 +40,9 @@ for (const [reply, tokenUsed, asks, nextMint] of ANSWERS) {
     await rig.answers(WEB, reply, { tokenUsed });
     const asked = (['destroy', 'isGone'] as const).filter((kind) => rig.asked(kind).length > 0);
     assert.deepEqual(asked, asks);
-    const reason = typeof reply === 'string' ? 'answered' : 'foreign-answer';
+    const reason = typeof reply === 'string' ? reply : 'foreign-answer';
     assert.equal(
-      rig.reports('waiting')[0]?.reason.kind,
+      rig.reports('waiting')[0]?.symptom.reason,
       nextMint === UNPROVEN ? undefined : reason,
     );
     assert.equal(await rig.until('mint'), nextMint);
@@ -77,7 +77,7 @@ test('S21 without exit code 0 within 30 s, the pod is served again, and the reas
   await rig.advance(30_000);
   await rig.ends('probe', { kind: 'listening' });
   assert.deepEqual(
-    rig.reports('waiting').map(({ reason }) => reason.kind),
+    rig.reports('waiting').map(({ symptom }) => symptom.reason),
     ['not-finished'],
   );
   assert.equal(rig.reports('not-finished').length, 1);
@@ -132,9 +132,9 @@ test('S21 a pod whose logins Vault rejects logs in three times in 16 minutes, so
 
 test('a pod that reaches Vault again, and meets its rate limit, gets a new warning', async () => {
   const rig = await leading([WEB]);
-  for (const reason of ['ECONNREFUSED', 'HTTP 429 from https://vault']) {
+  for (const diagnosis of [{ text: 'ECONNREFUSED' }, { text: 'HTTP 429', cause: 'throttled' }]) {
     await rig.mints(WEB);
-    await rig.answers(WEB, 'vault-unreachable', { tokenUsed: true, reason });
+    await rig.answers(WEB, 'vault-unreachable', { tokenUsed: true, diagnosis });
     await rig.advance(60_000);
   }
   assert.equal(rig.reports('waiting').length, 2);

@@ -205,16 +205,14 @@ test('S14 a lookup of the own token tells an invalid token from an unavailable V
   const own = { data: { policies: ['default'], renewable: true, ttl: 60, creation_ttl: 60 } };
   assert.deepEqual(await sourceWith([own]).source.lookUpSelf(), undefined);
   assert.deepEqual(await sourceWith([DENIED]).source.lookUpSelf(), {
-    kind: 'vault-unavailable',
-    problem: 'token-invalid',
+    reason: 'vault-unavailable',
+    cause: 'token-invalid',
     detail: 'permission denied',
-    timeout: undefined,
   });
   assert.deepEqual(await sourceWith([AWAY]).source.lookUpSelf(), {
-    kind: 'vault-unavailable',
-    problem: 'unreachable',
+    reason: 'vault-unavailable',
+    cause: undefined,
     detail: 'ECONNREFUSED',
-    timeout: undefined,
   });
 });
 

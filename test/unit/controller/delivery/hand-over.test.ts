@@ -87,7 +87,7 @@ test('S42 in a new term pods whose role Vault refuses get that reason again', as
   await rig.losesLeadership();
   await rig.sees(second);
   await rig.leads();
-  const told = rig.reports('waiting').map(({ pod, reason }) => [pod.name, reason.kind]);
+  const told = rig.reports('waiting').map(({ pod, symptom }) => [pod.name, symptom.reason]);
   assert.deepEqual(told.slice(1), [
     ['web-1', 'role-missing'],
     ['web-2', 'role-missing'],

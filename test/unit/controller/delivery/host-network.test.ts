@@ -13,8 +13,8 @@ test('S6 pods that share an address and port are served one at a time, and the o
     ['first'],
   );
   assert.deepEqual(
-    rig.reports('waiting').map(({ pod, reason }) => [pod.name, reason]),
-    [['second', { kind: 'address-shared', address: '10.1.1.1:50000' }]],
+    rig.reports('waiting').map(({ pod, symptom }) => [pod.name, symptom]),
+    [['second', { reason: 'address-shared', address: '10.1.1.1:50000' }]],
   );
   await rig.exchanges(FIRST);
   await rig.advance(5_000);

@@ -130,9 +130,9 @@ for (const [evidence, show] of Object.entries<(rig: Rig) => Promise<unknown>>({
 test('S23 a sidecar that answered exchanged and then refuses its old kubelet is not reported', async () => {
   const rig = await answered('exchanged');
   const problem = oldKubeletProblem('kube-probe/1.34', 'vault-env') ?? assert.fail();
-  await rig.sees(WEB.ended(1).saying('bad-settings', problem));
+  await rig.sees(WEB.withVariables().ended(1).saying('bad-settings', problem));
   assert.deepEqual(alarms(rig), []);
-  assert.equal(rig.reports('init-failed')[0]?.failure.message, problem);
+  assert.equal(rig.reports('init-failed')[0]?.failure.text, problem);
   const other = await answered('exchanged');
   await other.sees(WEB.ended(1).saying('bad-settings', 'TIMEOUT is no duration'));
   assert.deepEqual(alarms(other), ['delivered-but-not-seen-to-finish']);

@@ -1,11 +1,12 @@
 /** A StatefulSet keeps a pod that isn't ready, with the error of the template that the pod was created from. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { podRef } from '../../../../src/controller/delivery/delivery.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
-import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/kube/events/events-api.ts';
-import { type Diagnosis, diagnose } from '../../../../src/shared/wire/diagnosis.ts';
-import { oldKubeletProblem } from '../../../../src/shared/wire/old-kubelet.ts';
+import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/base/explanation.ts';
+import type { Diagnosis } from '../../../../src/shared/wire/diagnosis.ts';
+import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
 import {
   encodeFailure,
   type FailureReason,
@@ -44,7 +45,7 @@ test('no other pod is to be deleted', () => {
       'secret-missing',
       diagnose({ kind: 'missing-secret', path: 'secret/a' }),
     ),
-    eventOf('StatefulSet', 'bad-settings', oldKubeletProblem('v1.34.3', 'vault-env') ?? ''),
+    eventOf('StatefulSet', 'bad-settings', { text: 'upgrade the node', cause: 'old-kubelet' }),
   ])
     assert.doesNotMatch(event, /kubectl delete/);
 });

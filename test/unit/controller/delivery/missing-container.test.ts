@@ -4,16 +4,16 @@ import {
   checkEligibility,
   ineligibleWithoutContainer,
 } from '../../../../src/controller/delivery/eligibility.ts';
-import { explainIneligible } from '../../../../src/controller/delivery/explain/ineligible.ts';
 import { withCause } from '../../../../src/controller/delivery/missing-container.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
-import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import { pause } from '../../../../src/shared/base/clock.ts';
 import type { KubeClient, KubeRequest } from '../../../../src/shared/kube/api/kube-client.ts';
 import { type KubeError, RetryableKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { PolicyProbe, type PolicyState } from '../../../../src/shared/kube/policy-probe.ts';
+import { explain } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import { Rig } from '../../../support/delivery/rig.ts';
+import { listWaiting } from '../../../support/delivery/waiting.ts';
 import { DB, keyRef, mounting } from '../../../support/inject/references.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
 import { adviceFor, messageFor } from '../../../support/messages.ts';
@@ -100,7 +100,7 @@ async function explained(state: PolicyState, ...pod: Parameters<typeof podOf>): 
   assert.ok(facts.unserved);
   const policy = { stateFor: async () => state };
   const lack = await withCause(ineligibleWithoutContainer(facts, facts.unserved), facts, policy);
-  const { message, remedy } = explainIneligible(lack);
+  const { message, remedy } = explain(lack);
   return `${message}: ${String(remedy)}`;
 }
 

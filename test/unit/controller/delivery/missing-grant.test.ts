@@ -3,23 +3,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { explainDelay } from '../../../../src/controller/delivery/explain/delays.ts';
-import { explainIneligible } from '../../../../src/controller/delivery/explain/ineligible.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { Secret } from '../../../../src/shared/base/secret.ts';
 import { compacted } from '../../../../src/shared/kube/events/events-api.ts';
+import type { Diagnosis } from '../../../../src/shared/wire/diagnosis.ts';
 import { readDiagnosis } from '../../../../src/shared/wire/diagnosis.ts';
-import { withGrant } from '../../../../src/shared/wire/grant.ts';
+import { mergeGrants } from '../../../../src/shared/wire/grant.ts';
+import { explain } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import type { KnownSetup } from '../../../../src/shared/wire/setup-remedy.ts';
-import { encodeFailure, parseFailure } from '../../../../src/shared/wire/termination.ts';
+import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
-const lacking = (namespace: string, read: readonly string[], text = 'denied') =>
-  withGrant(text, { namespace, read, write: [] });
+const lacking = (namespace: string, read: readonly string[], text = 'denied') => ({
+  text,
+  grant: mergeGrants([{ namespace, read, write: [] }]),
+});
 
-/** The Event of a pod whose init container has ended with this message. */
-function eventOf(namespace: string, message: string, setup?: KnownSetup): string {
+/** The Event of a pod whose init container has ended with this diagnosis. */
+function eventOf(namespace: string, diagnosis: Diagnosis, setup?: KnownSetup): string {
   const failure =
-    parseFailure(encodeFailure({ reason: 'secret-denied', message })) ?? assert.fail();
+    parseFailure(encodeFailure(new InitError('secret-denied', diagnosis))) ?? assert.fail();
   const pod = {
     uid: 'u',
     namespace,
@@ -59,22 +61,30 @@ test('names that YAML would not take for text are quoted', () => {
 });
 
 test("the Event repeats no grant for another namespace, a folder, or Vault's own paths", () => {
-  for (const message of [
-    lacking('bank', ['secret/shared/mail']),
-    lacking('shop', ['secret/*']),
-    lacking('shop', ['sys/raw']),
-    lacking('shop', ['secret/../sys']),
-  ]) {
-    assert.match(eventOf('shop', message), /“denied”[^{]*docs\/how-to\/access\.md[^{]*$/);
+  for (const [namespace, path] of [
+    ['bank', 'secret/shared/mail'],
+    ['shop', 'secret/*'],
+    ['shop', 'sys/raw'],
+    ['shop', 'secret/../sys'],
+  ] as const) {
+    const event = eventOf('shop', {
+      text: 'denied',
+      grant: { namespace, read: [path], write: [] },
+    });
+    assert.match(event, /^[^{]*“denied[^”]*”[^{]*docs\/how-to\/access\.md[^{]*$/);
   }
 });
 
 test('the Event advises apply, and no new grant, if the access file has the grant', () => {
   const grants = [{ namespaces: ['shop'], read: ['secret/shared/*'], write: ['pki/issue/shop'] }];
   const eventFor = (namespace: string, read: string[], write: string[] = []) =>
-    eventOf(namespace, withGrant('denied', { namespace, read, write }), {
-      grants,
-    });
+    eventOf(
+      namespace,
+      { text: 'denied', grant: mergeGrants([{ namespace, read, write }]) },
+      {
+        grants,
+      },
+    );
   const event = eventFor('shop', ['secret/shared/mail', 'pki/issue/shop'], ['pki/issue/shop']);
   assert.match(event, /not in effect.* apply -f access\.yaml/);
   assert.equal(grantIn(event), null);
@@ -84,25 +94,17 @@ test('the Event advises apply, and no new grant, if the access file has the gran
 });
 
 test('only a denial gets advice about grants and policies', () => {
-  const remedyFor = (detail: string) =>
-    explainDelay(
-      { kind: 'answered', result: 'write-failed', detail, ...readDiagnosis(detail) },
-      { namespace: 'shop', usesNamespaceRole: true },
-    ).remedy;
-  assert.doesNotMatch(
-    String(remedyFor('the value of PASSWORD has a single quote')),
-    /grant|policy/,
-  );
-  assert.doesNotMatch(String(remedyFor('Vault has no secret at secret/data/shop')), /grant|policy/);
-  assert.match(
-    String(remedyFor('an administrator must allow it: path "a/b"')),
-    /docs\/how-to\/access\.md/,
-  );
+  const pod = { namespace: 'shop', usesNamespaceRole: true };
+  const remedyFor = (diagnosis: Diagnosis) =>
+    explain({ reason: 'write-failed', ...diagnosis }, { pod }).remedy.text;
+  assert.doesNotMatch(remedyFor({ text: 'the value has a single quote' }), /grant|policy/);
+  assert.match(remedyFor({ text: 'denied', cause: 'missing-rule' }), /docs\/how-to\/access\.md/);
 });
 
 test('a path with the wrapping token in it is dropped', () => {
-  const message = lacking('shop', ['secret/hvs.wrapping']);
-  assert.equal(readDiagnosis(message, undefined, [new Secret('hvs.wrapping')]).message, 'denied');
+  const sent = lacking('shop', ['secret/wrapping-token']);
+  assert.ok(sent.grant);
+  assert.deepEqual(readDiagnosis('', sent, [new Secret('wrapping-token')]), { text: 'denied' });
 });
 
 test('remedies name the way in which Vault is managed', () => {
@@ -116,7 +118,7 @@ test('remedies name the way in which Vault is managed', () => {
     const setup = { managedBy };
     assert.match(eventOf('shop', lacking('shop', ['secret/a']), setup), way);
     assert.match(
-      String(explainIneligible({ reason: 'namespace-not-allowed', detail: 'shop' }, setup).remedy),
+      String(explain({ reason: 'namespace-not-allowed', detail: 'shop' }, { setup }).remedy),
       way,
     );
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WaitingPods } from '../../../../src/cli/doctor/pod/waiting-pods.ts';
-import { classify, isAppMistake } from '../../../../src/controller/delivery/classify.ts';
+import { problemOf } from '../../../../src/controller/delivery/classify.ts';
 import { findObsolescence } from '../../../../src/controller/delivery/obsolete-pods.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { systemClock } from '../../../../src/shared/base/clock.ts';
@@ -100,8 +100,8 @@ async function aLeaderWith(facts: PodFacts, healingRemedy = (): string | undefin
   const events = () => rig.reported.splice(0).flatMap((one) => eventForReport(one)?.message ?? []);
   const blame = () => {
     const [pod = assert.fail()] = rig.controller.waitingPods();
-    const cause = classify(pod, rig.now + 180_000);
-    return `${cause.reason} ${isAppMistake(cause, pod.facts) ? 'app' : 'platform'}`;
+    const { reason, owner } = problemOf(pod, rig.clock);
+    return `${reason} ${owner}`;
   };
   return { rig, events, blame };
 }

@@ -3,10 +3,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { explainInitFailure } from '../../../../src/controller/delivery/explain/pod-failures.ts';
-import { inSentences } from '../../../../src/shared/base/explanation.ts';
-import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/kube/events/events-api.ts';
+import { inSentences, MAX_MESSAGE_LENGTH } from '../../../../src/shared/base/explanation.ts';
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
+import { explain } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import {
   encodeAnswer,
   MAX_ANSWER_BYTES,
@@ -23,7 +22,7 @@ import {
 const NAMESPACE_POD = { namespace: 'shop', approle: 'shop', usesNamespaceRole: true };
 const warningFor = (termination: string, pod = {}) =>
   inSentences(
-    explainInitFailure(parseFailure(termination) ?? assert.fail(), pod, { managedBy: 'terraform' }),
+    explain(parseFailure(termination) ?? assert.fail(), { pod, setup: { managedBy: 'terraform' } }),
   );
 const ourWords = (text: string, mistake: object, pod = {}) =>
   warningFor(`secret-denied: ${text}\n${JSON.stringify({ mistakes: [mistake] })}`, pod).replace(

@@ -41,8 +41,8 @@ test('S13 a container that does not listen is reported once, after about five se
   assert.equal(rig.reports('waiting').length, 0);
   await refusedPauses(rig, 5);
   assert.deepEqual(
-    rig.reports('waiting').map(({ reason }) => reason),
-    [{ kind: 'not-listening', address: '10.0.0.1:50000', detail: 'ECONNREFUSED' }],
+    rig.reports('waiting').map(({ symptom }) => symptom),
+    [{ reason: 'not-listening', address: '10.0.0.1:50000', detail: 'ECONNREFUSED' }],
   );
 });
 
@@ -127,7 +127,7 @@ test('S11 a pod that reached its limit gets that reason, and is served later', a
     pod = pod.restarted(1);
   }
   await rig.sees(pod);
-  assert.equal(rig.reports('waiting').at(-1)?.reason.kind, 'mint-limit');
+  assert.equal(rig.reports('waiting').at(-1)?.symptom.reason, 'mint-limit');
   await rig.advance(59_999);
   assert.deepEqual(rig.underway(pod), []);
   await rig.advance(1);

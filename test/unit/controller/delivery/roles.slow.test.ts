@@ -35,8 +35,8 @@ test('S14 a missing role is tried again with backoff; role, pod and Vault’s me
   assert.deepEqual(pauses, [750, 1_500, 3_000, 6_000, 12_000, 22_500, 22_500]);
   const [told] = rig.reports('waiting');
   assert.equal(told?.pod.name, 'typo-1');
-  assert.deepEqual(told?.reason, {
-    kind: 'role-missing',
+  assert.deepEqual(told?.symptom, {
+    reason: 'role-missing',
     role: namedRole('wbe'),
     detail: 'Vault says missing',
   });
@@ -120,7 +120,7 @@ test("S14 after a 403, one lookup of the controller's token decides for all refu
   await rig.exchanges(WEB);
   await rig.ends('lookUpSelf', undefined);
   assert.equal(rig.reports('role-problem').length, 20);
-  assert.ok(rig.reports('role-problem').every(({ problem }) => problem.kind === 'role-denied'));
+  assert.ok(rig.reports('role-problem').every(({ problem }) => problem.reason === 'role-denied'));
 });
 
 test("S30 if the controller's token is invalid, all mints pause until there is a new one", async () => {
@@ -133,7 +133,7 @@ test("S30 if the controller's token is invalid, all mints pause until there is a
   await rig.sees(other);
   assert.deepEqual(rig.underway(), []);
   const [paused] = rig.reports('vault-paused');
-  assert.equal(paused?.problem.problem, 'token-invalid');
+  assert.equal(paused?.problem.cause, 'token-invalid');
   assert.equal(paused?.namespace, undefined);
   const waiting = rig.reports('waiting').map(({ pod }) => pod.name);
   assert.deepEqual(waiting.sort(), ['other', 'web-2']);
@@ -148,10 +148,10 @@ test("S30 if the controller's token is invalid, all mints pause until there is a
 test('S15 if the lookup of the own token fails, all mints wait for Vault', async () => {
   const rig = await leading([WEB]);
   await rig.mintFails(WEB, 'denied');
-  await rig.ends('lookUpSelf', vaultProblem('unavailable'));
+  await rig.ends('lookUpSelf', vaultProblem('sealed'));
   assert.deepEqual(
-    rig.reports('vault-paused').map(({ problem }) => problem.problem),
-    ['unavailable'],
+    rig.reports('vault-paused').map(({ problem }) => problem.cause),
+    ['sealed'],
   );
   await rig.advance(400);
   await rig.exchanges(WEB);

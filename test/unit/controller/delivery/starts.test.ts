@@ -230,7 +230,7 @@ test('a failure that the init container explains is reported once for each start
   const [report, ...others] = rig.reports('init-failed');
   assert.equal(others.length, 0);
   assert.deepEqual(
-    [report?.failure.reason, report?.failure.message, report?.isReported],
+    [report?.failure.reason, report?.failure.text, report?.isReported],
     ['secret-denied', 'the policy needs …', false],
   );
   assert.deepEqual(rig.reports('not-finished'), []);

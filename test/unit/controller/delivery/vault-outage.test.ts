@@ -63,7 +63,7 @@ test('S15 each pod that waits for Vault gets that reason once', async () => {
   await rig.advance(400);
   await rig.mintFails(WEB, 'unavailable');
   await rig.advance(5_000);
-  const told = rig.reports('waiting').map(({ pod, reason }) => `${pod.name} ${reason.kind}`);
+  const told = rig.reports('waiting').map(({ pod, symptom }) => `${pod.name} ${symptom.reason}`);
   assert.deepEqual(told, ['web-1 vault-unavailable', 'web-2 vault-unavailable']);
 });
 

@@ -3,21 +3,23 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
-import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import type { PodFacts } from '../../../../src/shared/kube/pod-facts.ts';
 import { RetryableVaultError } from '../../../../src/shared/vault/client/vault-error.ts';
 import { diagnose } from '../../../../src/shared/wire/diagnosis.ts';
 import { aPod } from '../../../support/delivery/pods.ts';
 import { leading, minted, type Rig, vaultProblem, WEB } from '../../../support/delivery/rig.ts';
+import { listWaiting } from '../../../support/delivery/waiting.ts';
 import { messageFor } from '../../../support/messages.ts';
 
 const lacking = (path: string) =>
   ({
     reason: 'secret-missing',
-    message: '',
-    diagnosis: diagnose({ kind: 'missing-secret', path }),
+    waits: true,
+    ...diagnose({ kind: 'missing-secret', path }),
   }) as const;
-const SEALED = new RetryableVaultError('unavailable', 'a mint', 'HTTP 503: Vault is sealed');
+const SEALED = new RetryableVaultError('unavailable', 'a mint', 'HTTP 503: Vault is sealed', {
+  reason: 'sealed',
+});
 const OWN_LOGIN = { approle: undefined, vaultRole: 'web' };
 
 const sees = (rig: Rig, more: Partial<PodFacts> = {}, pod = WEB) =>
@@ -33,7 +35,7 @@ const groupsOf = (rig: Rig) =>
 async function answersPush(rig: Rig, path: string, pod = WEB) {
   await sees(rig, {}, pod);
   await rig.mints(pod);
-  await rig.answers(pod, 'write-failed', { diagnosis: lacking(path).diagnosis, tokenUsed: true });
+  await rig.answers(pod, 'write-failed', { diagnosis: lacking(path), tokenUsed: true });
 }
 
 for (const isPushed of [true, false]) {
@@ -102,7 +104,7 @@ test('a thousand waiting pods are asked about ten times a second', async () => {
 test("neither the container's timeout nor the kubelet's SIGTERM hides that Vault is sealed", async () => {
   const failure = {
     reason: 'no-credential',
-    message: 'no push',
+    text: 'no push',
     containerId: WEB.facts().uid,
   } as const;
   const rig = await leading([WEB]);
@@ -122,7 +124,10 @@ test("Vault's internal error points to its own log, because it is running and re
   const rig = await leading([WEB]);
   await rig.mintFails(WEB, 'unreachable');
   await rig.until('mint');
-  await rig.ends('mint', new RetryableVaultError('unavailable', 'a mint', detail));
+  await rig.ends(
+    'mint',
+    new RetryableVaultError('unavailable', 'a mint', detail, { reason: 'internal-error' }),
+  );
   const { groups } = groupPods(listWaiting(rig.controller.waitingPods(), rig.clock));
   assert.match(JSON.stringify(groups), /full audit disk/);
 });
@@ -142,7 +147,7 @@ test("the warning changes from an outage to the controller's token and back, onc
 
 test('a cause that returns is reported again, and the limit on credentials does not hide it', async () => {
   const rig = await minted();
-  for (let at = 0; rig.reports('waiting').at(-1)?.reason.kind !== 'mint-limit'; at += 1) {
+  for (let at = 0; rig.reports('waiting').at(-1)?.symptom.reason !== 'mint-limit'; at += 1) {
     assert.ok(at < 30);
     await rig.answers(WEB, at % 2 ? 'login-refused' : 'pin-mismatch', { reason: `cause ${at}` });
     await rig.until('mint');

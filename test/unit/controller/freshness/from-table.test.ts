@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { eventReporter } from '../../../../src/controller/freshness/event-reporter.ts';
 import { problemsWithSidecar } from '../../../../src/controller/freshness/problems.ts';
+import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/base/explanation.ts';
 import { ASK_NAMESPACE_ADMIN, WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
-import { MAX_MESSAGE_LENGTH } from '../../../../src/shared/kube/events/events-api.ts';
 import type { EntryDetails } from '../../../../src/shared/wire/entry-problem.ts';
 import { writtenBy } from '../../../../tools/messages/section.ts';
 

@@ -4,13 +4,12 @@ import type { DeliveryReport } from '../../../../src/controller/delivery/reporte
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
-import { listWaiting } from '../../../../src/controller/status/collect/waiting.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
-import { withGrant } from '../../../../src/shared/wire/grant.ts';
 import { aPod, manyPods } from '../../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../../support/delivery/rig.ts';
+import { listWaiting } from '../../../support/delivery/waiting.ts';
 
 const WEB = aPod();
 const ALL = parseFilter('');
@@ -44,15 +43,8 @@ test('a remedy names the way in which Vault is managed', async () => {
   const rig = await leading([]);
   const facts = { ...WEB.facts(), usesNamespaceRole: true };
   const grant = { namespace: facts.namespace, read: ['secret/a'], write: [] };
-  const diagnosis = { text: 'denied', grant };
-  const detail = withGrant('denied', grant);
-  const problem = { kind: 'answered', result: 'write-failed', detail, diagnosis } as const;
-  const failure = {
-    containerId: 'c',
-    reason: 'secret-denied',
-    message: detail,
-    diagnosis,
-  } as const;
+  const problem = { reason: 'write-failed', text: 'denied', grant } as const;
+  const failure = { containerId: 'c', reason: 'secret-denied', text: 'denied', grant } as const;
   const pods = [
     { kind: 'ineligible', reason: 'namespace-not-allowed', detail: 'shop', facts, sinceMs: 0 },
     { kind: 'waiting', reason: 'write-failed', problem, facts, sinceMs: 0 },

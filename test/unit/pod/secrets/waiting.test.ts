@@ -23,9 +23,7 @@ async function aWaitingPod(...[spec, ...rest]: Parameters<typeof aPod>) {
     ...rig,
     told,
     lacks: async () =>
-      (await told())?.diagnosis?.mistakes?.map(({ path, field }) =>
-        field ? `${path}#${field}` : path,
-      ),
+      (await told())?.mistakes?.map(({ path, field }) => (field ? `${path}#${field}` : path)),
     write() {
       rig.vault.kv.set('late', { key: 'here' });
       rig.vault.kv.set('app', { a: 'two', key: 'here' });

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { forPlatform, runnable } from '../../../../src/shared/base/advice.ts';
-import { inSentences } from '../../../../src/shared/base/explanation.ts';
+import { inSentences, MAX_MESSAGE_LENGTH } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
-import {
-  compacted,
-  leadersNotice,
-  MAX_MESSAGE_LENGTH,
-} from '../../../../src/shared/kube/events/events-api.ts';
+import { compacted, leadersNotice } from '../../../../src/shared/kube/events/events-api.ts';
 
 const COMMAND = runnable('kubectl get pods');
 const POD = { namespace: 'shop', name: 'web', uid: 'u' };

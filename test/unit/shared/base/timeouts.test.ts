@@ -1,12 +1,10 @@
 /** Each client names the step at which a real socket has stalled, and the step's advice reaches the operator. */
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { httpProbe } from '../../../../src/cli/doctor/probe.ts';
 import { toVaultFailure } from '../../../../src/controller/delivery/credential-source.ts';
-import type {
-  DelayReason,
-  DeliveryReport,
-} from '../../../../src/controller/delivery/reporters/delivery-report.ts';
+import type { DeliveryReport } from '../../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { failedRequest, refusal } from '../../../../src/pod/login/push/push-selector.ts';
 import { explainReadError } from '../../../../src/pod/secrets/read/read-errors.ts';
@@ -15,10 +13,12 @@ import { connectionRemedy } from '../../../../src/shared/base/connection-problem
 import { lookUpOthersFirst } from '../../../../src/shared/base/other-node.ts';
 import { createKubeClient } from '../../../../src/shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../../src/shared/kube/api/kube-error.ts';
+import { diagnoseRequest } from '../../../../src/shared/vault/client/outage.ts';
 import { createVaultClient } from '../../../../src/shared/vault/client/vault-client.ts';
 import { vaultFailure } from '../../../../src/shared/vault/client/vault-error.ts';
+import type { Symptom } from '../../../../src/shared/wire/problems/starting-pods.ts';
 import { encodeAnswer, parseReply } from '../../../../src/shared/wire/push-answer.ts';
-import { parseFailure } from '../../../../src/shared/wire/termination.ts';
+import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
 import { push } from '../../../support/delivery/pushing.ts';
 import { namedRole } from '../../../support/delivery/roles.ts';
 import {
@@ -45,8 +45,8 @@ const STEPS = [
 
 const ca = IDENTITY.certificate;
 const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
-const waiting = (reason: DelayReason) =>
-  ({ kind: 'waiting', pod, role: namedRole('web'), reason }) as const;
+const waiting = (symptom: Symptom) =>
+  ({ kind: 'waiting', pod, role: namedRole('web'), symptom }) as const;
 const eventFor = (report: DeliveryReport) =>
   eventForReport(report, undefined, { serviceNamespace: 'kv', service: 'kv' })?.message ?? '';
 
@@ -75,8 +75,8 @@ for (const { step, stallAt, says, advice } of STEPS) {
     );
     assertNamesStep(error.message);
 
-    const { kind: problem, detail, timeout } = toVaultFailure(error);
-    assertNamesStep(eventFor(waiting({ kind: 'vault-unavailable', problem, detail, timeout })));
+    const { detail, vaultCause: cause } = toVaultFailure(error);
+    assertNamesStep(eventFor(waiting({ reason: 'vault-unavailable', detail, cause })));
 
     // The step is a field of the answer, so the controller needs none of the pod's words to find it.
     const answer = { ...refusal('vault-unreachable', ''), ...failedRequest(error) };
@@ -84,7 +84,7 @@ for (const { step, stallAt, says, advice } of STEPS) {
     assertNamesStep(answer.reason);
     const reply = parseReply(503, encodeAnswer(answer));
     assert.ok(reply.kind === 'answered');
-    const answered = eventFor(waiting({ ...reply, detail: reply.reason }));
+    const answered = eventFor(waiting({ reason: reply.result, ...reply.diagnosis }));
 
     const unread = explainReadError(
       error,
@@ -92,10 +92,12 @@ for (const { step, stallAt, says, advice } of STEPS) {
       undefined,
       { role: 'web' },
     );
-    const ended = [error.detail, unread.message].map((text) => {
-      const failure = parseFailure(`vault-unavailable: ${text}`) ?? assert.fail();
-      return eventFor({ kind: 'init-failed', pod, failure, isReported: false });
-    });
+    const ended = [new InitError('vault-unavailable', diagnoseRequest(error)), unread].map(
+      (one) => {
+        const failure = parseFailure(encodeFailure(one)) ?? assert.fail();
+        return eventFor({ kind: 'init-failed', pod, failure, isReported: false });
+      },
+    );
     for (const event of [answered, ...ended]) {
       assertNamesStep(event);
       assert.match(
@@ -151,13 +153,13 @@ test("when Vault refuses the connection, the Events advise once, and don't name 
   const error = await createVaultClient({ address: 'https://127.0.0.1:1', ca }, virtualClock())
     .send({ name: 'try the test', method: 'GET', path: 'test' })
     .then(() => assert.fail('it succeeded'), vaultFailure);
-  const { kind: problem, detail } = toVaultFailure(error);
+  const { detail } = toVaultFailure(error);
   const answer = { ...refusal('vault-unreachable', ''), ...failedRequest(error) };
   const reply = parseReply(503, encodeAnswer(answer));
   assert.ok(reply.kind === 'answered');
   for (const reason of [
-    { kind: 'vault-unavailable', problem, detail } as const,
-    { ...reply, detail: reply.reason },
+    { reason: 'vault-unavailable', detail } as const,
+    { reason: reply.result, ...reply.diagnosis },
   ]) {
     const event = eventFor(waiting(reason));
     assert.match(event, /ECONNREFUSED/);

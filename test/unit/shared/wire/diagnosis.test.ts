@@ -14,7 +14,6 @@ import {
 import { encodeFailure, InitError, parseFailure } from '../../../../src/shared/wire/termination.ts';
 
 const GRANT = { namespace: 'shop', read: ['secret/a'], write: ['pki/b'] };
-const NOTHING = { grant: undefined, cause: undefined };
 const RULE = 'the policy of the AppRole web needs: path "a/b" { capabilities = ["read"] }';
 
 /** Each diagnosis, with the sentence that 1.0.0 writes and looks for. Never change those sentences. */
@@ -37,41 +36,33 @@ function understood(body: string | object, secrets: Secret[] = []) {
   const text = typeof body === 'string' ? body : JSON.stringify({ ...FAILED, ...body });
   const reply = parseReply(507, text, secrets);
   assert.ok(reply.kind === 'answered');
-  return { message: reply.reason, diagnosis: reply.diagnosis };
+  return reply.diagnosis;
 }
 
 for (const [what, [diagnosis, sentence]] of Object.entries(CASES)) {
-  const expected = { message: sentence, diagnosis: { ...NOTHING, ...diagnosis } };
+  const reason = 'secret-denied';
+  const termination = encodeFailure(new InitError(reason, diagnosis));
 
   test(`${what} is understood from the fields of an answer, whatever its sentence says`, () => {
     const reworded = { ...JSON.parse(answerWith(diagnosis)), reason: 'in other words' };
-    assert.deepEqual(understood(reworded), expected);
+    assert.deepEqual(understood(reworded), diagnosis);
   });
 
-  test(`${what} is understood from a released init container`, () => {
-    assert.deepEqual(understood({ reason: sentence }), expected);
-    const reason = 'secret-denied';
-    assert.deepEqual(parseFailure(`${reason}: ${sentence}`), { reason, ...expected });
+  test(`${what} is understood from the fields of a termination message`, () => {
+    assert.deepEqual(parseFailure(termination), { reason, ...diagnosis });
   });
 
-  test(`${what} reaches a released controller in its sentence, with nothing added`, () => {
+  test(`${what} without fields, as from 1.0.0, stays a text`, () => {
+    assert.deepEqual(parseFailure(`${reason}: ${sentence}`), { reason, text: sentence });
+  });
+
+  // If the JSON had a `text`, 1.0.0 would read only the fields.
+  test(`${what} reaches a controller of 1.0.0 in its sentence`, () => {
     assert.equal(JSON.parse(answerWith(diagnosis)).reason, sentence);
-    const error = new InitError('secret-denied', diagnosis);
-    assert.equal(encodeFailure(error), `secret-denied: ${sentence}`);
+    const [line, json = ''] = termination.split('\n');
+    assert.deepEqual([line, JSON.parse(json).text], [`${reason}: ${sentence}`, undefined]);
   });
 }
-
-test("a released init container's advice about engines is dropped, and its grant is understood", () => {
-  const reason =
-    'denied; to allow it, list each further KV engine under engines, and add this line under grants in access.yaml: - {namespaces: [shop], read: [secret/a], write: [pki/b]}';
-  const { message, diagnosis } = understood({ reason });
-  assert.deepEqual(diagnosis, { ...NOTHING, text: 'denied', grant: GRANT });
-  assert.doesNotMatch(message ?? '', /engines/);
-});
-
-test('the text of a diagnosis is not searched', () => {
-  assert.deepEqual(understood(answerWith({ text: RULE })), { message: RULE, diagnosis: undefined });
-});
 
 test('the longest answer is one that a controller still reads', () => {
   const grant = {
@@ -91,10 +82,10 @@ test('invalid and unknown fields are left out', () => {
     { grant: { ...GRANT, read: ['secret/*', 'sys/raw', 'a/../b', 'a/b\n', 7], write: 'pki/b' } },
   ]) {
     const diagnosis = { text: 'denied', ...wrong };
-    assert.deepEqual(understood({ diagnosis }), { message: 'denied', diagnosis: undefined });
+    assert.deepEqual(understood({ diagnosis }), { text: 'denied' });
   }
   for (const diagnosis of [null, 7, [], { text: 7 }]) {
-    assert.equal(understood({ reason: RULE, diagnosis }).diagnosis?.cause, 'missing-rule');
+    assert.deepEqual(understood({ reason: RULE, diagnosis }), { text: RULE });
   }
 });
 
@@ -106,7 +97,7 @@ test('no field repeats the wrapping token or a control character', () => {
   ]) {
     const answer = answerWith({ text: `${token}\n`, grant, cause: 'old-kubelet' });
     const read = understood(answer, [new Secret(token)]);
-    assert.equal(read.diagnosis?.text, '[secret]\\x0a');
+    assert.equal(read.text, '[secret]\\x0a');
     assert.ok(!JSON.stringify(read).includes(token));
   }
 });

@@ -58,7 +58,12 @@ for (const [result, status] of Object.entries(STATUS_OF) as [Result, number][]) 
   test(`S21 the answer ${result} is understood`, async () => {
     const answer = { result, reason: 'why', tokenUsed: true };
     const response = respond(`${status} X`, encodeAnswer(answer));
-    await assertReply(response, { kind: 'answered', ...answer });
+    await assertReply(response, {
+      kind: 'answered',
+      result,
+      tokenUsed: true,
+      diagnosis: { text: 'why' },
+    });
   });
 }
 

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { IneligibleReason } from '../../../../../src/controller/delivery/eligibility.ts';
-import type {
-  DelayReason,
-  DeliveryReport,
-} from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
+import type { DeliveryReport } from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { explainReadError } from '../../../../../src/pod/secrets/read/read-errors.ts';
 import { requestFor } from '../../../../../src/pod/secrets/read/request.ts';
 import type { PodNotice } from '../../../../../src/shared/kube/events/events-api.ts';
-import { HttpFailure } from '../../../../../src/shared/vault/client/http-round-trip.ts';
+import { diagnoseRequest } from '../../../../../src/shared/vault/client/outage.ts';
 import { RetryableVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
+import type { VaultCause } from '../../../../../src/shared/wire/diagnosis.ts';
+import type { Symptom } from '../../../../../src/shared/wire/problems/starting-pods.ts';
 import type { Result } from '../../../../../src/shared/wire/push-answer.ts';
 import {
   encodeFailure,
@@ -28,16 +27,16 @@ function ineligible(reason: IneligibleReason, detail = ''): DeliveryReport {
   return { kind: 'ineligible', pod: POD, reason, detail };
 }
 
-function waiting(reason: DelayReason): DeliveryReport {
-  return { kind: 'waiting', pod: POD, role, reason };
+function waiting(symptom: Symptom): DeliveryReport {
+  return { kind: 'waiting', pod: POD, role, symptom };
 }
 
-function answered(result: Result, detail: string): DeliveryReport {
-  return waiting({ kind: 'answered', result, detail });
+function answered(result: Result, text: string, cause?: VaultCause): DeliveryReport {
+  return waiting({ reason: result, text, cause });
 }
 
-function vaultSays(problem: 'unreachable' | 'token-invalid'): DeliveryReport {
-  return waiting({ kind: 'vault-unavailable', problem, detail: 'its words' });
+function vaultSays(cause?: 'token-invalid'): DeliveryReport {
+  return waiting({ reason: 'vault-unavailable', cause, detail: 'its words' });
 }
 
 function intercepted(
@@ -49,11 +48,11 @@ function intercepted(
 const FAILED: readonly [what: string, DeliveryReport, urgency?: PodNotice['urgency']][] = [
   [
     'S14 a role that Vault does not have',
-    waiting({ kind: 'role-missing', role, detail: 'role "web" does not exist' }),
+    waiting({ reason: 'role-missing', role, detail: 'role "web" does not exist' }),
   ],
   [
     'S14 a policy that denies the role',
-    waiting({ kind: 'role-denied', role, detail: 'permission denied' }),
+    waiting({ reason: 'role-denied', role, detail: 'permission denied' }),
   ],
   ['S9 a role that no rule allows', ineligible('not-authorized', 'web')],
   [
@@ -67,10 +66,10 @@ const FAILED: readonly [what: string, DeliveryReport, urgency?: PodNotice['urgen
   ['a role_id that does not fit', answered('login-refused', 'invalid role or secret ID')],
   [
     'an init container that cannot be reached',
-    waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: 'timed out connecting' }),
+    waiting({ reason: 'not-listening', address: '10.0.0.1:50000', detail: 'timed out connecting' }),
     'patient',
   ],
-  ['a Vault that is away', vaultSays('unreachable'), 'patient'],
+  ['a Vault that is away', vaultSays(), 'patient'],
   ['a dead token', vaultSays('token-invalid')],
   ['a suspected interception', intercepted('suspected'), 'urgent'],
   ['a possible interception', intercepted('possible'), 'urgent'],
@@ -88,7 +87,7 @@ for (const [what, report, urgency = 'usual'] of FAILED) {
 }
 
 test('the warning about a single failed login is held back', () => {
-  const reason = { kind: 'answered', result: 'vault-unreachable', detail: 'sealed' } as const;
+  const reason = { reason: 'vault-unreachable', text: 'sealed' } as const;
   assert.equal(eventForReport(waiting({ ...reason, tokenUsed: true }))?.urgency, 'patient');
 });
 
@@ -138,24 +137,28 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
   const messageOf = (report: DeliveryReport) =>
     eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' })?.message ?? '';
   const command = `| kubectl -n home exec -i service/kv -- kubernetes-vault doctor pod ${POD.namespace}/${POD.name} --network-policies -`;
-  const blocked = waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: 'timeout' });
+  const blocked = waiting({
+    reason: 'not-listening',
+    address: '10.0.0.1:50000',
+    detail: 'timeout',
+  });
   for (const report of [blocked, answered('vault-unreachable', 'timeout')]) {
     assert.ok(messageOf(report).endsWith(command), messageOf(report));
   }
   assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /kubectl/);
   const closed = messageOf(
-    waiting({ kind: 'not-listening', address: '10.0.0.1:50000', detail: '', isBothWays: true }),
+    waiting({ reason: 'not-listening', address: '10.0.0.1:50000', detail: '', isBothWays: true }),
   );
   assert.match(closed, /network-policies\.md.*platform team\.$/);
   const detail = 'HTTP 429 from https://vault';
   const throttled = new RetryableVaultError('throttled', 'read', detail);
   const login = { role: 'web', serviceAccountLogin: undefined };
   const failures = [
-    new InitError('vault-unavailable', detail),
+    new InitError('vault-unavailable', diagnoseRequest(throttled)),
     explainReadError(throttled, requestFor('secret/db'), undefined, login),
   ].map((error) => parseFailure(encodeFailure(error)));
   for (const report of [
-    answered('vault-unreachable', detail),
+    answered('vault-unreachable', detail, 'throttled'),
     ...failures.map((failure) => ({ kind: 'init-waiting', pod: POD, failure }) as const),
   ]) {
     assert.doesNotMatch(messageOf(report), /kubectl/);
@@ -164,16 +167,45 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
 });
 
 test('an Event about Vault’s certificate leads to its guide, and not to NetworkPolicies', () => {
-  const cause = Object.assign(new Error(), { code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
-  const { message: detail } = new HttpFailure(cause, 'https://vault:8200', false);
-  const failure = parseFailure(encodeFailure(new InitError('vault-unavailable', detail)));
+  const detail = 'the certificate is not trusted';
+  const error = new RetryableVaultError('unreachable', '', detail, { reason: 'bad-certificate' });
+  const failure = parseFailure(
+    encodeFailure(new InitError('vault-unavailable', diagnoseRequest(error))),
+  );
   for (const report of [
-    answered('vault-unreachable', detail),
-    waiting({ kind: 'vault-unavailable', problem: 'unreachable', detail }),
+    answered('vault-unreachable', detail, 'bad-certificate'),
+    waiting({ reason: 'vault-unavailable', cause: 'bad-certificate', detail }),
     { kind: 'init-waiting', pod: POD, failure } as const,
   ]) {
     const event = eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' });
     assert.match(event?.message ?? '', /replace the pod \(docs\/how-to\/new-ca\.md/);
     assert.doesNotMatch(event?.message ?? '', /NetworkPolicy/);
   }
+});
+
+for (const name of [
+  'the node',
+  'a: path "b"',
+  'Vault is sealed',
+  'HTTP 429',
+  'the TCP connection timed out',
+]) {
+  test(`a field named ${name} changes neither the advice nor who is asked`, () => {
+    const pod = { ...POD, approle: POD.namespace, usesNamespaceRole: true };
+    const eventFor = (field: string) => {
+      const error = new InitError('secret-unusable', `the field ${field} is not base64`);
+      const failure = parseFailure(encodeFailure(error));
+      return eventForReport({ kind: 'init-waiting', pod, failure })?.message;
+    };
+    assert.equal(eventFor(name), eventFor('FIELD')?.replace('FIELD', name));
+  });
+}
+
+test('a grant that a pod of 1.0.0 has only in its words is quoted', () => {
+  const pod = { ...POD, approle: POD.namespace, usesNamespaceRole: true };
+  const text = `a/b is outside the pod's folder; to allow it, add this line under grants in access.yaml: - {namespaces: [${POD.namespace}], read: [a/b]}`;
+  const failure = parseFailure(
+    `secret-denied: ${text}\n{"mistakes":[{"kind":"no-grant","path":"a/b"}]}`,
+  );
+  assert.ok(eventForReport({ kind: 'init-waiting', pod, failure })?.message.includes(`“${text}”`));
 });

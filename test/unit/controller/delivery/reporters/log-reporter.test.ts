@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import type { IneligibleReason } from '../../../../../src/controller/delivery/eligibility.ts';
-import { explainIneligible } from '../../../../../src/controller/delivery/explain/ineligible.ts';
 import type { DeliveryReport } from '../../../../../src/controller/delivery/reporters/delivery-report.ts';
 import { logDeliveryReport } from '../../../../../src/controller/delivery/reporters/log-reporter.ts';
+import { explain } from '../../../../../src/shared/wire/problems/starting-pods.ts';
 import { anyCharacter } from '../../../../support/any-character.ts';
 import { aPod } from '../../../../support/delivery/pods.ts';
 import { answered, leading } from '../../../../support/delivery/rig.ts';
@@ -68,8 +68,8 @@ const OBSTACLES: readonly IneligibleReason[] = [
 test('S5 each reason why a pod is not eligible is explained with its detail, which cannot close the quotes', async () => {
   await fc.assert(
     fc.property(fc.constantFrom(...OBSTACLES), fc.string(), (by, detail) => {
-      const { message, remedy } = explainIneligible({ reason: by, detail });
-      const plain = explainIneligible({ reason: by, detail: '%' }).message;
+      const { message, remedy } = explain({ reason: by, detail });
+      const plain = explain({ reason: by, detail: '%' }).message;
       assert.ok(
         message === plain.replace('%', () => detail.replaceAll('"', "'")) &&
           String(remedy).length > 5,

@@ -6,6 +6,7 @@ import {
 } from '../../../../../src/controller/delivery/reporters/metrics-reporter.ts';
 import { createMetrics } from '../../../../../src/shared/telemetry/metrics/metrics.ts';
 import { FinalVaultError } from '../../../../../src/shared/vault/client/vault-error.ts';
+import { reasonOfAnswer } from '../../../../../src/shared/vault/client/vault-reason.ts';
 import { aPod, manyPods } from '../../../../support/delivery/pods.ts';
 import { leading, type Rig } from '../../../../support/delivery/rig.ts';
 import { readSamples, sampleOf } from '../../../../support/telemetry/read-metrics.ts';
@@ -319,7 +320,11 @@ for (const [what, kind, detail, hasWorked, stuck] of [
       await rig.exchanges(earlier);
     }
     await rig.sees(web);
-    await rig.ends('mint', new FinalVaultError(kind, 'POST secret-id', detail), web);
+    await rig.ends(
+      'mint',
+      new FinalVaultError(kind, 'POST secret-id', detail, { reason: reasonOfAnswer(404, detail) }),
+      web,
+    );
     if (kind === 'denied') await rig.ends('lookUpSelf', undefined);
     assert.deepEqual(await series('pods_stuck'), [`${stuck} 1`]);
     assert.equal((await series(MINT_FAILURES)).length, stuck.includes('platform') ? 1 : 0);
@@ -350,16 +355,19 @@ for (const answer of ['login-refused', 'pin-mismatch'] as const) {
   });
 }
 
-for (const [reason, stuck] of [
-  ['Vault is sealed: unseal it', 'platform,'],
-  ['Vault did not deliver secret/db: too many requests (HTTP 429)', 'platform,'],
-  ['the volume is full', 'app,shop'],
+for (const [cause, stuck] of [
+  ['sealed', 'platform,'],
+  ['throttled', 'platform,'],
+  [undefined, 'app,shop'],
 ] as const) {
-  test(`a pod that has logged in, and answers "${reason}", is stuck for ${stuck}`, async () => {
+  test(`a pod that has logged in, and answers with the cause ${cause}, is stuck for ${stuck}`, async () => {
     const { rig, series } = await measured();
     await rig.sees(web);
     await rig.mints(web);
-    await rig.answers(web, 'write-failed', { reason, tokenUsed: true });
+    await rig.answers(web, 'write-failed', {
+      diagnosis: { text: 'Vault is sealed', cause },
+      tokenUsed: true,
+    });
     assert.deepEqual(await series('pods_stuck'), [`write-failed,${stuck} 1`]);
   });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explainInitFailure } from '../../../../../src/controller/delivery/explain/pod-failures.ts';
+import { explain } from '../../../../../src/shared/wire/problems/starting-pods.ts';
 import { parseFailure } from '../../../../../src/shared/wire/termination.ts';
 import { aPod, CREDS } from '../../../../support/secrets/started-pod.ts';
 
@@ -39,7 +39,7 @@ test("a malformed line gets an example from the pod's own folder", async () => {
   };
   for (const env of ['KEY', 'KEY = db#password', 'KEY = https://vault/db#password']) {
     using rig = await aPod({ env, environment });
-    const { remedy } = explainInitFailure(
+    const { remedy } = explain(
       parseFailure(rig.pod.runs[0]?.termination() ?? '') ?? assert.fail(),
       {},
     );

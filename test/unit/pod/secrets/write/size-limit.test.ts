@@ -33,8 +33,8 @@ async function isRefused(secrets: string, spec?: ModelPodSpec): Promise<boolean>
 test('a new pod over the limit gets no file, and is told which annotation to raise', async () => {
   using rig = await podWith(lines('abcde'));
   const failure = parseFailure(rig.pod.runs[0]?.termination() ?? '');
-  assert.deepEqual(failure?.diagnosis?.mistakes, [{ kind: 'secrets-too-large' }]);
-  assert.match(failure.message, /pod\.boostport\.com\/vault-limits-memory/);
+  assert.deepEqual(failure?.mistakes, [{ kind: 'secrets-too-large' }]);
+  assert.match(failure.text, /pod\.boostport\.com\/vault-limits-memory/);
   assert.deepEqual([rig.pod.isReady, rig.pod.file('a')], [false, undefined]);
 });
 

@@ -1,4 +1,4 @@
-import type { RoleName } from '../../shared/wire/role-name.ts';
+import type { RoleName } from './role-name.ts';
 
 /** An AppRole for which the controller mints secret_ids. */
 export type Role = NamedRole | NamespaceRole;

@@ -16,9 +16,7 @@ import { isDeniedByGuard } from '../../../../src/shared/kube/guard.ts';
 import { decodePod } from '../../../../src/shared/kube/pod-facts.ts';
 import { ANNOTATION } from '../../../../src/shared/wire/annotations.ts';
 import { PROBE_ANSWER } from '../../../../src/shared/wire/policy-protocol.ts';
-import { saysPodHasNotConnected } from '../../../../src/shared/wire/released-sentences.ts';
 import { PROBE_WARNING_PREFIX } from '../../../../src/shared/wire/secret-problem.ts';
-import { SECTIONS } from '../../../../tools/messages/sections.ts';
 import { CHART } from '../../../support/chart/helm.ts';
 import type { KubeObject } from '../../../support/chart/rendered-chart.ts';
 import { asPod } from '../../../support/kube/pod-json.ts';
@@ -78,13 +76,6 @@ test("each denial by a guard is recognized as the guard's", async () => {
     const denied = Promise.reject(refusalError('patch', { code: 422, status: { message } }));
     assert.equal(await isDeniedByGuard(denied), true);
   }
-});
-
-test('the doctor recognizes the Event of a pod that has not connected, and no other', () => {
-  const samples = SECTIONS.flatMap(({ messages }) => messages)
-    .filter(({ message }) => saysPodHasNotConnected(message))
-    .map(({ sample }) => sample);
-  assert.deepEqual(samples, ['not-listening, both ways']);
 });
 
 test('the marks that are stored in workloads, Events and Vault keep their released words', () => {
