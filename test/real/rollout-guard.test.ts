@@ -13,9 +13,9 @@ import {
   writeRecord,
 } from '../../src/controller/rollouts/records-api.ts';
 import {
-  remedyForRefusal,
-  remedyForRefusedRecord,
-} from '../../src/controller/rollouts/report/refusal-remedies.ts';
+  explainRefusedPatch,
+  explainRefusedRecord,
+} from '../../src/controller/rollouts/report/refusals.ts';
 import type { RolloutPod } from '../../src/controller/rollouts/rollout-pod.ts';
 import {
   claimAnnotations,
@@ -28,8 +28,7 @@ import { loadSettings } from '../../src/shared/config/load-settings.ts';
 import { findCredentials } from '../../src/shared/kube/api/credentials.ts';
 import { createKubeClient, type KubeClient } from '../../src/shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../src/shared/kube/api/kube-error.ts';
-import { DEPLOYMENT } from '../../src/shared/kube/workloads/deployment.ts';
-import { kindOf, rbacRuleFor } from '../../src/shared/kube/workloads/kinds.ts';
+import { kindOf } from '../../src/shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../src/shared/wire/annotations.ts';
 import { encodeExpiry, RECORD_CONFIG_MAP } from '../../src/shared/wire/revision-record.ts';
 import { namespaceOf } from '../../src/shared/wire/secret-changes.ts';
@@ -308,7 +307,7 @@ const refusalOf = (attempt: () => Promise<unknown>) =>
   until('it is refused', () =>
     attempt().then(
       () => undefined,
-      (error) => asKubeError(error).detail,
+      (error) => asKubeError(error),
     ),
   );
 
@@ -436,9 +435,9 @@ async function assertRemedy(variant: string, ofDoctor?: RegExp): Promise<void> {
   const cause = `not-recorded, ${variant}`;
   const refusal = await refusalOf(() => write(String(performance.now())));
   assert.match(
-    String(remedyForRefusedRecord(refusal)),
+    String(explainRefusedRecord(refusal).remedy),
     adviceFor('VaultVersionsNotRecorded', cause),
-    refusal,
+    refusal.detail,
   );
   assert.match(
     await doctorOnRecord(),
@@ -533,7 +532,7 @@ for (const [kind, spec, actions, remedy] of [
     await asAdministrator(list, 'create');
     await assertRemedy(remedy);
     assert.match(
-      remedyForRefusal(await refusalOf(roll), rbacRuleFor(DEPLOYMENT)),
+      String(explainRefusedPatch(await refusalOf(roll), ownerOf('Deployment')).remedy),
       adviceFor('VaultVersionsNotRecorded', `not-recorded, ${remedy}`),
     );
     const expression = `request.userInfo.username != 'system:serviceaccount:${RELEASE.namespace}:${ACCOUNT}'`;

@@ -1,7 +1,7 @@
 /** Whatever has happened to a workload, a good value and a good release reach all its pods, and then it is left alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionsOf } from '../../src/controller/rollouts/report/conditions.ts';
+import { problemsOf } from '../../src/controller/rollouts/report/problems.ts';
 import type { Random } from '../../src/shared/base/clock.ts';
 import { parseVersions } from '../../src/shared/wire/versions.ts';
 import { messageFor } from '../support/messages.ts';
@@ -113,7 +113,7 @@ class Storm {
 
   #followAdvice(): void {
     const web = this.#web;
-    const conditions = this.#world.followed().flatMap((workload) => conditionsOf(workload));
+    const conditions = this.#world.followed().flatMap((workload) => problemsOf(workload));
     const advice = conditions.map(({ remedy }) => remedy).join('\n');
     // The deletion that follows a change of the template is no advice by itself.
     const [, pod] = /kubectl(?<!template has changed.*) delete pod (\S+)/.exec(advice) ?? [];

@@ -402,8 +402,16 @@ test('a report that was cut is not pinned', async () => {
 });
 
 for (const [code, message, remedy] of [
-  [403, 'exceeded quota: objects', adviceFor('VaultVersionsNotRecorded', 'not-recorded, quota')],
-  [403, 'User "x" cannot patch resource "configmaps"', /resourceNames: .kubernetes-vault-versions/],
+  [
+    403,
+    'configmaps is forbidden: exceeded quota: objects',
+    adviceFor('VaultVersionsNotRecorded', 'not-recorded, quota'),
+  ],
+  [
+    403,
+    'configmaps is forbidden: User "x" cannot patch resource "configmaps"',
+    /resourceNames: .kubernetes-vault-versions/,
+  ],
 ] as const) {
   test(`if the record is refused (${message}), rollouts go on with a warning, until it is allowed`, async () => {
     const world = new RolloutWorld(5);

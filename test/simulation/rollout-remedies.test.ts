@@ -1,7 +1,7 @@
 /** Each case causes a warning, does what its remedy says, and expects all pods to end up with the latest value. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionsOf } from '../../src/controller/rollouts/report/conditions.ts';
+import { problemsOf } from '../../src/controller/rollouts/report/problems.ts';
 import { adviceFor } from '../support/messages.ts';
 import type { WorkloadSpec } from '../support/rollouts/model-workload.ts';
 import { API, aRunningWorkload } from '../support/rollouts/rollout-world.ts';
@@ -99,7 +99,7 @@ for (const [reason, { spec, cause, remedy, follow }] of Object.entries(CASES)) {
     await advanceSeconds(reason === 'no-new-pod' ? 700 : 60);
     const condition = world
       .followed()
-      .flatMap((workload) => conditionsOf(workload))
+      .flatMap((workload) => problemsOf(workload))
       .find((one) => one.reason === reason);
     assert.match(String(condition?.remedy ?? world.conditions().join()), remedy);
     await follow(running);

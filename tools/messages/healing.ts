@@ -28,52 +28,52 @@ const member = { name: 'db-0', owner: { ...owner, kind: 'StatefulSet', name: 'db
 const REVOKED = { revokedPaths: ['database/creds/shop.db'] };
 
 const HOLDS: readonly Hold[] = [
-  { kind: 'in-progress' },
-  { kind: 'not-ready', subject: 'web-7d4b9c-k5m2p' },
-  { kind: 'no-replacement' },
-  { kind: 'no-vault' },
-  { kind: 'missed-again' },
-  { kind: 'last-replica' },
-  { kind: 'last-attempt' },
-  { kind: 'restoring', subject: 'web-1' },
-  { kind: 'budget', subject: 'web' },
-  { kind: 'over-quota', subject: 'compute' },
-  { kind: 'not-recreated' },
-  { kind: 'job-started' },
-  { kind: 'exempt' },
-  { kind: 'unguarded' },
-  { kind: 'tainted-node' },
-  { kind: 'refused', missingRules: ['{apiGroups: [""], resources: [pods], verbs: [delete]}'] },
-  { kind: 'refused', detail: '400 admission webhook "freeze.example" denied the request' },
+  { reason: 'in-progress' },
+  { reason: 'not-ready', subject: 'web-7d4b9c-k5m2p' },
+  { reason: 'no-replacement' },
+  { reason: 'no-vault' },
+  { reason: 'missed-again' },
+  { reason: 'last-replica' },
+  { reason: 'last-attempt' },
+  { reason: 'restoring', subject: 'web-1' },
+  { reason: 'budget', subject: 'web' },
+  { reason: 'over-quota', subject: 'compute' },
+  { reason: 'not-recreated' },
+  { reason: 'job-started' },
+  { reason: 'exempt' },
+  { reason: 'unguarded' },
+  { reason: 'tainted-node' },
+  { reason: 'refused', missingRule: '{apiGroups: [""], resources: [pods], verbs: [delete]}' },
+  { reason: 'refused', detail: '400 admission webhook "freeze.example" denied the request' },
 ];
 
 /** Further reasons, as a pod with an expiring secret shows them. */
 const EXPIRY_HOLDS: readonly Hold[] = [
-  { kind: 'last-call', detail: formatTime(NOW) },
-  { kind: 'too-short' },
-  { kind: 'other-release' },
-  { kind: 'bad-version' },
-  { kind: 'no-policy' },
-  { kind: 'stale-watch' },
-  { kind: 'other-address', detail: 'https://valut.example.com:8200' },
-  { kind: 'no-init-image', subject: 'report-29384750-x7k2p' },
-  { kind: 'later', detail: formatTime(NOW) },
-  { kind: 'same-end' },
-  { kind: 'pod-refused' },
-  { kind: 'over-quota', subject: 'compute' },
-  { kind: 'recreate' },
+  { reason: 'last-call', detail: formatTime(NOW) },
+  { reason: 'too-short' },
+  { reason: 'other-release' },
+  { reason: 'bad-version' },
+  { reason: 'no-policy' },
+  { reason: 'stale-watch' },
+  { reason: 'other-address', detail: 'https://valut.example.com:8200' },
+  { reason: 'no-init-image', subject: 'report-29384750-x7k2p' },
+  { reason: 'later', detail: formatTime(NOW) },
+  { reason: 'same-end' },
+  { reason: 'pod-refused' },
+  { reason: 'over-quota', subject: 'compute' },
+  { reason: 'recreate' },
 ];
 
 const REVOCATION_HOLDS: readonly Hold[] = [
-  { kind: 'last-pod', subject: 'db-0' },
-  { kind: 'no-secrets', subject: 'db-2' },
-  { kind: 'budget', subject: 'db' },
-  { kind: 'too-often' },
+  { reason: 'last-pod', subject: 'db-0' },
+  { reason: 'no-secrets', subject: 'db-2' },
+  { reason: 'budget', subject: 'db' },
+  { reason: 'too-often' },
 ];
 
 function leaseWarning(sample: string, known: Partial<Deadline>, hold?: Hold): Message[] {
   const usual = { revokedPaths: [], noticedAt: NOW, latestStopAt: NOW, rollout: 'none' } as const;
-  const of = hold?.kind === 'recreate' ? replica() : member;
+  const of = hold?.reason === 'recreate' ? replica() : member;
   return expiringPod(sample, describeReplacement({ ...usual, pod: of, ...known }, hold));
 }
 
@@ -102,14 +102,14 @@ function warning(sample: string, missed: Replica, hold?: Hold): Message[] {
     healing: remedyFor(
       missed,
       hold,
-      missed.owner.kind === 'Deployment' && hold?.kind !== 'recreate',
+      missed.owner.kind === 'Deployment' && hold?.reason !== 'recreate',
     ),
   });
 }
 
 function obsoleteWarning(hold: Hold): Message[] {
   const { missed: _, ...obsolete } = replica();
-  return eventOf(`obsolete, healing-${hold.kind}`, {
+  return eventOf(`obsolete, healing-${hold.reason}`, {
     kind: 'ineligible',
     pod,
     reason: 'init-container-obsolete',
@@ -136,8 +136,8 @@ export const HEALING: Section = {
     ...writtenBy('obsolete', (outputs) =>
       reportDeletion(outputs, { cause: 'obsolete', pod: replica() }, { ...owner, uid: 'uid' }),
     ),
-    ...obsoleteWarning({ kind: 'in-progress' }),
-    ...obsoleteWarning({ kind: 'unguarded' }),
+    ...obsoleteWarning({ reason: 'in-progress' }),
+    ...obsoleteWarning({ reason: 'unguarded' }),
     ...writtenBy('corrected', (outputs) =>
       reportDeletion(
         outputs,
@@ -148,16 +148,16 @@ export const HEALING: Section = {
     ...writtenBy('no-replacement', (outputs) =>
       reportNoReplacement(outputs, { ...owner, uid: 'uid' }),
     ),
-    ...HOLDS.flatMap((hold) => warning(hold.kind, replica(), hold)),
-    ...(['missed-again', 'last-replica'] as const).flatMap((kind) =>
+    ...HOLDS.flatMap((hold) => warning(hold.reason, replica(), hold)),
+    ...(['missed-again', 'last-replica'] as const).flatMap((reason) =>
       warning(
-        `${kind}, StatefulSet`,
+        `${reason}, StatefulSet`,
         { ...replica(), name: 'db-0', owner: { ...owner, kind: 'StatefulSet' } },
-        { kind },
+        { reason },
       ),
     ),
-    ...warning('recreate', replica(), { kind: 'recreate' }),
-    ...warning('other-release', { ...replica(), ...member }, { kind: 'other-release' }),
+    ...warning('recreate', replica(), { reason: 'recreate' }),
+    ...warning('other-release', { ...replica(), ...member }, { reason: 'other-release' }),
     ...[false, true].flatMap((isRevoked) =>
       writtenBy(isRevoked ? 'revoked' : 'expiring', (outputs) =>
         reportDeletion(
@@ -167,8 +167,8 @@ export const HEALING: Section = {
         ),
       ),
     ),
-    ...EXPIRY_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.kind}`, {}, hold)),
-    ...REVOCATION_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.kind}`, REVOKED, hold)),
+    ...EXPIRY_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.reason}`, {}, hold)),
+    ...REVOCATION_HOLDS.flatMap((hold) => leaseWarning(`healing-${hold.reason}`, REVOKED, hold)),
     ...(['planned', 'under-way', 'none'] as const).flatMap((rollout) =>
       leaseWarning(`rollout ${rollout}`, { rollout }),
     ),

@@ -23,7 +23,7 @@ const ONCE_A_YEAR = '0 0 1 1 *';
 const RECONNECTS = quoting('src/bin/controller/pod-watch.ts', 'reconnects to the API server');
 const CANNOT_KEEP_UP = quoting('src/shared/wire/unfit.ts', 'keep up with the changes of pods');
 const WAITS_FOR_WATCH = quoting(
-  'src/controller/rollouts/report/conditions.ts',
+  'src/shared/wire/problems/workloads/rollouts.ts',
   'watch of pods has caught up',
 );
 

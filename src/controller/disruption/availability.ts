@@ -1,9 +1,10 @@
 /** Which pods serve, and whether the app would have one left. */
 
 import { formatTime } from '../../shared/base/duration.ts';
+import type { Maybe } from '../../shared/base/rules.ts';
 import type { Replica } from '../pods/replica.ts';
 import { type Candidate, type Disruption, hasExpired } from './disruption.ts';
-import type { MaybeHold } from './holds.ts';
+import type { Hold } from './holds.ts';
 
 /** An app that has run for this long without its secrets may well work without them. */
 export const ESTABLISHED_MS = 3_600_000;
@@ -33,18 +34,18 @@ export function isSteady(pod: Replica, now: number, minReadyMs = 0): boolean {
 }
 
 /** A replacement can fail for a reason that nothing shows, and a pod may work although its lease looks revoked. */
-export function stopsLastPod(disruption: Disruption): MaybeHold {
+export function stopsLastPod(disruption: Disruption): Maybe<Hold> {
   const { cause, pod, targets, pods, life, now } = disruption;
   if (leavesWorkingPod(disruption)) return false;
   if (cause === 'missed') {
     const isEstablished = pods.some(({ createdAt }) => now - createdAt >= ESTABLISHED_MS);
-    return isEstablished && isServing(disruption, now) && { kind: 'last-replica' };
+    return isEstablished && isServing(disruption, now) && { reason: 'last-replica' };
   }
   if (life === undefined || life.latestStopAt <= now) return false;
   const detail = formatTime(life.latestStopAt);
-  if (cause === 'expiry') return { kind: 'last-call', detail };
+  if (cause === 'expiry') return { reason: 'last-call', detail };
   const mayWork = targets.some((one) => one.isReady || mayRecover(one, now));
-  return mayWork && { kind: 'last-pod', subject: pod.name, detail };
+  return mayWork && { reason: 'last-pod', subject: pod.name, detail };
 }
 
 function leavesWorkingPod({ cause, pod, targets, pods, now }: Disruption): boolean {

@@ -11,30 +11,32 @@ import {
 import { quoted } from '../../shared/base/explanation.ts';
 import type { KubeError } from '../../shared/kube/api/kube-error.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
-import { AWAIT_RESTORE, describeRestore } from '../../shared/kube/volume-restore.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
+import {
+  describeOtherAddress,
+  FINISH_UPGRADE,
+} from '../../shared/wire/problems/workloads/rollouts.ts';
+import { AWAIT_RESTORE, describeRestore } from '../../shared/wire/volume-restore.ts';
 import type { Limits } from './limits.ts';
 
 /** Why a pod is not stopped now. */
 export interface Hold {
-  readonly kind: keyof typeof REMEDIES;
+  readonly reason: keyof typeof REMEDIES;
   /** The pod, PodDisruptionBudget or ResourceQuota that is in the way. */
   readonly subject?: string;
   /** A time, an address or an error. */
   readonly detail?: string;
-  /** The RBAC rules without which the API server denies the controllers' requests. */
-  readonly missingRules?: readonly string[];
+  /** The RBAC rule without which the API server denies the controllers' request. */
+  readonly missingRule?: string | undefined;
   /** What has to be fetched before the rules can go on. */
   readonly missing?: keyof Limits;
 }
 
-export type MaybeHold = Hold | false | undefined;
-
 interface Parts {
   /** The name, time or error that the hold has. */
   readonly detail: string;
-  readonly missingRules: readonly string[];
+  readonly missingRule: string | undefined;
   readonly owner: Owner;
   readonly kubectl: (words: string) => Remedy;
   /** How to replace the pod oneself. A remedy has this only if nothing speaks against the replacement. */
@@ -46,13 +48,6 @@ const WAIT = forApp`wait for the controllers to replace it; if they can't, this 
 const ONCE = 'the controllers will replace it once';
 const WONT = "the controllers won't replace it, because";
 const REPAIR = "to avoid that, repair the rollout, as the workload's Events advise";
-
-export const FINISH_UPGRADE =
-  "if the upgrade's controllers don't become ready, correct the address or roll the kubernetes-vault chart back (docs/how-to/upgrading.md#roll-back)";
-
-export function describeOtherAddress(address: string): string {
-  return `an unfinished upgrade of kubernetes-vault gives new pods a different Vault address, ${address}`;
-}
 
 type Remedies = Readonly<Record<string, (parts: Parts) => AssignedAdvice>>;
 
@@ -131,10 +126,10 @@ const OTHER_OBSTACLES = {
     holdsBack(
       forPlatform`the ValidatingAdmissionPolicy that limits their deletions is not in effect (an upgrade of the chart restores it)`,
     ),
-  refused: ({ detail, missingRules, holdsBack }) =>
+  refused: ({ detail, missingRule, holdsBack }) =>
     holdsBack(
-      missingRules.length > 0
-        ? forPlatform`they are missing the RBAC rule ${missingRules.join(' and the rule ')} (docs/reference/healing.md#the-guard)`
+      missingRule
+        ? forPlatform`they are missing the RBAC rule ${missingRule} (docs/reference/healing.md#the-guard)`
         : forPlatform`their request has failed with ${quoted(detail)}`,
     ),
 } satisfies Remedies;
@@ -142,17 +137,17 @@ const OTHER_OBSTACLES = {
 export const REMEDIES = { ...EXPECTED, ...SIGNS_OF_FAILURE, ...OTHER_OBSTACLES };
 
 /** A pod stays while a request that the rules depend on fails. */
-export function holdForFailures(...errors: readonly [KubeError, ...KubeError[]]): Hold {
-  const missingRules = errors.flatMap((error) => (!error.retryable && error.missingRule) || []);
-  return { kind: 'refused', detail: errors[0].detail, missingRules };
+export function holdForFailure(error: KubeError): Hold {
+  const missingRule = error.retryable ? undefined : error.missingRule;
+  return { reason: 'refused', detail: error.detail, missingRule };
 }
 
-export function isExpected({ kind }: Hold): boolean {
-  return kind in EXPECTED;
+export function isExpected({ reason }: Hold): boolean {
+  return reason in EXPECTED;
 }
 
-export function isSignOfFailure({ kind }: Hold): boolean {
-  return kind in SIGNS_OF_FAILURE;
+export function isSignOfFailure({ reason }: Hold): boolean {
+  return reason in SIGNS_OF_FAILURE;
 }
 
 export function explainHold(owner: Owner, hold: Hold, byHand: Remedy): Remedy {
@@ -160,8 +155,8 @@ export function explainHold(owner: Owner, hold: Hold, byHand: Remedy): Remedy {
   const holdsBack = (why: Remedy) =>
     forApp`the controllers won't replace it, because ${why}; to do it yourself, ${byHand}`;
   const detail = hold.subject ?? hold.detail ?? '';
-  const { missingRules = [] } = hold;
-  return REMEDIES[hold.kind]({ detail, missingRules, owner, kubectl, byHand, holdsBack });
+  const { missingRule } = hold;
+  return REMEDIES[hold.reason]({ detail, missingRule, owner, kubectl, byHand, holdsBack });
 }
 
 export function findRefusal(namespace: string): Remedy {

@@ -1,10 +1,11 @@
 /** What the workload's other pods show about how a replacement would fare. */
 
+import type { Maybe } from '../../shared/base/rules.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Replica } from '../pods/replica.ts';
 import { isSteady } from './availability.ts';
 import { type Deletion, type Disruption, hasExpired, lacksPods } from './disruption.ts';
-import type { Hold, MaybeHold } from './holds.ts';
+import type { Hold } from './holds.ts';
 
 /** A wait for a pod is reported after this long. */
 const PATIENCE_MS = 300_000;
@@ -14,21 +15,21 @@ const RECREATED_WITHIN_MS = 30_000;
 const LOST_AFTER_MS = 60_000;
 
 /** A pod whose secret is running out has no time to wait for the others. */
-export function volumesAreBeingRestored({ pod, pods, life }: Disruption): MaybeHold {
+export function volumesAreBeingRestored({ pod, pods, life }: Disruption): Maybe<Hold> {
   const restoring = (life ? [pod] : pods).find((one) => one.isBeingRestored);
-  return restoring && { kind: 'restoring', subject: restoring.name };
+  return restoring && { reason: 'restoring', subject: restoring.name };
 }
 
-export function lastDeletionIsUnreplaced(disruption: Disruption): MaybeHold {
+export function lastDeletionIsUnreplaced(disruption: Disruption): Maybe<Hold> {
   const { pod, pods, history, facts, now } = disruption;
   const last = history?.last;
   // An earlier leader may have deleted a pod that is terminating, or a rollout for the same secret.
-  if (!last) return pods.some((one) => isEnding(one, now)) && { kind: 'in-progress' };
+  if (!last) return pods.some((one) => isEnding(one, now)) && { reason: 'in-progress' };
   // If the same pod is still there, the request may have been lost, and repeating it does no harm.
   if (last.replacedBy || last.uid === pod.uid) return false;
   const isScaledDown = last.desiredPods > (facts?.desiredPods ?? 0);
   const isAwaited = !isScaledDown && (last.wasReady || now - last.at < LOST_AFTER_MS);
-  return isAwaited && { kind: isOverdue(last, now) ? 'no-replacement' : 'in-progress' };
+  return isAwaited && { reason: isOverdue(last, now) ? 'no-replacement' : 'in-progress' };
 }
 
 /** Whether the deleted pod should have a replacement by now. */
@@ -36,22 +37,22 @@ export function isOverdue({ at, goneAt }: Deletion, now: number): boolean {
   return now >= (goneAt === undefined ? at + PATIENCE_MS : goneAt + RECREATED_WITHIN_MS);
 }
 
-export function newPodLacksSecrets(disruption: Disruption): MaybeHold {
+export function newPodLacksSecrets(disruption: Disruption): Maybe<Hold> {
   const pod = unprovenPods(disruption).find((one) => isWitness(one, disruption) && !one.hasSecrets);
   return pod && waitFor(pod, disruption, 'no-secrets');
 }
 
-export function newPodsAreRefused(disruption: Disruption): MaybeHold {
+export function newPodsAreRefused(disruption: Disruption): Maybe<Hold> {
   const refusedAt = disruption.facts?.refusedAt;
   if (!refusedAt) return false;
   // If an equal pod has been admitted since, the refusal is about another release.
   const isOver = disruption.pods.some(
     (pod) => isLikeReplacement(pod, disruption) && pod.createdAt > refusedAt,
   );
-  return !isOver && { kind: 'pod-refused' };
+  return !isOver && { reason: 'pod-refused' };
 }
 
-export function newPodIsNotReady(disruption: Disruption): MaybeHold {
+export function newPodIsNotReady(disruption: Disruption): Maybe<Hold> {
   const { pods, facts, plan, now } = disruption;
   // A pod beyond the replicas that has no node may only need the room of an old pod.
   const isComplete = pods.filter(steadyTest(disruption)).length >= (facts?.desiredPods ?? 0);
@@ -63,19 +64,19 @@ export function newPodIsNotReady(disruption: Disruption): MaybeHold {
   return awaited && waitFor(awaited, disruption);
 }
 
-export function memberIsDown(disruption: Disruption): MaybeHold {
+export function memberIsDown(disruption: Disruption): Maybe<Hold> {
   const { pod, pods } = disruption;
   const isUp = steadyTest(disruption);
   const down = kindOf(pod.owner).needsQuorum && pods.find((one) => one !== pod && !isUp(one));
   return down && waitFor(down, disruption);
 }
 
-export function replicaIsMissing(disruption: Disruption): MaybeHold {
+export function replicaIsMissing(disruption: Disruption): Maybe<Hold> {
   const isMissing =
     lacksPods(disruption.facts) ||
     memberHasEnded(disruption) ||
     failingReleaseHidesLoss(disruption);
-  return isMissing && { kind: 'no-replacement' };
+  return isMissing && { reason: 'no-replacement' };
 }
 
 /** A StatefulSet's status counts a pod that has ended until it is removed, but the leader no longer has such a pod. */
@@ -129,8 +130,12 @@ function isEnding({ gracePeriodEndsAt }: Replica, now: number): boolean {
 }
 
 /** Waiting for another pod is expected at first. The reason names that pod once it is late. */
-function waitFor(pod: Replica, { plan, now }: Disruption, kind: Hold['kind'] = 'not-ready'): Hold {
-  if ((pod.isReady && !pod.isTerminating) || isEnding(pod, now)) return { kind: 'in-progress' };
+function waitFor(
+  pod: Replica,
+  { plan, now }: Disruption,
+  reason: Hold['reason'] = 'not-ready',
+): Hold {
+  if ((pod.isReady && !pod.isTerminating) || isEnding(pod, now)) return { reason: 'in-progress' };
   const isLate = now - pod.createdAt >= Math.min(plan?.patienceMs ?? Infinity, PATIENCE_MS);
-  return isLate ? { kind, subject: pod.name } : { kind: 'in-progress' };
+  return isLate ? { reason, subject: pod.name } : { reason: 'in-progress' };
 }

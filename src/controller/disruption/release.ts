@@ -1,12 +1,13 @@
 /** Whether a deleted pod would come back with the release that it has. */
 
+import type { Maybe } from '../../shared/base/rules.ts';
 import type { Replica } from '../pods/replica.ts';
 import type { Disruption, WorkloadState } from './disruption.ts';
-import type { MaybeHold } from './holds.ts';
+import type { Hold } from './holds.ts';
 
-export function replacementWouldDiffer({ pod, plan, facts }: Disruption): MaybeHold {
-  if (plan) return plan.difference && { kind: plan.difference };
-  return facts && appliesDeferredRelease(pod, facts) && { kind: 'other-release' };
+export function replacementWouldDiffer({ pod, plan, facts }: Disruption): Maybe<Hold> {
+  if (plan) return plan.difference && { reason: plan.difference };
+  return facts && appliesDeferredRelease(pod, facts) && { reason: 'other-release' };
 }
 
 /** A StatefulSet recreates such a pod with its earlier revision. */

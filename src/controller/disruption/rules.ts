@@ -5,11 +5,12 @@
  */
 
 import { formatTime } from '../../shared/base/duration.ts';
+import type { Maybe } from '../../shared/base/rules.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { recreatesPods } from '../pods/replica.ts';
 import { isServing, stopsLastPod } from './availability.ts';
 import { type Candidate, type Cause, type Disruption, hasExpired } from './disruption.ts';
-import type { Hold, MaybeHold } from './holds.ts';
+import type { Hold } from './holds.ts';
 import type { Limits } from './limits.ts';
 import * as others from './other-pods.ts';
 import { replacementWouldDiffer } from './release.ts';
@@ -19,9 +20,9 @@ export type Case = Cause | 'rollout' | 'paced-rollout' | 'planned-rotation' | 'd
 
 export interface Rule {
   /** A rule that waits for another pod gives `in-progress` at first. */
-  readonly reasons: readonly Hold['kind'][];
+  readonly reasons: readonly Hold['reason'][];
   readonly when: string;
-  readonly test: (disruption: Disruption) => MaybeHold;
+  readonly test: (disruption: Disruption) => Maybe<Hold>;
   /** Until this has been fetched, the pod is kept. */
   readonly needs?: keyof Limits;
   /** Such a pod is passed over, so it holds up no other. */
@@ -43,14 +44,14 @@ export const RULES: readonly Rule[] = [
   {
     reasons: ['not-recreated'],
     when: 'It is owned by an operator, or has no owner',
-    test: ({ pod }) => !recreatesPods(pod.owner) && { kind: 'not-recreated' },
+    test: ({ pod }) => !recreatesPods(pod.owner) && { reason: 'not-recreated' },
     isAboutPod: true,
   },
   {
     reasons: ['job-started'],
     when: 'It belongs to a Job, and has started',
     test: ({ pod: { owner, missed } }) =>
-      kindOf(owner).runsToCompletion && missed?.started !== 'nothing' && { kind: 'job-started' },
+      kindOf(owner).runsToCompletion && missed?.started !== 'nothing' && { reason: 'job-started' },
     isAboutPod: true,
     except: { obsolete: NEVER_STARTED },
   },
@@ -59,8 +60,8 @@ export const RULES: readonly Rule[] = [
     when: "A newer pod's secret expires at the same time, as when a CA is about to expire; or the secret's lifetime is under a minute",
     test: ({ plan, life }) =>
       plan?.hasFixedEnd
-        ? { kind: 'same-end' }
-        : life && life.lifetimeMs < MIN_LIFETIME_MS && { kind: 'too-short' },
+        ? { reason: 'same-end' }
+        : life && life.lifetimeMs < MIN_LIFETIME_MS && { reason: 'too-short' },
     isAboutPod: true,
     except: { rollout: 'a secret with a short lifetime never starts a rollout' },
   },
@@ -74,7 +75,7 @@ export const RULES: readonly Rule[] = [
   {
     reasons: ['exempt'],
     when: 'Its workload is [exempt](#exempt-a-workload)',
-    test: ({ facts }) => facts?.blockedBy === 'exempt' && { kind: 'exempt' },
+    test: ({ facts }) => facts?.blockedBy === 'exempt' && { reason: 'exempt' },
   },
   {
     reasons: ['restoring'],
@@ -84,20 +85,20 @@ export const RULES: readonly Rule[] = [
   {
     reasons: ['missed-again'],
     when: 'The admission policy has missed the replacement of a deleted pod. A new leader tries once more',
-    test: ({ history }) => history?.isMissedAgain && { kind: 'missed-again' },
+    test: ({ history }) => history?.isMissedAgain && { reason: 'missed-again' },
     except: { rollout: 'each change starts only one rollout' },
   },
   {
     reasons: ['too-often'],
     when: 'It is under 10 minutes old and its lease was revoked, and 20 such pods have already been deleted',
-    test: ({ history }) => history?.isThrottled && { kind: 'too-often' },
+    test: ({ history }) => history?.isThrottled && { reason: 'too-often' },
     except: { rollout: 'rollouts have a rate limit of their own' },
   },
   {
     reasons: ['recreate'],
     when: 'It is the only pod of a Deployment with `Recreate`, and its app has started, so the app would run twice',
     test: ({ pod, facts }) =>
-      facts?.neverRunsTwice && (pod.missed?.started ?? 'app') === 'app' && { kind: 'recreate' },
+      facts?.neverRunsTwice && (pod.missed?.started ?? 'app') === 'app' && { reason: 'recreate' },
     except: { rollout: 'a rollout stops the old pod first', obsolete: NEVER_STARTED },
   },
   {
@@ -135,13 +136,13 @@ export const RULES: readonly Rule[] = [
   {
     reasons: ['last-attempt'],
     when: 'Its Job has no retries left',
-    test: ({ facts }) => facts?.isLastAttempt && { kind: 'last-attempt' },
+    test: ({ facts }) => facts?.isLastAttempt && { reason: 'last-attempt' },
   },
   {
     reasons: ['no-vault'],
     when: "The controllers can't use Vault",
     needs: 'hasVault',
-    test: ({ limits }) => !limits.hasVault && { kind: 'no-vault' },
+    test: ({ limits }) => !limits.hasVault && { reason: 'no-vault' },
     except: { rollout: 'every rollout checks Vault just before it starts' },
   },
   {
@@ -149,8 +150,8 @@ export const RULES: readonly Rule[] = [
     when: 'The leader has no current copy of the workload, or a request that one of these rules depends on has failed',
     test: ({ plan, facts }) =>
       facts
-        ? (plan?.generation ?? facts.generation) !== facts.generation && { kind: 'changed' }
-        : { kind: 'not-checked' },
+        ? (plan?.generation ?? facts.generation) !== facts.generation && { reason: 'changed' }
+        : { reason: 'not-checked' },
   },
   {
     reasons: ['bad-version', 'no-vault'],
@@ -158,7 +159,7 @@ export const RULES: readonly Rule[] = [
     needs: 'namedVersions',
     test: ({ limits: { namedVersions } }) =>
       namedVersions !== 'readable' && {
-        kind: namedVersions === 'lost' ? 'bad-version' : 'no-vault',
+        reason: namedVersions === 'lost' ? 'bad-version' : 'no-vault',
       },
     except: { rollout: ALWAYS_CHECKED },
   },
@@ -166,14 +167,14 @@ export const RULES: readonly Rule[] = [
     reasons: ['no-policy'],
     when: 'Its replacement requires the admission policy, which is not in effect',
     needs: 'lacksPolicy',
-    test: ({ limits }) => limits.lacksPolicy && { kind: 'no-policy' },
+    test: ({ limits }) => limits.lacksPolicy && { reason: 'no-policy' },
   },
   {
     reasons: ['other-address'],
     when: "Its replacement would get [a different Vault address](#a-wrong-vault-address) from the one in the leader's own release",
     needs: 'otherAddress',
     test: ({ limits: { otherAddress: detail } }) =>
-      typeof detail === 'string' && { kind: 'other-address', detail },
+      typeof detail === 'string' && { reason: 'other-address', detail },
     except: { rollout: ALWAYS_CHECKED },
   },
   {
@@ -181,14 +182,14 @@ export const RULES: readonly Rule[] = [
     when: "The namespace's newest pod [can't run the init image](#a-missing-init-image) that the replacement would get",
     needs: 'podWithBadInitImage',
     test: ({ limits: { podWithBadInitImage: subject } }) =>
-      typeof subject === 'string' && { kind: 'no-init-image', subject },
+      typeof subject === 'string' && { reason: 'no-init-image', subject },
     except: { obsolete: 'its replacement shows whether the corrected image works' },
   },
   {
     reasons: ['tainted-node'],
     when: "Its DaemonSet doesn't tolerate a `NoSchedule` taint of its node",
     needs: 'isNodeTainted',
-    test: ({ limits }) => limits.isNodeTainted && { kind: 'tainted-node' },
+    test: ({ limits }) => limits.isNodeTainted && { reason: 'tainted-node' },
     except: { rollout: 'one tainted node would block the update of all other nodes' },
   },
   {
@@ -196,7 +197,7 @@ export const RULES: readonly Rule[] = [
     when: 'A ResourceQuota that covers the pod is exceeded, for any resource that the pod requests. For a missed pod whose app has started, it is enough that the quota for CPU or memory is full',
     needs: 'exceededQuotas',
     test: ({ limits: { exceededQuotas: [subject] = [] } }) =>
-      subject !== undefined && { kind: 'over-quota', subject },
+      subject !== undefined && { reason: 'over-quota', subject },
   },
   {
     reasons: ['budget'],
@@ -215,7 +216,7 @@ export const RULES: readonly Rule[] = [
     reasons: ['unguarded'],
     when: '[The guard](#the-guard) is not in effect',
     needs: 'isGuarded',
-    test: ({ limits }) => !limits.isGuarded && { kind: 'unguarded' },
+    test: ({ limits }) => !limits.isGuarded && { reason: 'unguarded' },
     except: { rollout: 'rollouts have a guard of their own' },
   },
   // The rules about time come last, so that any other reason is reported while there is time to act.
@@ -229,7 +230,7 @@ export const RULES: readonly Rule[] = [
     reasons: ['later'],
     when: 'Its secret [is not yet close to expiry](#expiring-pods)',
     test: ({ plan: { replaceAt = 0 } = {}, now }) =>
-      now < replaceAt && { kind: 'later', detail: formatTime(replaceAt) },
+      now < replaceAt && { reason: 'later', detail: formatTime(replaceAt) },
     except: {
       rollout: 'starting early leaves time to fix a failure',
       revocation: 'the secret may have stopped working',
@@ -241,7 +242,7 @@ export const RULES: readonly Rule[] = [
     reasons: ['stale-watch'],
     when: "The leader's watch is [behind](../explanation/elections.md#when-an-api-server-fails), or a consistent read shows a change of the workload's pods that the watch hasn't delivered",
     needs: 'arePodsConfirmed',
-    test: ({ limits }) => !limits.arePodsConfirmed && { kind: 'stale-watch' },
+    test: ({ limits }) => !limits.arePodsConfirmed && { reason: 'stale-watch' },
     except: { rollout: ALWAYS_CHECKED },
   },
 ];
@@ -254,7 +255,7 @@ export function findHold(disruption: Disruption, rules = RULES): Hold | undefine
   for (const { test, needs, except = {} } of rules) {
     if (cases.some((one) => one in except)) continue;
     if (needs && disruption.limits[needs] === undefined)
-      return { kind: 'not-checked', missing: needs };
+      return { reason: 'not-checked', missing: needs };
     const hold = test(disruption);
     if (hold) return hold;
   }
@@ -278,8 +279,8 @@ function casesOf(disruption: Disruption): Case[] {
   return [...cases, 'rollout'];
 }
 
-function exceedsBudget({ method, facts, limits }: Disruption): MaybeHold {
+function exceedsBudget({ method, facts, limits }: Disruption): Maybe<Hold> {
   const stops = method === 'rollout' ? (facts?.maxUnavailable ?? 1) : 1;
   const budget = limits.budgets?.find(({ disruptionsAllowed }) => disruptionsAllowed < stops);
-  return budget && { kind: 'budget', subject: budget.name };
+  return budget && { reason: 'budget', subject: budget.name };
 }

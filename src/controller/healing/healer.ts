@@ -59,7 +59,7 @@ export class Healer extends PodKeeper<Replica, Disposable> {
     const candidate = expiringCandidate(pod, deadline);
     const hold = isNear(deadline, this.#deps.clock.wallClock())
       ? this.#workloads.get(ownerKey(pod.owner))?.healing?.holdOf(candidate)
-      : ({ kind: 'later', detail: formatTime(deadline.replaceAt) } as const);
+      : ({ reason: 'later', detail: formatTime(deadline.replaceAt) } as const);
     return findHoldInPod(candidate) ?? hold;
   }
 

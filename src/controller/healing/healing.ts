@@ -9,7 +9,7 @@ import { POLICY_LOADING_MS } from '../../shared/kube/policy-probe.ts';
 import { findCause } from '../delivery/missing-container.ts';
 import { ESTABLISHED_MS } from '../disruption/availability.ts';
 import { type Candidate, type Cause, type Deletion, lacksPods } from '../disruption/disruption.ts';
-import { type Hold, holdForFailures, isExpected } from '../disruption/holds.ts';
+import { type Hold, holdForFailure, isExpected } from '../disruption/holds.ts';
 import type { InitImages } from '../disruption/init-images.ts';
 import type { ConfirmPods } from '../disruption/known-pods.ts';
 import {
@@ -112,7 +112,7 @@ export class Healing {
   }
 
   holdOf(candidate: Candidate): Hold | undefined {
-    if (this.#onTaintedNodes.has(candidate.pod.uid)) return { kind: 'tainted-node' };
+    if (this.#onTaintedNodes.has(candidate.pod.uid)) return { reason: 'tainted-node' };
     return this.#waits.get(queueOf(candidate))?.hold;
   }
 
@@ -148,7 +148,11 @@ export class Healing {
       const limits = candidate.cause === 'missed' ? { lacksPolicy: false } : {};
       const hold = await this.#attempt(candidate, limits, term, signal);
       if (hold === undefined) break;
-      if (candidate.cause === 'correction' && !isExpected(hold) && hold.kind !== earlier?.hold.kind)
+      if (
+        candidate.cause === 'correction' &&
+        !isExpected(hold) &&
+        hold.reason !== earlier?.hold.reason
+      )
         reportKeptFailure(this.#deps, candidate.pod, hold);
       waits.set(queue, { hold, limits, retryAt: clock.now() + retryDelay(hold) });
     }
@@ -156,7 +160,7 @@ export class Healing {
   }
 
   #stillWaits(candidate: Candidate, { hold, limits, retryAt }: Wait): boolean {
-    const hasEnded = isAboutTime(hold) && this.#findHold(candidate, limits)?.kind !== hold.kind;
+    const hasEnded = isAboutTime(hold) && this.#findHold(candidate, limits)?.reason !== hold.reason;
     return !hasEnded && this.#deps.clock.now() < retryAt;
   }
 
@@ -218,13 +222,14 @@ export class Healing {
     signal: AbortSignal,
   ): Promise<Hold | undefined> {
     // The usual wait for a replacement costs no request.
-    if (this.#findHold(candidate, limits)?.kind === 'in-progress') return { kind: 'in-progress' };
+    if (this.#findHold(candidate, limits)?.reason === 'in-progress')
+      return { reason: 'in-progress' };
     try {
       this.facts = await getWorkload(this.#deps.kube, workloadOf(candidate), signal);
       return await this.#replace(candidate, limits, term, signal).catch(ignoreChange);
     } catch (error) {
       const failure = asKubeError(error);
-      return failure.kind === 'notFound' ? { kind: 'not-recreated' } : holdForFailures(failure);
+      return failure.kind === 'notFound' ? { reason: 'not-recreated' } : holdForFailure(failure);
     }
   }
 
@@ -241,8 +246,8 @@ export class Healing {
     let hold = this.#findHold(candidate, limits);
     for (; hold?.missing; hold = this.#findHold(candidate, limits))
       Object.assign(limits, { [hold.missing]: await this.#read(hold.missing, pod, signal) });
-    if (hold?.kind === 'changed') onOutdated(pod.owner);
-    if (hold?.kind === 'tainted-node') {
+    if (hold?.reason === 'changed') onOutdated(pod.owner);
+    if (hold?.reason === 'tainted-node') {
       this.#onTaintedNodes.set(pod.uid, clock.now() + SLOW_RETRY_MS);
       return undefined;
     }
@@ -328,13 +333,13 @@ function workloadOf({ pod, plan }: Candidate): Owner {
   return plan ? pod.owner : (pod.builtInOwner ?? pod.owner);
 }
 
-function isAboutTime({ kind }: Hold): boolean {
-  return kind === 'later' || kind === 'last-call' || kind === 'last-pod';
+function isAboutTime({ reason }: Hold): boolean {
+  return reason === 'later' || reason === 'last-call' || reason === 'last-pod';
 }
 
 function retryDelay(hold: Hold): number {
-  if (hold.kind === 'in-progress') return 0;
-  if (hold.kind === 'changed') return REFETCH_MS;
+  if (hold.reason === 'in-progress') return 0;
+  if (hold.reason === 'changed') return REFETCH_MS;
   return isAboutTime(hold) ? RECHECK_MS : RETRY_MS;
 }
 

@@ -24,7 +24,7 @@ export function findReplacement(
     const { isLastPod, pod } = deadline;
     return describeReplacement(
       deadline,
-      isLastPod ? { kind: 'last-pod', subject: pod.name } : undefined,
+      isLastPod ? { reason: 'last-pod', subject: pod.name } : undefined,
     );
   }
   const hold = healer.holdOf(uid, deadline);
@@ -43,7 +43,7 @@ export function describeReplacement(
   const known = { revokedPaths, noticedAt, ...(deadline.hasWaitingPod && { hasWaitingPod: true }) };
   const workload = kubectlName(pod.owner);
   if (hold) {
-    const obstacle = { workload, reason: hold.kind, subject: hold.subject ?? '' };
+    const obstacle = { workload, reason: hold.reason, subject: hold.subject ?? '' };
     const remedy = remedyForExpiring(deadline, hold);
     return { ...known, remedy, ...(!isExpected(hold) && { obstacle }) };
   }

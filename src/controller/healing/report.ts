@@ -53,7 +53,7 @@ function describeCause({ cause, life }: Candidate): string {
 export function reportKeptFailure({ logger }: EventReporterDeps, pod: Replica, hold: Hold): void {
   const remedy = explainHold(pod.owner, hold, advise`run: ${replaceCommand(pod, false)}`);
   logger.warn(
-    { pod: `${pod.owner.namespace}/${pod.name}`, reason: hold.kind, remedy: String(remedy) },
+    { pod: `${pod.owner.namespace}/${pod.name}`, reason: hold.reason, remedy: String(remedy) },
     'the pod has failed with a secret that has since changed in Vault, but cannot be replaced yet',
   );
 }
@@ -83,12 +83,12 @@ export function remedyFor(
   const { missed } = pod;
   if (missed?.isHelped === false) return undefined;
   const when = missed && !canSurge ? 'choose a time when this replica can be down, and ' : '';
-  const restarts = missed !== undefined && (canSurge || hold?.kind === 'recreate');
+  const restarts = missed !== undefined && (canSurge || hold?.reason === 'recreate');
   const byHand = advise`${when}run: ${replaceCommand(pod, restarts)}`;
   // The release that someone has deferred may be all that a missed pod needs.
   const accept =
-    hold?.kind === 'other-release' ? advise`; to apply the other release instead, ${byHand}` : '';
-  return advise`${explainHold(pod.owner, hold ?? { kind: 'in-progress' }, byHand)}${accept}`;
+    hold?.reason === 'other-release' ? advise`; to apply the other release instead, ${byHand}` : '';
+  return advise`${explainHold(pod.owner, hold ?? { reason: 'in-progress' }, byHand)}${accept}`;
 }
 
 /** Completes the warning about a pod whose secret is running out. */
@@ -97,7 +97,7 @@ export function remedyForExpiring(
   hold: Hold,
 ): Remedy {
   // A restart is no way out if rollouts don't work, except that it is the only way to honor Recreate.
-  const restarts = hold.kind === 'recreate';
+  const restarts = hold.reason === 'recreate';
   const command = replaceCommand(pod, restarts);
   const byHand =
     revokedPaths.length === 0

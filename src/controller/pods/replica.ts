@@ -6,13 +6,13 @@ import { hasValidName, type Owner, ownerOf, revisionOf } from '../../shared/kube
 import { hasEnded, type PodFacts } from '../../shared/kube/pod-facts.ts';
 import { decodeQuotaUse, type QuotaUse } from '../../shared/kube/resource-quota.ts';
 import type { UnservedRequest } from '../../shared/kube/unserved-request.ts';
-import { isBeingRestored } from '../../shared/kube/volume-restore.ts';
 import { asksForRollouts } from '../../shared/kube/workloads/blocking-setting.ts';
 import { DEPLOYMENT } from '../../shared/kube/workloads/deployment.ts';
 import { kindOf } from '../../shared/kube/workloads/kinds.ts';
 import { ANNOTATION } from '../../shared/wire/annotations.ts';
 import type { ObjectMeta, Pod, PodStatus, Toleration } from '../../shared/wire/kubernetes.ts';
 import { ownsField } from '../../shared/wire/managed-fields.ts';
+import { isBeingRestored } from '../../shared/wire/volume-restore.ts';
 import { ineligibleWithoutContainer } from '../delivery/eligibility.ts';
 
 /** A pod of a workload. Times are in milliseconds since the Unix epoch. */

@@ -4,18 +4,20 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/base/clock.ts';
+import type { Explanation } from '../../shared/base/explanation.ts';
 import { asKubeError, isKubeError } from '../../shared/kube/api/kube-error.ts';
 import {
   MAX_DENIED_NAMESPACES,
   mayPatchSecret,
   type Writer,
 } from '../../shared/kube/writer-access.ts';
+import type { Symptom } from '../../shared/wire/problems/workloads.ts';
 import {
   namespaceOf,
   type SecretChange,
   type SecretChanges,
 } from '../../shared/wire/secret-changes.ts';
-import type { SecretWarning, Unchecked } from './decide/workload-status.ts';
+import { explainRefusedReview } from './report/refusals.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import { OVERDUE_AFTER_MS } from './schedule.ts';
 import type { Kube } from './workloads-api.ts';
@@ -29,7 +31,7 @@ interface Known {
   /** The writer that has reported that change, and when it last did (ms, monotonic). */
   heard?: { readonly writer: Writer; at: number };
   /** Why the API server has refused to review the last report about it. */
-  refusal?: string | undefined;
+  refusal?: Explanation | undefined;
 }
 
 export class RealSecrets {
@@ -64,21 +66,21 @@ export class RealSecrets {
     return this.#get(secret)?.change;
   }
 
-  whyUnfollowed(pod: RolloutPod): SecretWarning | undefined {
+  whyUnfollowed(pod: RolloutPod): Symptom<'unfollowed'> | undefined {
     const known = this.#usedBy(pod);
-    const detail = known.find(({ refusal }) => refusal)?.refusal;
-    if (detail !== undefined) return { reason: 'writer-unverified', detail };
+    const refusal = known.find((one) => one.refusal)?.refusal;
+    if (refusal) return { reason: 'writer-unverified', refusal };
     // A pod that also reads from Vault may well use Secrets that no writer keeps.
     if (!pod.hasOnlyRealSecrets || known.some(({ change }) => change)) return undefined;
     const waitedMs = this.#clock.now() - Math.max(pod.reportSeenAt, this.#startedAt);
     return waitedMs < FIRST_REPORT_MS ? undefined : { reason: 'no-writer' };
   }
 
-  whyUnchecked(pod: RolloutPod): Unchecked | undefined {
+  whyUnchecked(pod: RolloutPod): Symptom<'unchecked'> | undefined {
     const known = this.#usedBy(pod);
-    if (known.some((one) => this.#isSilent(one))) return 'writer-silent';
+    if (known.some((one) => this.#isSilent(one))) return { reason: 'writer-silent' };
     return pod.hasOnlyRealSecrets && !known.some(({ heard }) => heard)
-      ? 'not-checked-yet'
+      ? { reason: 'not-checked-yet' }
       : undefined;
   }
 
@@ -99,7 +101,7 @@ export class RealSecrets {
       if (denied.has(namespace) || denied.size >= MAX_DENIED_NAMESPACES) continue;
       const review = await mayPatchSecret(this.#kube, writer, secret).catch(asKubeError);
       if (isKubeError(review) && review.retryable) break;
-      if (isKubeError(review)) return noteRefusal(news, review.detail);
+      if (isKubeError(review)) return noteRefusal(news, explainRefusedReview(review));
       known.refusal = undefined;
       hasNews ||= review;
       if (!review) denied.add(namespace);
@@ -128,7 +130,7 @@ function accept(known: Known, change: SecretChange, heard: NonNullable<Known['he
 }
 
 /** A refusal is news too. */
-function noteRefusal(news: readonly { readonly known: Known }[], refusal: string): true {
+function noteRefusal(news: readonly { readonly known: Known }[], refusal: Explanation): true {
   for (const { known } of news) known.refusal = refusal;
   return true;
 }

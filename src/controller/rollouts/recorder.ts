@@ -12,6 +12,7 @@ import {
   type RevisionRecord,
 } from '../../shared/wire/revision-record.ts';
 import { listRecords, type RecordsDeps, writeRecord } from './records-api.ts';
+import { explainRefusedRecord } from './report/refusals.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import type { TrackedWorkloads } from './tracked-workloads.ts';
 
@@ -153,9 +154,9 @@ export class Recorder {
         error.kind === 'unreachable' || error.kind === 'throttled' || error.kind === 'conflict';
       this.#pending.set(namespace, clock.now() + (isTemporary ? RETRY_MS : intervalMs));
       if (isTemporary) return;
-      for (const workload of workloads.filter(({ revisions }) => revisions.length > 0)) {
-        workload.setRecordProblem({ reason: 'not-recorded', detail: error.detail });
-      }
+      const refusal = explainRefusedRecord(error);
+      for (const workload of workloads.filter(({ revisions }) => revisions.length > 0))
+        workload.setRecordProblem({ reason: 'not-recorded', refusal });
     }
   }
 }

@@ -10,6 +10,7 @@ import type { ConfirmPods } from '../disruption/known-pods.ts';
 import { otherAddressOf, type Policy } from '../disruption/limits.ts';
 import type { Progress } from './decide/workload-status.ts';
 import type { Fetcher } from './fetcher.ts';
+import { explainRefusedPatch } from './report/refusals.ts';
 import type { RolloutPod } from './rollout-pod.ts';
 import type { TrackedWorkload } from './tracked-workload.ts';
 import { namedPathsOf } from './vault-view.ts';
@@ -65,9 +66,9 @@ export class Starter {
       const path = pathsOf(workload).find((one) => unread.includes(one));
       const isOutage =
         failure?.retryable || (failure?.kind === 'denied' && workload.pods.some(needsPush));
-      const detail = isOutage ? failure.detail : path && `no current answer for ${path}`;
-      if (detail === undefined) await this.#start(workload, signal);
-      else this.#awaitVault(workload, detail);
+      const error = isOutage ? failure.detail : path && `no current answer for ${path}`;
+      if (error === undefined) await this.#start(workload, signal);
+      else this.#awaitVault(workload, error);
     };
     await Promise.all(due.map(start));
   }
@@ -106,10 +107,12 @@ export class Starter {
       const patched = await patchVersionsAnnotation(kube, owner, desired, signal);
       workload.setPatched(patched, changes, clock.wallClock());
     } catch (error) {
-      const { kind, reason, detail } = asKubeError(error);
+      const failure = asKubeError(error);
+      const { kind, reason } = failure;
       // The next tick fetches the workload again. That also shows whether a patch that got no response was applied.
       if (kind === 'conflict' || kind === 'unreachable' || reason === 'outage') return;
-      return this.#backOff(workload, { state: 'outdated', reason: 'refused', detail }, intervalMs);
+      const refusal = explainRefusedPatch(failure, owner);
+      return this.#backOff(workload, { state: 'outdated', reason: 'refused', refusal }, intervalMs);
     }
 
     this.#backOffAfterPatch(workload);
@@ -134,9 +137,9 @@ export class Starter {
   /** This also holds a rollout that would stop no pod first, because its stuck pod would cast suspicion on a good value. */
   async #findOtherAddress({ pods, facts, backoff }: TrackedWorkload): Promise<Progress | false> {
     const pod = pods.at(-1);
-    const detail = pod && (await otherAddressOf(this.#deps.policy, pod, facts).catch(asKubeError));
-    if (!isKubeError(detail))
-      return !!detail && { state: 'outdated', reason: 'other-address', detail };
+    const address = pod && (await otherAddressOf(this.#deps.policy, pod, facts).catch(asKubeError));
+    if (!isKubeError(address))
+      return !!address && { state: 'outdated', reason: 'other-address', address };
     // A rotation must not depend on the storage or the webhooks of Events, so the last answer stands.
     const last = backoff?.progress;
     return last?.state === 'outdated' && last.reason === 'other-address' && last;
@@ -150,8 +153,8 @@ export class Starter {
     return !(await this.#deps.confirmPods({ namespace, selector: facts.selector, pods }, signal));
   }
 
-  #awaitVault(workload: TrackedWorkload, detail: string): void {
-    this.#backOff(workload, { state: 'waiting', reason: 'vault-away', detail }, RETRY_MS);
+  #awaitVault(workload: TrackedWorkload, error: string): void {
+    this.#backOff(workload, { state: 'waiting', reason: 'vault-away', error }, RETRY_MS);
   }
 
   /**
@@ -168,7 +171,7 @@ export class Starter {
     } else if (facts?.controlledBy !== undefined) {
       this.#backOff(
         workload,
-        { state: 'outdated', reason: 'owned', detail: facts.controlledBy },
+        { state: 'outdated', reason: 'owned', owner: facts.controlledBy },
         Infinity,
       );
     } else {

@@ -4,6 +4,7 @@ import { TokenBucket } from '../../shared/base/token-bucket.ts';
 import type { Owner } from '../../shared/kube/owner.ts';
 import { canRollOut, kindOf } from '../../shared/kube/workloads/kinds.ts';
 import type { Life } from '../../shared/wire/life.ts';
+import type { Blocker, Symptom } from '../../shared/wire/problems/workloads.ts';
 import type { Revision } from '../../shared/wire/revision-record.ts';
 import { type Deadline, findDeadlines, firstToExpire, podsToRotate } from './decide/deadlines.ts';
 import { findInterruption, type Outage } from './decide/outage.ts';
@@ -19,12 +20,7 @@ import {
 } from './decide/revisions.ts';
 import type { Backoff, ObservedWorkload, RolloutLimits } from './decide/situation.ts';
 import { suspectsOf, trackSuspects } from './decide/suspects.ts';
-import type {
-  Blocker,
-  RecordProblem,
-  Unchecked,
-  WorkloadStatus,
-} from './decide/workload-status.ts';
+import type { WorkloadStatus } from './decide/workload-status.ts';
 import { type Evidence, judgePods, type Verdicts } from './evidence.ts';
 import type { GrantedVersion } from './granted-paths.ts';
 import type { LookUp } from './polled-path.ts';
@@ -88,14 +84,14 @@ export class TrackedWorkload implements ObservedWorkload {
   heldUpAt: number | undefined;
   /** Oldest first. */
   revisions: readonly Revision[] = [];
-  recordProblem: RecordProblem | undefined;
+  recordProblem: Symptom<'unfollowed'> | undefined;
   /** The reason why the controller cannot roll out this workload, if there is one. */
   blocker: Blocker | undefined;
   backoff: Backoff | undefined;
   limits: RolloutLimits | undefined;
   status = INITIAL_STATUS;
   outage: Outage | undefined;
-  unchecked: Unchecked | undefined = 'not-checked-yet';
+  unchecked: Symptom<'unchecked'> | undefined = { reason: 'not-checked-yet' };
   /** When `status.progress.state` last changed, in milliseconds since the Unix epoch. */
   lastTransitionAt: number;
   /** When the workload was last fetched from the API server (ms, monotonic). Undefined if it must be fetched again. */
@@ -180,7 +176,7 @@ export class TrackedWorkload implements ObservedWorkload {
     return this.pods.length > 0 && !mayReturn;
   }
 
-  setRecordProblem(problem: RecordProblem | undefined): void {
+  setRecordProblem(problem: Symptom<'unfollowed'> | undefined): void {
     this.recordProblem = problem;
     this.isDirty ||= problem !== undefined;
   }

@@ -11,8 +11,8 @@ import {
 } from '../../shared/vault/client/vault-error.ts';
 import { lookupSelf } from '../../shared/vault/token.ts';
 import { upToDateClient } from '../../shared/vault/up-to-date.ts';
+import type { Symptom } from '../../shared/wire/problems/workloads.ts';
 import { isSameVersion } from '../../shared/wire/versions.ts';
-import type { Unchecked } from './decide/workload-status.ts';
 import { type KvMetadata, readMetadata } from './kv-metadata.ts';
 import { isLeaseListPath, listLeases } from './lease-list.ts';
 import type { Mark, PolledPath, PollResult } from './polled-path.ts';
@@ -74,10 +74,10 @@ export class VersionPoller {
   }
 
   /** Returns why the results don't prove that the workload is current, if they don't. */
-  whyUnchecked(workload: SecretUser): Unchecked | undefined {
+  whyUnchecked(workload: SecretUser): Symptom<'unchecked'> | undefined {
     const checks = polledPathsOf(workload).flatMap((path) => this.#schedule.get(path) ?? []);
-    if (checks.some((one) => this.#schedule.isOverdue(one))) return 'check-overdue';
-    return checks.every(({ result }) => result) ? undefined : 'not-checked-yet';
+    if (checks.some((one) => this.#schedule.isOverdue(one))) return { reason: 'check-overdue' };
+    return checks.every(({ result }) => result) ? undefined : { reason: 'not-checked-yet' };
   }
 
   setWorkloads(namespace: string, workloads: readonly SecretUser[]): void {

@@ -1,9 +1,9 @@
-/** One row of a decision. It returns a result if it applies. */
-export type Rule<Input, Result> = (input: Input) => Result | false | undefined;
+/** What a rule returns: a result, if the rule applies. */
+export type Maybe<Result> = Result | false | undefined;
 
 /** Returns the result of the first rule that applies. */
 export function firstOf<Input, Result extends object>(
-  rules: readonly Rule<Input, Result>[],
+  rules: readonly ((input: Input) => Maybe<Result>)[],
   input: Input,
 ): Result | undefined {
   for (const rule of rules) {

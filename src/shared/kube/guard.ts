@@ -11,8 +11,3 @@ export async function isDeniedByGuard(request: Promise<unknown>): Promise<boolea
     throw error;
   }
 }
-
-/** @param error the `detail` of a KubeError, which is cut at 200 characters, so long names can push out the verb */
-export function isRbacRefusal(error: string): boolean {
-  return /is forbidden: User "|cannot \w+ resource/.test(error);
-}

@@ -6,8 +6,8 @@ import { problemsWithoutSidecar } from '../../../src/controller/freshness/proble
 import { Healer } from '../../../src/controller/healing/healer.ts';
 import { findReplacement } from '../../../src/controller/healing/replacement.ts';
 import type { GrantSettings } from '../../../src/controller/rollouts/granted-paths.ts';
-import { conditionsOf } from '../../../src/controller/rollouts/report/conditions.ts';
 import { registerRolloutMetrics } from '../../../src/controller/rollouts/report/metrics.ts';
+import { problemsOf } from '../../../src/controller/rollouts/report/problems.ts';
 import { RolloutController } from '../../../src/controller/rollouts/rollout-controller.ts';
 import { every } from '../../../src/shared/base/clock.ts';
 import { compileGlob } from '../../../src/shared/base/pattern.ts';
@@ -237,7 +237,7 @@ export class RolloutWorld {
   /** For each workload: `current`, or its conditions as `STATE REASON`. */
   conditions(): string[] {
     const conditions = this.followed().map((one) =>
-      conditionsOf(one).map((it) => `${it.state} ${it.reason}`),
+      problemsOf(one).map((it) => `${it.state} ${it.reason}`),
     );
     return conditions.map((texts) => texts.join(', ') || 'current');
   }

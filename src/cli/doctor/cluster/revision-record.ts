@@ -5,15 +5,11 @@ import {
   isRecordGuarded,
   RECORDS_RBAC_RULE,
 } from '../../../controller/rollouts/records-api.ts';
-import {
-  GUARD_GUIDE,
-  remedyForRefusedRecord,
-} from '../../../controller/rollouts/report/refusal-remedies.ts';
+import { explainRefusedRecord, GUARD_GUIDE } from '../../../controller/rollouts/report/refusals.ts';
 import { sanitize } from '../../../shared/base/sanitize.ts';
 import type { ControllerSettings } from '../../../shared/config/settings.ts';
 import type { KubeClient } from '../../../shared/kube/api/kube-client.ts';
 import { asKubeError } from '../../../shared/kube/api/kube-error.ts';
-import { isRbacRefusal } from '../../../shared/kube/guard.ts';
 import { RECORD_CONFIG_MAP } from '../../../shared/wire/revision-record.ts';
 import { about, type Finding } from '../finding.ts';
 import { examineRight } from './kubernetes.ts';
@@ -77,7 +73,7 @@ async function examineWriting(
     if (error.kind === 'notFound' || error.reason === 'namespace-terminating') {
       return it.skipped(`the namespace ${sanitize(namespace)} is not there to try it in`);
     }
-    const remedy = isRbacRefusal(error.detail) ? ADD_RULE : remedyForRefusedRecord(error.detail);
+    const remedy = error.reason === 'missing-rule' ? ADD_RULE : explainRefusedRecord(error).remedy;
     return it.warning(
       `${NOT_PINNED}, because a dry run on the ${name} has failed: ${error.detail}`,
       remedy,

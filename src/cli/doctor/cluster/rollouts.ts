@@ -1,7 +1,4 @@
-import {
-  GUARD_GUIDE,
-  remedyForRefusedPatch,
-} from '../../../controller/rollouts/report/refusal-remedies.ts';
+import { explainRefusedPatch, GUARD_GUIDE } from '../../../controller/rollouts/report/refusals.ts';
 import {
   dryRunVersionsPatch,
   getWorkload,
@@ -76,11 +73,11 @@ async function examineGuard(client: KubeClient, sample: Sample | undefined): Pro
     if (asks) await dryRunVersionsPatch(client, owner);
     const allowed = asks ? ', and accepts vault-versions' : '';
     return [it.ok(`in a dry run on the ${name}, it rejects another annotation${allowed}`)];
-  } catch (error) {
-    const { kind, detail } = asKubeError(error);
-    if (kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];
-    const remedy = remedyForRefusedPatch(detail, owner);
-    return [it.failed(`a dry run on the ${name} has failed: ${detail}`, remedy)];
+  } catch (thrown) {
+    const error = asKubeError(thrown);
+    if (error.kind === 'notFound') return [it.skipped(`the ${name} is not there to try it on`)];
+    const { remedy } = explainRefusedPatch(error, owner);
+    return [it.failed(`a dry run on the ${name} has failed: ${error.detail}`, remedy)];
   }
 }
 

@@ -1,5 +1,6 @@
 /** Decides whether one workload needs a rollout. Everything in this folder is a pure function. */
 
+import type { Symptom } from '../../../shared/wire/problems/workloads.ts';
 import { isReady } from '../../pods/replica.ts';
 import type { Evidence } from '../evidence.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
@@ -11,7 +12,7 @@ import { type ObservedWorkload, type Situation, situationOf } from './situation.
 import { recreatesForRotation } from './stopping.ts';
 import { whyRolloutWaits } from './waits.ts';
 import { findWarnings } from './warnings.ts';
-import type { Blocker, Cause, Progress, WorkloadStatus } from './workload-status.ts';
+import type { Progress, WorkloadStatus } from './workload-status.ts';
 
 /** @param now milliseconds since the Unix epoch */
 export function evaluate(
@@ -46,11 +47,11 @@ function isFailing({ pods, current }: Situation): boolean {
 
 function progressOf(situation: Situation): Progress {
   const { pods, blocker, changes } = situation;
-  const outdated = (cause: Blocker | Cause<'read-again' | 'restoring'>): Progress =>
-    changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...cause };
+  const outdated = (symptom: Symptom<'outdated'>): Progress =>
+    changes.length === 0 ? { state: 'current' } : { state: 'outdated', ...symptom };
   // This comes first, because the advice for other states is often to replace pods.
   const restoring = pods.find((pod) => pod.isBeingRestored);
-  if (restoring) return outdated({ reason: 'restoring', detail: restoring.name });
+  if (restoring) return outdated({ reason: 'restoring', subject: restoring.name });
   if (blocker && !recreatesForRotation(situation)) return outdated(blocker);
 
   const ongoing = ongoingRollout(situation);

@@ -1,14 +1,15 @@
 /** Judges a rollout that has started: whether it goes on or is stuck. */
 
-import { firstOf } from '../../../shared/base/rules.ts';
+import { firstOf, type Maybe } from '../../../shared/base/rules.ts';
+import type { Blocker } from '../../../shared/wire/problems/workloads.ts';
 import { isReady } from '../../pods/replica.ts';
 import { hasFailed, isCrashing, type RolloutPod } from '../rollout-pod.ts';
 import { isRotation, listsUnversioned } from '../versions-annotation.ts';
 import { isPatchedSince } from '../workload-facts.ts';
 import { awaitedPod } from './correction.ts';
 import { hasAllPods, isAborted, isPromoted, overdueTest, STUCK_AFTER_MS } from './revisions.ts';
-import type { Finding, Situation } from './situation.ts';
-import type { Blocker, Progress, StuckReason } from './workload-status.ts';
+import type { Situation } from './situation.ts';
+import type { Progress } from './workload-status.ts';
 
 /** The command that deletes them has to fit into an Event. */
 export const MAX_PODS_TO_DELETE = 10;
@@ -39,36 +40,36 @@ export function ongoingRollout(situation: Situation): Progress | undefined {
   return progress === OVER ? undefined : progress;
 }
 
-function wasAborted(situation: Situation): Finding {
+function wasAborted(situation: Situation): Maybe<Progress> {
   if (!isAborted(situation.facts)) return false;
   if (situation.changes.length === 0) return OVER;
   const isOfSecrets = situation.pods.some((pod) => staysAfterAbort(pod, situation));
   return { state: 'outdated', reason: isOfSecrets ? 'aborted' : 'failing-release' };
 }
 
-function newPodIsCrashing({ newPods, now }: Situation): Finding {
+function newPodIsCrashing({ newPods, now }: Situation): Maybe<Progress> {
   const crashing = newPods.find((pod) => isCrashing(pod, now));
   return crashing && stuck('pod-unready', crashing);
 }
 
-function isComplete({ pods, oldPods, facts }: Situation): Finding {
+function isComplete({ pods, oldPods, facts }: Situation): Maybe<Progress> {
   return oldPods.length === 0 && pods.every(isReady) && hasAllPods(pods, facts) && OVER;
 }
 
 /** Pods come and go after a rollout, so an unready one matters only if the revision has failed as a whole. */
-function wasCompleteOnce({ pods, oldPods, current }: Situation): Finding {
+function wasCompleteOnce({ pods, oldPods, current }: Situation): Maybe<Progress> {
   if (oldPods.length > 0 || current?.completedAt === undefined) return false;
   const trying = pods.find(({ tryingSince }) => tryingSince !== undefined);
   return trying && current.hasFailed && !pods.some(isReady) ? stuck('pod-unready', trying) : OVER;
 }
 
 /** A rollout that has stopped the last ready pod can't wait for the usual deadline. */
-function appIsDown({ pods, newPods, startMs, now }: Situation): Finding {
+function appIsDown({ pods, newPods, startMs, now }: Situation): Maybe<Progress> {
   const failed = !pods.some(isReady) && newPods.find((pod) => hasFailed(pod, startMs, now));
   return failed && stuck('pod-unready', failed);
 }
 
-function newPodIsLate(situation: Situation): Finding {
+function newPodIsLate(situation: Situation): Maybe<Progress> {
   const { pods, newPods, now } = situation;
   const unready = newPods.find((pod) => !pod.isReady);
   if (unready === undefined || makesProgress(situation)) return false;
@@ -80,7 +81,7 @@ function newPodIsLate(situation: Situation): Finding {
 }
 
 /** An old pod blocks only a StatefulSet that replaces its pods in order. */
-function oldPodBlocks(situation: Situation): Finding {
+function oldPodBlocks(situation: Situation): Maybe<Progress> {
   const { oldPods, facts, startMs, now } = situation;
   if (!facts?.isOrdered) return false;
   const hasStalled = !makesProgress(situation);
@@ -91,11 +92,17 @@ function oldPodBlocks(situation: Situation): Finding {
   const awaited = awaitedPod(situation);
   if (!hasStalled && !blocking.some((pod) => pod === awaited)) return false;
   const names = blocking.slice(0, MAX_PODS_TO_DELETE).map(({ name }) => name);
-  return names.length > 0 && { state: 'stuck', reason: 'pod-to-delete', detail: names.join(' ') };
+  return names.length > 0 && { state: 'stuck', reason: 'pod-to-delete', pods: names };
 }
 
 /** An old pod that is replaced by another old pod is not progress, unless nothing else tells when the rollout began. */
-function makesProgress({ pods, newPods, facts, templateChangedAt, now }: Situation): Finding {
+function makesProgress({
+  pods,
+  newPods,
+  facts,
+  templateChangedAt,
+  now,
+}: Situation): Maybe<Progress> {
   const startedAt = Math.max(facts?.patchedAt ?? 0, templateChangedAt ?? 0);
   const times = [startedAt, ...(startedAt === 0 ? pods : newPods).map((pod) => pod.createdAt)];
   return times.some((time) => now < time + STUCK_AFTER_MS) && { state: 'rolling' };
@@ -105,7 +112,7 @@ function makesProgress({ pods, newPods, facts, templateChangedAt, now }: Situati
  * A canary may pause for days, unless what the old pods have expires. While it is `waiting`, it no longer counts against
  * the limits in pacing.ts.
  */
-function awaitsPromotion({ facts, changes }: Situation): Finding {
+function awaitsPromotion({ facts, changes }: Situation): Maybe<Progress> {
   if (facts?.argo?.update?.state !== 'on-course') return false;
   return changes.some(isRotation) && !isPromoted(facts)
     ? { state: 'stuck', reason: 'unpromoted' }
@@ -113,7 +120,7 @@ function awaitsPromotion({ facts, changes }: Situation): Finding {
 }
 
 /** A StatefulSet stops a pod before it creates the next, so it has no recent pod for a while after it has resumed. */
-function hasJustResumed({ heldUpAt = -Infinity, now }: Situation): Finding {
+function hasJustResumed({ heldUpAt = -Infinity, now }: Situation): Maybe<Progress> {
   return now < heldUpAt + STUCK_AFTER_MS && { state: 'rolling' };
 }
 
@@ -123,8 +130,8 @@ export function isHeldUp(progress: Progress, blocker: Blocker | undefined): bool
   return progress.state === 'outdated' && progress.reason === blocker?.reason;
 }
 
-function stuck(reason: StuckReason, { name }: RolloutPod): Progress {
-  return { state: 'stuck', reason, detail: name };
+function stuck(reason: 'pod-unready' | 'pod-not-running', { name }: RolloutPod): Progress {
+  return { state: 'stuck', reason, pod: name };
 }
 
 /**

@@ -5,6 +5,7 @@
 
 import { roundRobin } from '../../../shared/base/round-robin.ts';
 import type { Owner } from '../../../shared/kube/owner.ts';
+import type { Blocker } from '../../../shared/wire/problems/workloads.ts';
 import { includesVersion, type Revision } from '../../../shared/wire/revision-record.ts';
 import { BRIEFLY_MS } from '../../disruption/availability.ts';
 import { listed } from '../listed.ts';
@@ -20,7 +21,7 @@ import {
 import type { WorkloadFacts } from '../workload-facts.ts';
 import { currentRevision, isGood, STUCK_AFTER_MS } from './revisions.ts';
 import { isTakenBack, suspectsOf } from './suspects.ts';
-import type { Blocker, Progress, WorkloadStatus } from './workload-status.ts';
+import type { Progress, WorkloadStatus } from './workload-status.ts';
 
 export interface EvaluatedWorkload extends SecretUser {
   readonly owner: Owner;
@@ -35,9 +36,9 @@ export interface EvaluatedWorkload extends SecretUser {
  * This limit, and that of ramps.ts for the cluster, apply to each version of each secret separately, so the rollouts for one tenant's secrets never
  * wait for those of another tenant's secrets.
  */
-export const MAX_ROLLOUTS_PER_NAMESPACE = 3;
+const MAX_ROLLOUTS_PER_NAMESPACE = 3;
 /** A version that has left workloads stuck in this many namespaces is probably wrong, and starts no more rollouts. */
-export const HALT_AFTER_STUCK_NAMESPACES = 3;
+const HALT_AFTER_STUCK_NAMESPACES = 3;
 const MAX_STARTS_PER_SECOND = 5;
 /** For this long after a halted version is superseded, the other workloads wait for those that have failed with it. */
 const MAX_TRIAL_MS = 600_000;
@@ -234,9 +235,12 @@ function decide(
   // healing replaces its pods within their revision.
   const versions = isDown ? [] : untriedVersions(workload);
   const halted = versions.filter((one) => counterOf(one).isHalted());
-  if (halted.length > 0) return { state: 'outdated', reason: 'halted', detail: namesOf(halted) };
+  if (halted.length > 0) {
+    const namespaces = HALT_AFTER_STUCK_NAMESPACES;
+    return { state: 'outdated', reason: 'halted', secrets: namesOf(halted), namespaces };
+  }
   const onTrial = versions.filter((one) => awaitsTrial(workload, one, counters, now));
-  if (onTrial.length > 0) return { state: 'waiting', reason: 'trial', detail: namesOf(onTrial) };
+  if (onTrial.length > 0) return { state: 'waiting', reason: 'trial', secrets: namesOf(onTrial) };
 
   // A change triggers a rollout once writes to the secret have stopped, unless it has been rolled out already.
   const triggers = status.changes.filter(
@@ -250,7 +254,7 @@ function decide(
     versions.some((one) => counterOf(one).mayBeHalted()) || awaitsPoll(workload, counters);
   if (isWithinRate && !mayBeHalted && triggers.some(hasTurn)) return { state: 'due' };
   const limit = Math.max(0, ...triggers.map((one) => counterOf(one).limit));
-  return { state: 'waiting', reason: 'turn', detail: String(limit) };
+  return { state: 'waiting', reason: 'turn', limit, perNamespace: MAX_ROLLOUTS_PER_NAMESPACE };
 }
 
 /** A new leader sees that a lease is due before it has heard from Vault which versions a rollout would bring. */

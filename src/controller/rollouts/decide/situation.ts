@@ -1,8 +1,8 @@
 /** Gathers what the rules of rollouts go by, for one workload at one moment. */
 
 import type { Owner } from '../../../shared/kube/owner.ts';
+import type { Blocker, SymptomWithState } from '../../../shared/wire/problems/workloads.ts';
 import type { Revision } from '../../../shared/wire/revision-record.ts';
-import type { Hold } from '../../disruption/holds.ts';
 import type { Limits } from '../../disruption/limits.ts';
 import type { Evidence, Verdicts } from '../evidence.ts';
 import { isCrashing, type RolloutPod } from '../rollout-pod.ts';
@@ -11,11 +11,11 @@ import { annotationLines, type Change } from '../versions-annotation.ts';
 import type { WorkloadFacts } from '../workload-facts.ts';
 import { changesFor, mergeChanges } from './changes.ts';
 import { currentRevision, differingVersions, lastGoodRevision, presentPods } from './revisions.ts';
-import type { Blocker, Comparison, Progress, WorkloadStatus } from './workload-status.ts';
+import type { Comparison, Progress, WorkloadStatus } from './workload-status.ts';
 
 export interface RolloutLimits extends Partial<Limits> {
   /** The API server denies a list that the other fields depend on, so they are unknown. */
-  readonly denial?: Hold;
+  readonly denial?: SymptomWithState<'outdated'>;
 }
 
 /**
@@ -65,8 +65,6 @@ export interface Situation
   /** In milliseconds since the Unix epoch. */
   readonly now: number;
 }
-
-export type Finding = Progress | false | undefined;
 
 export function situationOf(
   workload: ObservedWorkload,

@@ -1,5 +1,7 @@
 /** Asks the rules of disruptions about a rollout that stops pods before their replacements are ready. */
 
+import type { Maybe } from '../../../shared/base/rules.ts';
+import { isRolloutHold } from '../../../shared/wire/problems/workloads.ts';
 import { mayRecover } from '../../disruption/availability.ts';
 import type { Cause } from '../../disruption/disruption.ts';
 import type { Hold } from '../../disruption/holds.ts';
@@ -9,16 +11,16 @@ import { hasLostSecret, lifeOf } from '../../pods/verdict.ts';
 import type { RolloutPod } from '../rollout-pod.ts';
 import { isRotation } from '../versions-annotation.ts';
 import { podsToCorrect } from './correction.ts';
-import type { Finding, Situation } from './situation.ts';
+import type { Situation } from './situation.ts';
 import type { Progress } from './workload-status.ts';
 
-export function podsMustStay(situation: Situation): Finding {
+export function podsMustStay(situation: Situation): Maybe<Progress> {
   const { pods, allPods, facts, limits = {}, now } = situation;
   if (!facts?.maxUnavailable) return false;
   const working = workingPods(situation);
   const [pod] = working;
   if (pod === undefined) return false;
-  if (limits.denial) return progressFor(limits.denial);
+  if (limits.denial) return limits.denial;
   // Kubernetes may stop all unready pods at once.
   const spared = new Set(working.filter(isReady).slice(facts.maxUnavailable));
   const targets = pods.filter((one) => !spared.has(one));
@@ -69,57 +71,15 @@ function latestStopOf(pod: RolloutPod): number {
   return lifeOf(pod)?.latestStopAt ?? Number.MAX_SAFE_INTEGER;
 }
 
-/** There is no default, so that the compiler asks for each new kind of hold. */
-function progressFor({ kind, subject = '', detail = '', missingRules = [] }: Hold): Progress {
-  switch (kind) {
-    case 'not-checked':
-      // The limits are fetched when the rollout's turn has come, and then the Starter asks again.
-      return { state: 'due' };
-    case 'last-call':
-    case 'last-pod':
-      return { state: 'waiting', reason: 'last-call', detail };
-    case 'in-progress':
-      return { state: 'waiting', reason: 'member-down' };
-    case 'not-ready':
-    case 'no-replacement':
-      return { state: 'outdated', reason: 'member-down' };
-    case 'budget':
-    case 'exempt':
-    case 'no-init-image':
-    case 'no-policy':
-    case 'over-quota':
-    case 'pod-refused':
-    case 'restoring':
-      return { state: 'outdated', reason: kind, detail: subject };
-    case 'refused':
-      return missingRules.length > 0
-        ? {
-            state: 'outdated',
-            reason: 'no-permission',
-            detail: missingRules.join(' and the rule '),
-          }
-        : { state: 'outdated', reason: 'refused', detail };
-    case 'job-started':
-    case 'last-attempt':
-    case 'not-recreated':
-      return { state: 'outdated', reason: 'no-workload' };
-    // The rules give these only for a deletion.
-    case 'bad-version':
-    case 'changed':
-    case 'last-replica':
-    case 'later':
-    case 'missed-again':
-    case 'no-secrets':
-    case 'no-vault':
-    case 'other-address':
-    case 'other-release':
-    case 'recreate':
-    case 'same-end':
-    case 'stale-watch':
-    case 'tainted-node':
-    case 'too-often':
-    case 'too-short':
-    case 'unguarded':
-      return { state: 'outdated', reason: 'pods-kept', detail: kind };
-  }
+function progressFor({ reason, subject = '', detail = '' }: Hold): Progress {
+  // The limits are fetched when the rollout's turn has come, and then the Starter asks again.
+  if (reason === 'not-checked') return { state: 'due' };
+  if (reason === 'last-call' || reason === 'last-pod')
+    return { state: 'waiting', reason: 'last-call', time: detail };
+  if (reason === 'in-progress') return { state: 'waiting', reason: 'member-down' };
+  if (reason === 'not-ready' || reason === 'no-replacement')
+    return { state: 'outdated', reason: 'member-down' };
+  return isRolloutHold(reason)
+    ? { state: 'outdated', reason, subject }
+    : { state: 'outdated', reason: 'pods-kept', rule: reason };
 }

@@ -17,45 +17,20 @@ import { differingVersions, hasFailedWith } from '../decide/revisions.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import type { VaultView } from '../vault-view.ts';
 import type { Change } from '../versions-annotation.ts';
-import { type Condition, conditionsOf, describeChanges } from './conditions.ts';
+import { describeChanges, problemsOf, type WorkloadProblem } from './problems.ts';
 import { fixSecret } from './vault-commands.ts';
-
-/**
- * Conditions in other states get no Warning Event. `unfollowed` means that a change of one of the workload's secrets
- * would start no rollout.
- */
-const EVENT_REASON_BY_STATE: Readonly<Partial<Record<Condition['state'], EventReason>>> = {
-  stuck: 'VaultRolloutStuck',
-  outdated: 'VaultRolloutBlocked',
-  unfollowed: 'VaultSecretNotFollowed',
-};
-
-/** These warnings have the state `unfollowed`, although a change would still start a rollout. */
-const EVENT_REASON_BY_REASON: Readonly<Record<string, EventReason>> = {
-  deleted: 'VaultSecretDeleted',
-  'deletion-scheduled': 'VaultDeletionScheduled',
-  'version-lost': 'VaultVersionLost',
-  'named-version-lost': 'VaultVersionLost',
-  'wrong-version': 'VaultRolloutStuck',
-  'not-recorded': 'VaultVersionsNotRecorded',
-  'record-full': 'VaultVersionsNotRecorded',
-};
 
 interface Subject extends Ticket {
   readonly workload: TrackedWorkload;
-}
-
-interface Warning extends Condition {
-  readonly eventReason: EventReason;
 }
 
 /** Reports on rollouts in the log and in Kubernetes Events on the workloads. */
 export class EventReporter {
   readonly #deps: EventReporterDeps;
   readonly #setup: KnownSetup | undefined;
-  readonly #warnings = new StandingProblems<Subject, Warning>({
+  readonly #warnings = new StandingProblems<Subject, WorkloadProblem>({
     maxPerSecond: REPORTS_PER_SECOND.rollouts,
-    keyOf: ({ state, reason, subject }) => `${state} ${reason} ${subject}`,
+    keyOf: ({ state, reason, eventTopic }) => `${state} ${reason} ${eventTopic}`,
     needsAction: () => true,
     report: ({ workload }, { eventReason, state, reason, message, remedy }, isNew) => {
       if (isNew)
@@ -63,7 +38,8 @@ export class EventReporter {
           { ...logFields(workload), state, reason, remedy: String(remedy) },
           message,
         );
-      this.#write(workload, eventReason, reason, eventText(workload, { message, remedy }));
+      if (eventReason)
+        this.#write(workload, eventReason, reason, eventText(workload, { message, remedy }));
     },
   });
 
@@ -101,8 +77,10 @@ export class EventReporter {
 
   /** Call this once a second. Only these workloads get a warning, and the rate limit may leave it for a later call. */
   writeWarnings(workloads: readonly TrackedWorkload[], now: number): void {
-    for (const workload of workloads)
-      this.#warnings.update(subjectOf(workload), warningsOf(workload, this.#setup), now);
+    for (const workload of workloads) {
+      const warnings = problemsOf(workload, this.#setup).filter((one) => one.eventReason);
+      this.#warnings.update(subjectOf(workload), warnings, now);
+    }
     const upToDate = new Set(workloads);
     this.#warnings.reportDue(now, ({ workload }) => upToDate.has(workload));
   }
@@ -132,14 +110,6 @@ export class EventReporter {
 function subjectOf(workload: TrackedWorkload): Subject {
   const { owner } = workload;
   return { namespace: owner.namespace, role: '', uid: ownerKey(owner), workload };
-}
-
-function warningsOf(workload: TrackedWorkload, setup: KnownSetup | undefined): Warning[] {
-  return conditionsOf(workload, setup).flatMap((condition) => {
-    const usual = EVENT_REASON_BY_STATE[condition.state];
-    if (usual === undefined) return [];
-    return { ...condition, eventReason: EVENT_REASON_BY_REASON[condition.reason] ?? usual };
-  });
 }
 
 /** A command that is cut short could do harm, so a remedy that is too long for an Event is left to `status`. */

@@ -23,9 +23,8 @@ export function promoteCommand(owner: Owner): string {
   return `${argoCommandFor('promote', owner)} --full`;
 }
 
-/** @param names separated by spaces */
-export function deletePodCommand(names: string, { namespace }: Owner): string {
-  return `kubectl delete pod ${names} -n ${namespace}`;
+export function deletePodCommand(names: readonly string[], { namespace }: Owner): string {
+  return `kubectl delete pod ${names.join(' ')} -n ${namespace}`;
 }
 
 function nameOf(owner: Owner): string {

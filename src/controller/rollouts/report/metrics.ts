@@ -4,55 +4,17 @@ import {
   namespaceLabeler,
 } from '../../../shared/telemetry/metrics/app-namespaces.ts';
 import type { Metrics } from '../../../shared/telemetry/metrics/metrics.ts';
-import type { Progress } from '../decide/workload-status.ts';
+import { WORKLOAD_STATES } from '../../../shared/wire/problems/workloads.ts';
 import type { RolloutController } from '../rollout-controller.ts';
-import { awaitsSecrets } from '../rollout-pod.ts';
 import type { TrackedWorkload } from '../tracked-workload.ts';
 import { restartCommand } from './commands.ts';
-import { conditionsOf } from './conditions.ts';
 import { outageLabels, workloadLabel } from './outage-labels.ts';
-
-/**
- * `unfollowed` means that a change to one of the workload's secrets would start no rollout, or that a secret is
- * deleted.
- */
-const STATES = [
-  'current',
-  'waiting',
-  'rolling',
-  'stuck',
-  'outdated',
-  'unfollowed',
-  'unchecked',
-] as const;
-
-type Reason = Extract<Progress, { reason: string }>['reason'];
-
-/** These can come from the cluster, Vault or another team's secret. A pod that waits for a secret has an alert of its own. */
-const PLATFORM_REASONS: readonly Reason[] = [
-  'halted',
-  'no-init-image',
-  'no-permission',
-  'no-policy',
-  'other-address',
-  'pod-not-running',
-  'read-again',
-  'refused',
-  'unguarded',
-];
-
-/** Any pod that is down can cause these, also one that is waiting for Vault. */
-const POD_DOWN_REASONS: readonly Reason[] = [
-  'budget',
-  'failing-release',
-  'member-down',
-  'pod-to-delete',
-];
+import { problemsOf } from './problems.ts';
 
 const NO_NAMES = { app_namespace: '', workload: '', secret: '' };
 
 /**
- * Counts the workloads by rollout state at each scrape. A workload with several conditions counts only under the first.
+ * Counts the workloads by rollout state at each scrape. A workload with several problems counts only under the first.
  * Only the leading controller exports samples.
  */
 export function registerRolloutMetrics(
@@ -67,28 +29,17 @@ export function registerRolloutMetrics(
     countOutages(metrics.rollouts, rollouts.workloadsWithOutage());
     countHeld(metrics.rollouts, workloads ?? []);
     if (workloads === undefined) return;
-    const byState = Map.groupBy(
-      workloads,
-      (workload) => conditionsOf(workload)[0]?.state ?? 'current',
-    );
-    for (const state of STATES) gauge.set({ state }, byState.get(state)?.length ?? 0);
+    const problems = workloads.map((workload) => problemsOf(workload)[0]);
+    const byState = Map.groupBy(problems, (problem) => problem?.state ?? 'current');
+    for (const state of ['current', ...WORKLOAD_STATES] as const)
+      gauge.set({ state }, byState.get(state)?.length ?? 0);
     const labelOf = namespaceLabeler();
-    const oldestFirst = workloads
-      .filter(({ status }) => status.progress.state !== 'current')
-      .sort((a, b) => a.lastTransitionAt - b.lastTransitionAt);
-    for (const workload of oldestFirst) {
-      const reason = reasonForApp(workload);
-      if (reason) appMistakes.inc({ reason, app_namespace: labelOf(workload.owner.namespace) });
-    }
+    const ofApps = problems.flatMap((one) =>
+      one?.severity === 'problem' && one.owner === 'app' ? one : [],
+    );
+    for (const { reason, subject } of ofApps.sort((a, b) => a.since - b.since))
+      appMistakes.inc({ reason, app_namespace: labelOf(subject.namespace) });
   });
-}
-
-/** Returns why the workload needs help from the app's team, if it does. */
-function reasonForApp({ status: { progress }, pods }: TrackedWorkload): Reason | undefined {
-  if (progress.state !== 'stuck' && progress.state !== 'outdated') return undefined;
-  const { reason } = progress;
-  const mayBeOutage = POD_DOWN_REASONS.includes(reason) && pods.some(awaitsSecrets);
-  return mayBeOutage || PLATFORM_REASONS.includes(reason) ? undefined : reason;
 }
 
 function countOutages(
@@ -124,7 +75,7 @@ function countHeld({ held }: Metrics['rollouts'], workloads: readonly TrackedWor
 
 function haltedSecrets({ status: { progress } }: TrackedWorkload): string | undefined {
   return progress.state === 'outdated' && progress.reason === 'halted'
-    ? progress.detail
+    ? progress.secrets
     : undefined;
 }
 

@@ -25,7 +25,7 @@ export function outageLabels(
   const { pod, reason } = outage;
   const secret = listed(changedSecrets(workload, outage)) || 'a secret';
   if (status.progress.state === 'stuck' && status.progress.reason === 'pod-to-delete') {
-    const command = deletePodCommand(status.progress.detail ?? '', owner);
+    const command = deletePodCommand(status.progress.pods, owner);
     return { secret, reason: 'pod-to-delete', command, check: '' };
   }
   const rollback = reason === 'pod-unready' ? rollbackLabels(workload, outage) : undefined;

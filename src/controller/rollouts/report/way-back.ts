@@ -27,7 +27,7 @@ export function goBack(workload: TrackedWorkload): Remedy | undefined {
 export function thenDeleteKeptPods(workload: TrackedWorkload): Remedy {
   const kept = keptPods(workload, workload.status.comparison?.lastGood);
   if (kept.length === 0) return '';
-  const command = runnable(deletePodCommand(kept.join(' '), workload.owner));
+  const command = runnable(deletePodCommand(kept, workload.owner));
   const subject = kept.length === 1 ? `${kept[0]} is` : 'these pods are';
   return advise`; once the template has changed, if ${subject} still not ready, run ${command}`;
 }
@@ -40,7 +40,7 @@ export function stepsAround(undo: string, workload: TrackedWorkload, revision: R
     // kubectl refuses to undo a paused Deployment.
     ...(facts?.blockedBy === 'paused' ? [commandsOfKind(owner).resume] : []),
     undo,
-    ...(kept.length > 0 ? [deletePodCommand(kept.join(' '), owner)] : []),
+    ...(kept.length > 0 ? [deletePodCommand(kept, owner)] : []),
     ...(hasFailedAfterPromotion(workload) ? [promoteCommand(owner)] : []),
   ];
 }

@@ -4,10 +4,10 @@ import type { RecordedVersion, Revision } from '../../../shared/wire/revision-re
 import { isSameVersion } from '../../../shared/wire/versions.ts';
 import { isReady } from '../../pods/replica.ts';
 import { currentRevision, isGood, lastGoodRevision } from '../../rollouts/decide/revisions.ts';
+import { workloadNameOf } from '../../rollouts/report/problems.ts';
 import { stepsAround, undoCommand } from '../../rollouts/report/way-back.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
-import { workloadNameOf } from './workloads.ts';
 
 const MAX_WORKLOADS = 10;
 const MAX_VERSIONS = 4;

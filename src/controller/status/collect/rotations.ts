@@ -1,8 +1,8 @@
 /** When the leases and certificates of workloads that ask for rollouts are rotated next, and when they would end. */
 import { lifeOf } from '../../pods/verdict.ts';
+import { workloadNameOf } from '../../rollouts/report/problems.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import { type PodFilter, type RotationList, timeText } from '../status.ts';
-import { workloadNameOf } from './workloads.ts';
 
 const MAX_WORKLOADS = 10;
 

@@ -23,7 +23,7 @@ import { lifeFrom } from '../../../../src/shared/wire/life.ts';
 type Column = `${Cause} ${Disruption['method']}`;
 type Change = (disruption: Disruption) => Partial<Disruption>;
 /** A pod may be stopped in each column that `holds` doesn't list. */
-type Row = [state: string, changes: Change[], holds: Partial<Record<Hold['kind'], Column[]>>];
+type Row = [state: string, changes: Change[], holds: Partial<Record<Hold['reason'], Column[]>>];
 
 /** The deletions that have a `ReplacementPlan`. */
 const PLANNED: Column[] = ['expiry deletion', 'revocation deletion', 'correction deletion'];
@@ -248,13 +248,16 @@ function disruptionOf(column: Column, changes: Change[]): Disruption {
 
 /** Returns the columns in which the pod is kept, each with the reason. */
 function holdsFound([, changes]: Row, rules = RULES) {
-  const found = ALL.map((column) => [column, findHold(disruptionOf(column, changes), rules)?.kind]);
-  return Object.fromEntries(found.filter(([, kind]) => kind));
+  const found = ALL.map((column) => [
+    column,
+    findHold(disruptionOf(column, changes), rules)?.reason,
+  ]);
+  return Object.fromEntries(found.filter(([, reason]) => reason));
 }
 
 function holdsExpected([, , holds]: Row) {
-  const cells = Object.entries(holds).flatMap(([kind, columns]) =>
-    columns.map((one) => [one, kind]),
+  const cells = Object.entries(holds).flatMap(([reason, columns]) =>
+    columns.map((one) => [one, reason]),
   );
   return Object.fromEntries(cells);
 }

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { conditionsOf } from '../../../../src/controller/rollouts/report/conditions.ts';
+import { problemsOf } from '../../../../src/controller/rollouts/report/problems.ts';
 import { listRevisions } from '../../../../src/controller/status/collect/revisions.ts';
 import { ModelRollout } from '../../../support/rollouts/model-rollout.ts';
 import {
@@ -17,7 +17,7 @@ const checkFor = (version: number) =>
   `vault kv metadata get ${SECRET} still shows current_version ${version}`;
 
 function remedies(world: RolloutWorld): string {
-  const conditions = world.followed().flatMap((workload) => conditionsOf(workload));
+  const conditions = world.followed().flatMap((workload) => problemsOf(workload));
   return conditions.map(({ remedy }) => remedy).join('\n');
 }
 

@@ -296,7 +296,7 @@ test('without the guard nothing is patched, and with it the rollout starts', asy
 });
 
 for (const [code, message] of [
-  [403, 'cannot patch resource "deployments"'],
+  [403, 'deployments.apps "web" is forbidden: User "x" cannot patch resource "deployments"'],
   [422, 'another policy denies the request'],
   [500, 'failed calling webhook'],
 ] as const) {

@@ -1,7 +1,7 @@
 /** A pod keeps its place while Velero fills its volumes. e2e/long/restore has the real Velero. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isBeingRestored } from '../../../../src/shared/kube/volume-restore.ts';
+import { isBeingRestored } from '../../../../src/shared/wire/volume-restore.ts';
 import { adviceFor } from '../../../support/messages.ts';
 import { API, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import { forApp } from '../base/advice.ts';
-import type { PodSpec, PodStatus } from '../wire/kubernetes.ts';
+import type { PodSpec, PodStatus } from './kubernetes.ts';
 
 /** The init container that holds the pod back until the files are there. */
 const RESTORE_HELPER = 'restore-wait';
