@@ -4,9 +4,9 @@ import {
   type IneligibleReason,
   isNormalAtStart,
 } from '../../src/controller/delivery/eligibility.ts';
-import {
-  type DeliveryReport,
-  type PodRef,
+import type {
+  DeliveryReport,
+  PodRef,
 } from '../../src/controller/delivery/reporters/delivery-report.ts';
 import { eventForReport } from '../../src/controller/delivery/reporters/event-reporter.ts';
 import {

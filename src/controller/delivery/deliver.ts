@@ -5,7 +5,7 @@ import type { KubeletVersionOf } from '../../shared/kube/kubelet-versions.ts';
 import { reasonOfAnswer } from '../../shared/vault/client/vault-reason.ts';
 import type { ConnectionFailure } from '../../shared/wire/problems/starting/delays.ts';
 import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
-import { type Reply, type Result } from '../../shared/wire/push-answer.ts';
+import type { Reply, Result } from '../../shared/wire/push-answer.ts';
 import { isSafelyWithinTtl, toVaultFailure, type WrappingToken } from './credential-source.ts';
 import type { Delivery, LeadershipGuard, PositiveAnswer } from './delivery.ts';
 import type { EligibilityOptions } from './eligibility.ts';

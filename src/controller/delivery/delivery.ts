@@ -12,12 +12,12 @@ import type { Symptom } from '../../shared/wire/problems/starting-pods.ts';
 import type { WrappingToken } from './credential-source.ts';
 import type { EligiblePod, Ineligible } from './eligibility.ts';
 import type { RejectedLogins } from './queue/limits.ts';
-import type { ProblemReport } from './reporters/delivery-report.ts';
-import {
-  type PodAndRole,
-  type PodRef,
-  type StepTimes,
-  type WaitReason,
+import type {
+  PodAndRole,
+  PodRef,
+  ProblemReport,
+  StepTimes,
+  WaitReason,
 } from './reporters/delivery-report.ts';
 
 /** A pod that asks for a credential and has none yet. */

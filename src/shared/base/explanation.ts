@@ -1,4 +1,4 @@
-import { type AssignedAdvice, commandsIn, contactOf, type Remedy } from './advice.ts';
+import { commandsIn, contactOf, type Remedy } from './advice.ts';
 import { SENTENCE_BY_CONTACT } from './whom-to-ask.ts';
 
 /** What is wrong, and what to do about it. Each is one sentence, without its capital and its full stop. */
@@ -9,8 +9,6 @@ export interface Explanation {
 
 /** An Event's message is cut after this many characters. */
 export const MAX_MESSAGE_LENGTH = 1_024;
-
-export type AssignedExplanation = Explanation & { readonly remedy: AssignedAdvice };
 
 /** Returns the text of a warning, as an Event shows it: the cause, the steps, and then whom to ask. */
 export function inSentences({ message, remedy }: Explanation): string {

@@ -1,9 +1,9 @@
 /** Takes each cause of test/messages.md through `status`, the metrics, the dashboard and the alerts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  type DeliveryReport,
-  type WaitingPod,
+import type {
+  DeliveryReport,
+  WaitingPod,
 } from '../../../src/controller/delivery/reporters/delivery-report.ts';
 import {
   measureWaiting,
