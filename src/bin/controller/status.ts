@@ -1,6 +1,7 @@
 import { problemOf } from '../../controller/delivery/classify.ts';
 import type { DeliveryController } from '../../controller/delivery/delivery-controller.ts';
 import type { ObsoletePods } from '../../controller/delivery/obsolete-pods.ts';
+import type { VaultContact } from '../../controller/election/fitness/vault-contact.ts';
 import type { FreshnessMonitor } from '../../controller/freshness/monitor.ts';
 import type { RolloutController } from '../../controller/rollouts/rollout-controller.ts';
 import { peerHealth } from '../../controller/status/collect/controllers.ts';
@@ -32,6 +33,7 @@ import type { ControllerContext } from './context.ts';
 import { listedPeers, type Roster } from './election.ts';
 
 interface StatusDeps extends ControllerContext, OwnController {
+  readonly vault: OwnController['vault'] & { readonly contact: Pick<VaultContact, 'unfitness'> };
   readonly delivery: DeliveryController;
   readonly obsoletePods: ObsoletePods;
   readonly freshness: FreshnessMonitor;
@@ -79,9 +81,10 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const filter = parseFilter(filterText);
     const grouped = (all: readonly Problem[]) =>
       groupPods(all.filter(({ subject }) => filter(subject)));
+    const isVaultAway = deps.vault.contact.unfitness() !== undefined;
     const waiting = new PodGrouper();
     await forEachInSlices(clock, delivery.waitingPods(), (pod) => {
-      const problem = problemOf(pod, clock, { setup });
+      const problem = problemOf(pod, clock, { setup, isVaultAway });
       if (filter(problem.subject)) waiting.add(problem);
     });
     delivery.confirmLead();
