@@ -74,7 +74,7 @@ export function stepsAside(t: TestContext, cluster: ThreeWorkers, lost: Loss): P
     assert.match(
       status,
       quoting(
-        'src/controller/status/describe.ts',
+        'src/controller/status/describe-controllers.ts',
         'standby',
         ', unfit to lead',
         /|/,
@@ -83,7 +83,7 @@ export function stepsAside(t: TestContext, cluster: ThreeWorkers, lost: Loss): P
       ),
     );
     const steppedDown = quoting(
-      'src/controller/status/describe.ts',
+      'src/controller/status/describe-controllers.ts',
       'stepped down',
       / .* /,
       'ago,',

@@ -85,6 +85,45 @@ test('--watch prints a line of JSON each time, with only the pods of the filter'
   assert.equal(await within('it ends', program.ended), 0);
 });
 
+test('a pod that gets its missing secret is shown with its secrets, and its failure as resolved', async () => {
+  const { vault } = home.servers;
+  await vault.request('POST', 'sys/mounts/late', { type: 'kv' });
+  await vault.request('PUT', 'sys/policies/acl/late', {
+    policy: 'path "late/*" { capabilities = ["read"] }',
+  });
+  await vault.request('POST', 'auth/approle/role/web', { token_policies: 'default,late' });
+  const pod = await home.pod({
+    name: 'patient',
+    image: initProcess,
+    environment: {
+      KEEP_RENEWING: 'true',
+      WAIT_FOR_SECRETS: 'true',
+      VAULT_SECRETS: 'key = late/db#key',
+    },
+    but: (builder) => builder.nativeSidecar().waitingForSecrets(),
+  });
+  const shown = (expected: RegExp) =>
+    until(
+      `status says ${expected.source}`,
+      async () => {
+        const { printed } = await run(['--url', url, '--filter', 'pod:shop/patient']);
+        return expected.test(printed) && printed;
+      },
+      60_000,
+    );
+  assert.doesNotMatch(await shown(/: \d failure/), /resolved|has its secrets/);
+  await vault.request('POST', 'late/db', { key: 'here' });
+  await until('it has the secret', () => existsSync(`${pod.folder}/key`), 60_000);
+  await pod.report((builder) => builder.sidecarStarted().running());
+  const printed = await shown(/✓ shop\/patient has its secrets/);
+  assert.match(
+    printed,
+    /^✓ No matching pod is stuck\n✓ Vault is reachable, and the leader is kv-0/,
+  );
+  assert.match(printed, /delivered after a failure: shop\/patient/);
+  assert.match(printed, /✓ shop, role web: .*, resolved: the pod has started/);
+});
+
 test('the page is served only on 127.0.0.1, and only under the names of that address', async () => {
   await assert.rejects(
     call({ url: `http://127.0.0.2:${port}`, headers: {} }, 'GET', '/'),

@@ -12,9 +12,9 @@ import { pageOf } from '../support/installation/status.ts';
 import { aWriter, inWriter, unavailable } from '../support/kube/writers.ts';
 import { messageFor } from '../support/messages.ts';
 import { Program } from '../support/program.ts';
-import { startBrowser } from '../support/real/browser.ts';
+import { greenTexts, splitWords, startBrowser } from '../support/real/browser.ts';
 import { API, RolloutWorld } from '../support/rollouts/rollout-world.ts';
-import { aDelivery, aStatus, NOW } from '../support/status.ts';
+import { aDelivery, aStatus, duringOutage, NOW } from '../support/status.ts';
 
 let browser: Browser;
 let demo: Program;
@@ -68,7 +68,8 @@ test('the pod with the wrong role is shown with its remedy', async () => {
   );
   assert.match(await page.getByRole('status').innerText(), /1 pod is stuck/);
   await region('Failures')
-    .getByRole('row', { name: /^billing \S*billing\.pay/ })
+    .getByRole('article')
+    .filter({ hasText: /^billing\/refunds-1 role billing\.pay/ })
     .waitFor();
 });
 
@@ -97,12 +98,33 @@ test('axe finds no barrier, in light and in dark', async () => {
   assert.equal(backgrounds.size, 2);
 });
 
+test('at 390 px, words and numbers stay whole', async () => {
+  const slow = { ...aDelivery('checkout-worker-7d4b9c6f5-x2k8p', 16_086), mintedMs: 15_020 };
+  for (const tab of [await open(), await open({ ...duringOutage(), deliveries: [slow] })]) {
+    await tab.setViewportSize({ width: 390, height: 800 });
+    assert.deepEqual(await splitWords(tab), []);
+    assert.equal(await tab.evaluate('document.documentElement.scrollWidth'), 390);
+    await tab.close();
+  }
+});
+
+test('the filter finds a pod by the name that the page prints', async () => {
+  const tab = await open();
+  await tab.getByRole('searchbox').fill('pod:billing/refunds-1');
+  await tab.getByRole('status').getByText('1 matching pod is stuck').waitFor();
+  await tab.close();
+});
+
 test('the filter works by keyboard, and survives a reload', async () => {
   await page.keyboard.press('Tab');
   await page.keyboard.type('role:search');
   await page.waitForURL(/search$/);
   await page.reload();
-  await page.getByText('No matching pod is stuck').waitFor();
+  await region('Running pods')
+    .getByText(/search\/\S+ has its secrets|pods have their secrets/)
+    .first()
+    .waitFor();
+  assert.doesNotMatch(await page.getByRole('main').innerText(), /is stuck.*billing/s);
   const bars = await region('Deliveries').locator('g').allTextContents();
   assert.deepEqual([...new Set(bars.map((bar) => bar.split('/')[0]))], ['search']);
 });
@@ -147,7 +169,7 @@ test('a stuck rollout is shown with its workload and its remedy', async () => {
   assert.match(await tab.getByRole('status').innerText(), /1 workload does not get the new/);
   assert.match(
     await region('Rollouts', tab).innerText(),
-    /1 workload\sThe rollout is stuck.*kv rollback.*shop\/deployment\/web role web · for 5s/s,
+    /1 workload\sthe rollout is stuck.*kv rollback.*shop\/deployment\/web role web · for 5s/s,
   );
   await tab.close();
 });
@@ -200,9 +222,53 @@ test('the writers are shown with their releases and problems, as text, also on a
   await tab.close();
 });
 
+test('an outage of Vault is the headline and the title, and nothing is green', async () => {
+  const tab = await open(duringOutage());
+  assert.match(await tab.getByRole('status').innerText(), /cannot use Vault: it is sealed/);
+  assert.match(await tab.title(), /^✗ The leader cannot use Vault/);
+  assert.deepEqual(await greenTexts(tab), []);
+  await tab.close();
+});
+
+const hang = (tab: Page) => tab.route('**/status.json?*', () => {});
+const OUTDATED: Record<string, (tab: Page) => Promise<unknown>> = {
+  'it is paused': (tab) => tab.getByRole('button', { name: 'Pause' }).click(),
+  'its connection hangs': hang,
+};
+
+async function healthyPage(): Promise<Page> {
+  const tab = await open(aStatus('kv-1', 'kv-1', { deliveries: [aDelivery('web')] }));
+  assert.match((await greenTexts(tab)).join(), /No pod is stuck.*Vault is reachable.*kv-1/);
+  return tab;
+}
+
+for (const [when, cause] of Object.entries(OUTDATED)) {
+  test(`when ${when}, the page shows the age of its data, and nothing is green`, async () => {
+    const tab = await healthyPage();
+    await cause(tab);
+    await tab.clock.setFixedTime(Date.now() + 150_000);
+    await tab.getByText(/The data below is 2m3\ds old/).waitFor({ timeout: 10_000 });
+    assert.match(await region('Running pods', tab).innerText(), /within the last 2m3\ds/);
+    assert.deepEqual(await greenTexts(tab), []);
+    assert.doesNotMatch(await tab.title(), /✓/);
+    await tab.close();
+  });
+}
+
+test('the answer to a filter that has just been cleared does not pass for the whole cluster', async () => {
+  const tab = await healthyPage();
+  await tab.getByRole('searchbox').fill('web');
+  await tab.getByText('No matching pod is stuck').waitFor();
+  await hang(tab);
+  await tab.getByRole('searchbox').clear();
+  assert.match(await tab.getByRole('main').innerText(), /Loading\s+… The data below is \d+s old/);
+  assert.deepEqual(await greenTexts(tab), []);
+  await tab.close();
+});
+
 test('a standby names the leader’s pod', async () => {
   const tab = await open(aStatus('kv-1', 'kv-2'));
-  assert.match(await tab.getByRole('main').innerText(), /Forward the port of the pod kv-2/);
+  assert.match(await tab.getByRole('main').innerText(), /forward the port of the pod kv-2/);
   await tab.close();
 });
 

@@ -69,7 +69,7 @@ describe('three workers', { skip: !isOwnCluster() && 'adds nodes' }, () => {
         meanwhile: async (former) =>
           assert.match(
             await statusOf(cluster, former),
-            quoting('src/controller/status/describe.ts', /^! \S+ +/, 'no answer'),
+            quoting('src/controller/status/describe-controllers.ts', /^! \S+ +/, 'no answer'),
           ),
       }));
 

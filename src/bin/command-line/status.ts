@@ -8,10 +8,11 @@ import {
   statusAt,
 } from '../../cli/common/controllers/cluster-status.ts';
 import { type PodChoice, PortForwards } from '../../cli/status/port-forwards.ts';
-import { renderStatus } from '../../cli/status/terminal.ts';
+import { renderStatus, type View } from '../../cli/status/terminal.ts';
+import { CURRENT_FOR_MS } from '../../controller/status/headline.ts';
 import { type ReadStatus, statusServer } from '../../controller/status/server.ts';
 import { isOfLeader, type Status } from '../../controller/status/status.ts';
-import { systemClock as clock, pause } from '../../shared/base/clock.ts';
+import { systemClock as clock, every, pause } from '../../shared/base/clock.ts';
 import { messageOf } from '../../shared/base/errors.ts';
 import { withChoiceInRemedies } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { serve } from '../../shared/telemetry/http-server.ts';
@@ -28,6 +29,7 @@ export interface StatusCommand extends PodChoice {
 const WATCH_EVERY_MS = 2_000;
 /** How long a single status waits until the leader has checked the running pods. */
 const SURVEY_MS = 5_000;
+const NO_ANSWER = 'the controllers do not answer';
 const CLEAR_SCREEN = '\x1b[H\x1b[J';
 
 const { env, stdout, stderr } = process;
@@ -72,15 +74,29 @@ async function printOnce(command: StatusCommand, read: ReadStatus, first: Status
 }
 
 async function watch(command: StatusCommand, read: ReadStatus, first: Status): Promise<void> {
-  const show = (status: Status) => {
-    const text = render(status, command);
+  const redraws = stdout.isTTY && command.output !== 'json';
+  const show = (status: Status, outdated?: View['outdated']) => {
+    const text = render(status, command, outdated);
     if (command.output === 'json') print(text);
-    else print(stdout.isTTY ? CLEAR_SCREEN + oneScreen(text) : `${text}\n`);
+    else print(redraws ? CLEAR_SCREEN + oneScreen(text) : `${text}\n`);
   };
+  let latest = { status: first, at: clock.wallClock(), why: NO_ANSWER };
+  // A screen, unlike a log, would show the last status as if it were current.
+  using _ = every(clock, 1_000, () => {
+    const { status, at, why } = latest;
+    const ageMs = clock.wallClock() - at;
+    if (redraws && ageMs > CURRENT_FOR_MS) show(status, { why: `No current data: ${why}`, ageMs });
+  });
   show(first);
   for (;;) {
     await pause(clock, WATCH_EVERY_MS);
-    await read(command.filter ?? '').then(show, report);
+    try {
+      latest = { status: await read(command.filter ?? ''), at: clock.wallClock(), why: NO_ANSWER };
+      show(latest.status);
+    } catch (error) {
+      latest.why = messageOf(error).replace(/\n +/g, '; ');
+      if (!redraws) report(error);
+    }
   }
 }
 
@@ -97,10 +113,14 @@ function oneScreen(text: string): string {
   return text;
 }
 
-function render(status: Status, { output, watch, filter }: StatusCommand): string {
+function render(
+  status: Status,
+  { output, watch, filter }: StatusCommand,
+  outdated?: View['outdated'],
+): string {
   if (output === 'json') return `${JSON.stringify(status, null, watch ? 0 : 2)}\n`;
   const colours = Boolean(stdout.isTTY) && !env['NO_COLOR'];
-  return renderStatus(status, { isFiltered: Boolean(filter), colours });
+  return renderStatus(status, { isFiltered: Boolean(filter), colours, outdated });
 }
 
 async function showPage({ filter }: StatusCommand, read: ReadStatus): Promise<void> {

@@ -1,5 +1,6 @@
 import { ReverseConnections } from '../../controller/delivery/reverse-connections.ts';
 import { VariablesMonitor } from '../../controller/freshness/variables.ts';
+import { PodIndex } from '../../controller/status/collect/pod-index.ts';
 import type { Term } from '../../shared/base/term.ts';
 import type { ControllerSettings } from '../../shared/config/settings.ts';
 import { kubeletVersions } from '../../shared/kube/kubelet-versions.ts';
@@ -83,13 +84,13 @@ export async function startController(
   const podsCheck = { name: 'pods', state: () => pods.state() };
   const checks = [CONFIG_CHECK, vault.check, podsCheck, election.check];
   const parts = { vault, delivery, freshness, rollouts, election, roster, fitness, memory };
-  const shown = { checks, chains, oldestChecks, history, obsoletePods };
+  const shown = { checks, chains, oldestChecks, history, obsoletePods, podIndex: new PodIndex() };
   starting.use(await serveStatus({ ...context, ...parts, ...shown }));
   starting.use(await serveReversePort(context, reverse));
 
   const pendingListed = Promise.withResolvers<void>();
   const onPodEvent = (event: PodEvent) => {
-    for (const worker of [injection.initImages, ...workers]) worker?.take(event);
+    for (const worker of [injection.initImages, ...workers, shown.podIndex]) worker?.take(event);
     if (event.kind === 'pending-listed') pendingListed.resolve();
   };
   starting.use(watchPods(context, pods, onPodEvent));

@@ -13,6 +13,7 @@ import {
   type OwnController,
   ownStatus,
 } from '../../controller/status/collect/own-controller.ts';
+import type { PodIndex } from '../../controller/status/collect/pod-index.ts';
 import { listRevisions } from '../../controller/status/collect/revisions.ts';
 import { listRotations } from '../../controller/status/collect/rotations.ts';
 import { listRunning } from '../../controller/status/collect/running.ts';
@@ -41,6 +42,7 @@ interface StatusDeps extends ControllerContext, OwnController {
   readonly roster: Roster;
   readonly oldestChecks: () => OldestChecks;
   readonly history: History;
+  readonly podIndex: PodIndex;
 }
 
 /**
@@ -72,7 +74,8 @@ export async function serveStatus(deps: StatusDeps): Promise<Disposable> {
 }
 
 function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
-  const { settings, clock, delivery, freshness, rollouts, election, roster, history } = deps;
+  const { settings, clock, delivery, freshness, rollouts, election, roster, history, podIndex } =
+    deps;
   const setup = settings.namespaceRoles;
   const healthOf = peerHealth(settings.health.port, deps);
   return async (filterText) => {
@@ -83,7 +86,9 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       groupPods(all.filter(({ subject }) => filter(subject)));
     const isVaultAway = deps.vault.contact.unfitness() !== undefined;
     const waiting = new PodGrouper();
+    const waitingUids = new Set<string>();
     await forEachInSlices(clock, delivery.waitingPods(), (pod) => {
+      waitingUids.add(pod.facts.uid);
       const problem = problemOf(pod, clock, { setup, isVaultAway });
       if (filter(problem.subject)) waiting.add(problem);
     });
@@ -91,6 +96,11 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
     const isLeader = election.leader()?.isUs === true;
     const findings = freshness.findings();
     const running = listRunning(findings, isLeader, rollouts?.hasCheckedAll());
+    const listed = waitingUids.union(new Set(findings?.podsWithProblems.map(({ pod }) => pod.uid)));
+    const checks = { clock, isChecked: (uid: string) => freshness.isChecked(uid) };
+    const otherPods = isLeader && (await podIndex.others(filter, listed, checks));
+    // A pod that lacks our init container waits, even if it runs.
+    const phaseOf = (uid: string) => (waitingUids.has(uid) ? 'starting' : podIndex.phaseOf(uid));
     const workloads = rollouts && (rollouts.workloads() ?? []);
     const now = clock.wallClock();
     return {
@@ -101,6 +111,7 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       waiting: waiting.result(),
       expiring: { ...grouped(running.expiring), ...running.survey },
       stale: grouped(running.stale),
+      ...(otherPods && { otherPods }),
       writers: listWriterStatuses(freshness.writers(), filter, isLeader, findings?.servedSecrets),
       ...(workloads && {
         rollouts: groupWorkloads(workloads, filter, setup),
@@ -109,7 +120,8 @@ function statusReader(deps: StatusDeps & GetTextOptions): ReadStatus {
       }),
       oldestChecks: listOldestChecks(deps.oldestChecks(), now),
       deliveries: history.deliveries(filter),
-      failures: history.failures(filter),
+      lateDeliveries: history.lateDeliveries(filter),
+      failures: history.failures(filter, phaseOf),
     };
   };
 }

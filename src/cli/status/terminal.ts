@@ -1,10 +1,12 @@
 import { styleText } from 'node:util';
 import * as say from '../../controller/status/describe.ts';
+import * as sayOfControllers from '../../controller/status/describe-controllers.ts';
 import * as sayOfRevisions from '../../controller/status/describe-revisions.ts';
 import * as sayOfWriters from '../../controller/status/describe-writers.ts';
-import { headline } from '../../controller/status/headline.ts';
+import { aged, headline, outdatedHeadline } from '../../controller/status/headline.ts';
 import type {
   ControllerStatus,
+  Failures,
   RevisionList,
   Status,
   WorkloadRevisions,
@@ -17,24 +19,46 @@ const URGENCY = { ok: 0, notice: 0, warning: 1, problem: 2 } as const;
 const PODS_IN_GROUP = 3;
 
 /** A line, with a mark before it if it has a severity. */
-type Line = string | say.Verdict | null | undefined;
+type Line = string | say.Summary | null | undefined;
+
+export interface View {
+  readonly isFiltered: boolean;
+  readonly colours: boolean;
+  /** Set while `--watch` gets no newer status. */
+  readonly outdated?: { readonly why: string; readonly ageMs: number } | undefined;
+}
 
 /** The status as text. Sections with problems come first, and those with nothing to say are left out. */
-export function renderStatus(
-  status: Status,
-  view: { isFiltered: boolean; colours: boolean },
-): string {
-  const { expiring, failures, controllers, rotations, oldestChecks, time } = status;
+export function renderStatus(latest: Status, { isFiltered, colours, outdated }: View): string {
   const paint = (style: Parameters<typeof styleText>[0], text: string) =>
-    view.colours ? styleText(style, text, { validateStream: false }) : text;
-  const render = (line: NonNullable<Line>) =>
-    typeof line === 'string'
-      ? `  ${printable(line)}`
-      : `${paint(COLOURS[line.severity], say.MARKS[line.severity])} ${printable(line.text)}`;
-  const sections: Record<string, Line[]> = {
+    colours ? styleText(style, text, { validateStream: false }) : text;
+  const render = (line: Line) => {
+    if (!line) return [];
+    if (typeof line === 'string') return `  ${printable(line)}`;
+    const severity = outdated && line.severity === 'ok' ? 'notice' : line.severity;
+    return `${paint(COLOURS[severity], say.MARKS[severity])} ${printable(line.message)}`;
+  };
+  const top = outdated
+    ? outdatedHeadline(latest, { severity: 'warning', message: outdated.why }, outdated.ageMs)
+    : headline(latest, isFiltered);
+  const sections = Object.entries(sectionsOf(aged(latest, outdated?.ageMs ?? 0), isFiltered));
+  const blocks = sections
+    .sort(([, a], [, b]) => urgencyOf(b) - urgencyOf(a))
+    .flatMap(([title, lines]) => {
+      const shown = lines.flatMap(render);
+      return shown.length === 0 ? [] : [paint('bold', title), ...shown].join('\n');
+    });
+  const first = [top, top.remedy && `→ ${top.remedy}`, ...top.more].flatMap(render);
+  return `${[first.join('\n'), ...blocks].join('\n\n')}\n`;
+}
+
+function sectionsOf(status: Status, isFiltered: boolean): Record<string, Line[]> {
+  const { expiring, failures, controllers, rotations, oldestChecks, time } = status;
+  return {
     'Waiting pods': groupLines(say.waitingGroups(status), { advisesOnNotices: false }),
     'Running pods': [
       ...groupLines(say.runningGroups(status), { advisesOnNotices: true }),
+      ...say.otherPods(status, isFiltered),
       expiring.gap,
     ],
     'Writers of real Secrets': writerLines(status.writers, time),
@@ -45,22 +69,20 @@ export function renderStatus(
     Revisions: status.revisions ? revisionLines(status.revisions) : [],
     Rotations: rotations ? sayOfRevisions.rotationLines(rotations, time) : [],
     Checks: oldestChecks.flatMap((check) => [
-      say.checkVerdict(check, time),
+      say.checkSummary(check, time),
       check.remedy && `→ ${check.remedy}`,
     ]),
     Controllers: controllers.flatMap((one) => controllerLines(one, status)),
-    Deliveries: [say.deliveryTimes(status.deliveries)],
-    [say.failuresTitle(status)]: failures.flatMap((row) => [
-      `${[row.namespace, ...say.withRole(row)].join(', ')}: ${say.counted(row.count, 'failure')}, the latest ${say.between(row.time, time)} ago (${row.name})`,
-      `  ${row.message}`,
-    ]),
+    Deliveries: [say.deliveryTimes(status.deliveries), say.lateDeliveries(status)],
+    [say.failuresTitle(status)]: failures.flatMap((row) => failureLines(row, time)),
   };
-  const worstFirst = Object.entries(sections).sort(([, a], [, b]) => urgencyOf(b) - urgencyOf(a));
-  const blocks = worstFirst.flatMap(([title, lines]) => {
-    const shown = lines.flatMap((line) => (line ? render(line) : []));
-    return shown.length === 0 ? [] : [paint('bold', title), ...shown].join('\n');
-  });
-  return `${[render(headline(status, view.isFiltered)), ...blocks].join('\n\n')}\n`;
+}
+
+function failureLines(row: Failures, now: string): Line[] {
+  const resolution = say.resolutionOf(row);
+  const text = `${[row.namespace, ...say.withRole(row)].join(', ')}: ${say.counted(row.count, 'failure')} (${row.name}, ${say.between(row.time, now)} ago)`;
+  const title = resolution ? { ...resolution, message: `${text}, ${resolution.message}` } : text;
+  return [title, `  ${row.message}`];
 }
 
 function urgencyOf(lines: readonly Line[]): number {
@@ -73,7 +95,7 @@ function groupLines(
 ): Line[] {
   const lines = all.groups.flatMap(
     ({ severity, count, message, remedy, pods, when, unit }): Line[] => [
-      { severity, text: `${say.counted(count, unit ?? 'pod')}: ${message}` },
+      { severity, message: `${say.counted(count, unit ?? 'pod')}: ${message}` },
       severity === 'notice' && !advisesOnNotices ? undefined : `→ ${remedy}`,
       ...pods
         .slice(0, PODS_IN_GROUP)
@@ -90,9 +112,9 @@ function groupLines(
 function writerLines(list: Writers, now: string): Line[] {
   const { entries, notes } = sayOfWriters.shownWriters(list);
   const lines = entries.flatMap((writer): Line[] => {
-    const { severity, text } = sayOfWriters.verdictOf(writer, now);
+    const { severity, message } = sayOfWriters.summaryOf(writer, now);
     return [
-      { severity, text: `${writer.namespace}/${writer.name}: ${text}` },
+      { severity, message: `${writer.namespace}/${writer.name}: ${message}` },
       ...writer.problems.flatMap(({ message, remedy }) => [`  ${message}`, `  → ${remedy}`]),
     ];
   });
@@ -105,10 +127,10 @@ function revisionLines(list: RevisionList): Line[] {
 }
 
 function workloadLines(workload: WorkloadRevisions): Line[] {
-  const { verdictOf, stateOf, releaseOf, podsOf, versionsOf, waysBack } = sayOfRevisions;
-  const { severity, text } = verdictOf(workload);
+  const { summaryOf, stateOf, releaseOf, podsOf, versionsOf, waysBack } = sayOfRevisions;
+  const { severity, message } = summaryOf(workload);
   return [
-    { severity, text: `${workload.namespace}/${workload.name}: ${text}` },
+    { severity, message: `${workload.namespace}/${workload.name}: ${message}` },
     ...workload.revisions.flatMap((one) => [
       `  ${one.hash}  ${stateOf(one)}, ${releaseOf(one)}, ${podsOf(one)}`,
       ...versionsOf(one).map(({ text }) => `    ${text}`),
@@ -121,13 +143,15 @@ function workloadLines(workload: WorkloadRevisions): Line[] {
 }
 
 function controllerLines(controller: ControllerStatus, status: Status): Line[] {
-  const { pod, unreachable, checks, credentials } = controller;
-  const { severity, text } = say.stateOf(controller, status);
-  const takeover = say.takeover(pod, status);
+  const { pod, unreachable, credentials } = controller;
+  const { severity, message } = sayOfControllers.stateOf(controller, status);
+  const takeover = sayOfControllers.takeover(pod, status);
   const details = [
     unreachable,
-    ...say.fitnessOf(controller, status),
-    ...checks.map(({ name, problem }) => problem && `${name}: ${problem}`),
+    ...sayOfControllers.fitnessOf(controller, status),
+    ...sayOfControllers
+      .checksOf(controller, status)
+      .map((check) => (check.severity === 'ok' ? undefined : check.message)),
     ...credentials
       .filter(({ expiresSoon }) => expiresSoon || pod === status.source)
       .map(
@@ -136,7 +160,7 @@ function controllerLines(controller: ControllerStatus, status: Status): Line[] {
       ),
   ];
   return [
-    { severity, text: `${pod}  ${text}${takeover ? `, ${takeover}` : ''}` },
+    { severity, message: `${pod}  ${message}${takeover ? `, ${takeover}` : ''}` },
     ...details.map((detail) => detail && `  ${detail}`),
   ];
 }

@@ -37,6 +37,17 @@ export class FreshnessMonitor extends PodKeeper<RunningPod | 'unknown', Checker>
     return this.work && this.#history.schedule.oldestCheck(this.#deps.clock.now());
   }
 
+  /** Whether the findings cover this pod, so that it is healthy if they don't list it. */
+  isChecked(uid: string): boolean {
+    const pod = this.pods.get(uid);
+    if (this.work === undefined || typeof pod !== 'object') return false;
+    const { unchecked, silent, schedule } = this.#history;
+    // A sidecar behind a NetworkPolicy opens a connection only when it has something to report.
+    const wouldConnect = pod.kind === 'sidecar' && pod.target?.connectsFrom !== undefined;
+    if (silent.has(uid) && !wouldConnect) return false;
+    return !unchecked.has(uid) && !schedule.isNotYetPolled(uid);
+  }
+
   protected startWork(term: Term): Checker {
     return new Checker(this.#deps, this.pods, term, this.#history);
   }

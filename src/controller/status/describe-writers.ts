@@ -1,23 +1,23 @@
 /** The words about writers of real Secrets that the page and the terminal share. */
 
-import { between, type Verdict } from './describe.ts';
+import { between, type Summary } from './describe.ts';
 import { type ShownList, shorten } from './describe-lists.ts';
 import type { WriterState, WriterStatus, Writers } from './status.ts';
 
-const VERDICTS: Readonly<Record<WriterState, Verdict>> = {
-  missing: { severity: 'problem', text: 'missing' },
-  failing: { severity: 'warning', text: 'running, with problems' },
-  starting: { severity: 'notice', text: 'without a ready pod' },
-  unchecked: { severity: 'notice', text: 'ready, but its entries are not checked' },
-  ready: { severity: 'ok', text: 'ready' },
+const SUMMARIES: Readonly<Record<WriterState, Summary>> = {
+  missing: { severity: 'problem', message: 'missing' },
+  failing: { severity: 'warning', message: 'running, with problems' },
+  starting: { severity: 'notice', message: 'without a ready pod' },
+  unchecked: { severity: 'notice', message: 'ready, but its entries are not checked' },
+  ready: { severity: 'ok', message: 'ready' },
 };
 
 /** Such as `release secrets, missing for 4m`. */
-export function verdictOf({ release, state, since }: WriterStatus, now: string): Verdict {
+export function summaryOf({ release, state, since }: WriterStatus, now: string): Summary {
   // A newer controller may know more states than this command.
-  const { severity, text } = VERDICTS[state] ?? { severity: 'notice', text: state };
+  const { severity, message } = SUMMARIES[state] ?? { severity: 'notice', message: state };
   const duration = since === null || state === 'failing' ? '' : ` for ${between(since, now)}`;
-  return { severity, text: `release ${release}, ${text}${duration}` };
+  return { severity, message: `release ${release}, ${message}${duration}` };
 }
 
 export function shownWriters(list: Writers): ShownList<WriterStatus> {

@@ -1,35 +1,37 @@
 /** The words that the page and the terminal share. */
 
 import { formatDuration } from '../../shared/base/duration.ts';
-import { asHeadline } from '../../shared/base/explanation.ts';
 import { SEVERITY_RANK, type Severity, type Subject } from '../../shared/wire/problems/problem.ts';
 import {
   type CheckStatus,
-  type ControllerStatus,
   type DeliveredPod,
   FAILURES_FOR_MS,
+  type Failures,
   MAX_FAILURE_ROWS,
+  POD_STATES,
   type PodGroup,
+  type PodState,
   type Status,
 } from './status.ts';
 
-export interface Verdict {
+/** One line about something that may also be fine. A `Problem` is one. */
+export interface Summary {
   readonly severity: Severity | 'ok';
-  readonly text: string;
+  readonly message: string;
 }
 
-export const MARKS: Readonly<Record<Verdict['severity'], string>> = {
+export const MARKS: Readonly<Record<Summary['severity'], string>> = {
   ok: '✓',
   notice: '…',
   warning: '!',
   problem: '✗',
 };
 
-export function checkVerdict({ kind, time, isOverdue }: CheckStatus, now: string): Verdict {
+export function checkSummary({ kind, time, isOverdue }: CheckStatus, now: string): Summary {
   const age = between(time, now);
   return isOverdue
-    ? { severity: 'warning', text: `${kind}: some have not been checked for ${age}` }
-    : { severity: 'ok', text: `${kind}: the oldest check is ${age} old` };
+    ? { severity: 'warning', message: `${kind}: some have not been checked for ${age}` }
+    : { severity: 'ok', message: `${kind}: the oldest check is ${age} old` };
 }
 
 /** A group of pods, and how to describe the time of each. */
@@ -79,44 +81,52 @@ export function rolloutQueue({ rollouts }: Status): string | undefined {
   return `${waiting}. rollouts.maxConcurrent limits how many one change updates at once.`;
 }
 
-export function stateOf(controller: ControllerStatus, { leader }: Status): Verdict {
-  const { pod, unreachable, checks, credentials, unfit } = controller;
-  const text = pod === leader?.pod ? 'leader' : 'standby';
-  if (unreachable !== null) return { severity: 'warning', text: 'no answer' };
-  if (checks.some(({ problem }) => problem !== null)) {
-    return { severity: 'problem', text: `${text}, not ready` };
-  }
-  if (unfit) {
-    // A firewall between the controllers need not keep them from the pods.
-    return {
-      severity: unfit.reason === 'nodes' ? 'warning' : 'problem',
-      text: `${text}, unfit to lead`,
-    };
-  }
-  if (controller.memory?.some(({ warning }) => warning))
-    return { severity: 'warning', text: `${text}, low on memory` };
-  return { severity: credentials.some((one) => one.expiresSoon) ? 'warning' : 'ok', text };
+const POD_SUMMARIES: Readonly<Record<PodState, Summary & { readonly many: string }>> = {
+  starting: { severity: 'notice', message: 'is starting', many: 'are starting' },
+  unchecked: {
+    severity: 'notice',
+    message: 'has started, but the leader has not checked its secrets',
+    many: 'have started, but the leader has not checked their secrets',
+  },
+  healthy: { severity: 'ok', message: 'has its secrets', many: 'have their secrets' },
+  ended: { severity: 'notice', message: 'has ended', many: 'have ended' },
+};
+
+/** Names the pods without a problem if the filter leaves only a few, and otherwise counts them. */
+export function otherPods({ otherPods: list }: Status, isFiltered: boolean): Summary[] {
+  if (list === undefined) return [];
+  const total = Object.values(list.counts).reduce((sum, count) => sum + count, 0);
+  return POD_STATES.flatMap((state) => {
+    const { severity, message, many } = POD_SUMMARIES[state];
+    if (isFiltered && total === list.pods.length) {
+      return list.pods
+        .filter((pod) => pod.state === state)
+        .map((pod) => ({ severity, message: `${pod.namespace}/${pod.name} ${message}` }));
+    }
+    const count = list.counts[state];
+    return count ? { severity, message: counted(count, `pod ${message}`, `pods ${many}`) } : [];
+  });
 }
 
-/** When a controller has stepped down, why it is unfit to lead, and whether it is low on memory. */
-export function fitnessOf(
-  { unfit, steppedAside: aside, memory = [] }: ControllerStatus,
-  { time }: Status,
-): string[] {
-  return [
-    ...(aside
-      ? [`stepped down ${between(aside.time, time)} ago, because it ${aside.message}`]
-      : []),
-    ...[unfit, ...memory.map(({ warning }) => warning)].flatMap((one) =>
-      one ? [one.message, `→ ${one.remedy}`] : [],
-    ),
-  ];
+/** Undefined unless a failure has ended. */
+export function resolutionOf({ resolution }: Failures): Summary | undefined {
+  if (resolution === 'started') return { severity: 'ok', message: 'resolved: the pod has started' };
+  if (resolution === 'gone') return { severity: 'notice', message: 'over: the pod is gone' };
+  return undefined;
 }
 
-/** Undefined unless this controller has taken over from another. */
-export function takeover(pod: string, { leader, time }: Status): string | undefined {
-  if (leader?.pod !== pod || leader.previous === null) return undefined;
-  return `took over ${between(leader.since, time)} ago from ${leader.previous}`;
+const LATE_PODS_NAMED = 3;
+
+export function lateDeliveries({
+  lateDeliveries: all = [],
+  time: now,
+}: Status): string | undefined {
+  if (all.length === 0) return undefined;
+  const pods = all
+    .slice(0, LATE_PODS_NAMED)
+    .map(({ namespace, name, time }) => `${namespace}/${name} (${between(time, now)} ago)`);
+  const more = all.length > pods.length ? `, and ${number(all.length - pods.length)} more` : '';
+  return `delivered after a failure: ${pods.join(', ')}${more}`;
 }
 
 /** A new leader does not know the failures from before its time. */
@@ -163,11 +173,6 @@ export function counted(count: number, one: string, many = `${one}s`): string {
 /** With commas. `toLocaleString` would load megabytes of locale data into the controller. */
 export function number(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',');
-}
-
-/** A message keeps its case if it begins with a path, or with the files or variables that end the group's id. */
-export function titleOf({ id, reason, message }: PodGroup): string {
-  return message.startsWith(`${id.slice(reason.length + 1)}:`) ? message : asHeadline(message);
 }
 
 const DAY_SECONDS = 86_400;

@@ -21,7 +21,8 @@ export function listProblems(status: Status, pod = 'pod'): StatusProblem[] {
   const outage = vaultOutage(status);
   const leader = status.controllers.filter((one) => one.pod === status.leader?.pod);
   const standbys = status.controllers.filter((one) => !leader.includes(one));
-  const ofController = (one: ControllerStatus) => controllerProblems(one, status, !!outage);
+  const ofController = (one: ControllerStatus) =>
+    controllerProblems(outage ? apartFromVault(one) : one, status);
   return [
     ...(outage ? [outage] : []),
     ...leaderProblems(status),
@@ -57,14 +58,20 @@ function leaderProblems({ leader, source, controllers }: Status): StatusProblem[
     return [ofPlatform('leader-unreachable', 'warning', message, remedy)];
   }
   const message = `this controller, ${source}, is a standby. Only the leader, ${leader.pod}, knows which pods are waiting`;
-  const remedy = `forward the port of the pod ${leader.pod}, or run kubernetes-vault status, which follows the leader`;
+  const remedy = `forward the port of the pod ${leader.pod}, or run kubernetes-vault status --web, which follows the leader`;
   return [ofPlatform('standby', 'notice', message, remedy)];
 }
 
-function controllerProblems(
+/** The outage stands for what each controller says about Vault. */
+function apartFromVault({ checks, unfit = null, ...rest }: ControllerStatus): ControllerStatus {
+  const others = checks.filter(({ name }) => name !== VAULT_CHECK);
+  return { ...rest, checks: others, unfit: unfit?.reason === 'vault' ? null : unfit };
+}
+
+/** Lists the most serious first. */
+export function controllerProblems(
   { pod, unreachable, checks, unfit, memory = [], credentials }: ControllerStatus,
   { leader, time }: Status,
-  isOutage: boolean,
 ): StatusProblem[] {
   const isLeader = pod === leader?.pod;
   const who = isLeader ? 'the leader' : `the standby ${pod}`;
@@ -74,11 +81,10 @@ function controllerProblems(
   const add = (...problem: Parameters<typeof ofPlatform>) => found.push(ofPlatform(...problem));
   if (unreachable !== null && !isLeader)
     add('unreachable', 'warning', `${who} does not answer`, 'check that its pod is running');
-  for (const { name, problem } of checks) {
-    if (problem !== null && !(isOutage && name === VAULT_CHECK))
-      add('not-ready', severity, `${who} is not ready: ${problem}`, READ_LOG);
+  for (const { problem } of checks) {
+    if (problem !== null) add('not-ready', severity, `${who} is not ready: ${problem}`, READ_LOG);
   }
-  if (unfit && !(isOutage && unfit.reason === 'vault')) {
+  if (unfit) {
     // A firewall between the controllers need not keep them from the pods.
     const isHarmless = unfit.reason === 'nodes';
     add('unfit', isHarmless ? 'warning' : severity, `${who} ${unfit.message}`, unfit.remedy);

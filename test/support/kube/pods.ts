@@ -31,6 +31,11 @@ export class PodBuilder {
     return this.#but({ variables: { ...this.#pod.variables, CONTROLLERS_ADDRESS: address } });
   }
 
+  /** Its init container keeps trying if a secret is missing. */
+  waitingForSecrets(): PodBuilder {
+    return this.#but({ variables: { ...this.#pod.variables, WAIT_FOR_SECRETS: 'true' } });
+  }
+
   /** Its init container logs in by itself. */
   withVaultRole(role: string): PodBuilder {
     return this.#but({ variables: { VAULT_ROLE: role } })

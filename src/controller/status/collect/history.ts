@@ -10,19 +10,27 @@ import {
   MAX_DELIVERIES,
   MAX_FAILURE_ROWS,
   type PodFilter,
+  type TimedSubject,
   timeText,
 } from '../status.ts';
+import type { Phase } from './pod-index.ts';
 
 const MAX_WARNINGS = 1_000;
 
-interface Warning extends Omit<Failures, 'count'> {
+interface Warning extends Omit<Failures, 'count' | 'resolution'> {
   readonly uid: string;
+  readonly kind: DeliveryReport['kind'];
+  /** Why the pod was refused, if it was. */
+  readonly refusal: string | undefined;
 }
+
+const RESOLUTIONS = { starting: null, started: 'started', ended: 'gone' } as const;
 
 /** The latest deliveries and warnings of this controller, the latest first. */
 export class History {
   readonly #clock: Clock;
   readonly #deliveries: DeliveredPod[] = [];
+  readonly #lateDeliveries: TimedSubject[] = [];
   readonly #warnings: Warning[] = [];
 
   constructor(clock: Clock) {
@@ -43,16 +51,22 @@ export class History {
         // The pod's status can arrive before the answer to the last push.
         exchangedMs: Math.round(answered < pushed ? delivered : answered),
       });
+    } else if (report.kind === 'delivered-by-another' || report.kind === 'wait-ended') {
+      const late = { ...subjectOf(report.pod), time: timeText(now) };
+      if (this.#warnings.some(({ uid }) => uid === report.pod.uid))
+        prepend(this.#lateDeliveries, MAX_DELIVERIES, late);
     } else if (
       eventType(reason) === 'Warning' &&
       'pod' in report &&
       report.kind !== 'manifest-warning'
     ) {
       const { uid } = report.pod;
+      const refusal = report.kind === 'ineligible' ? report.reason : undefined;
       // Each new term reports the refused pods again, although nothing has failed a second time.
-      if (report.kind === 'ineligible') this.#forgetWarning(uid, message);
-      const warning = { ...subjectOf(report.pod), uid, time: timeText(now), message };
-      prepend(this.#warnings, MAX_WARNINGS, warning);
+      const earlier = this.#warnings.findIndex((one) => one.uid === uid && one.refusal === refusal);
+      if (refusal !== undefined && earlier >= 0) this.#warnings.splice(earlier, 1);
+      const warning = { uid, kind: report.kind, refusal, time: timeText(now), message };
+      prepend(this.#warnings, MAX_WARNINGS, { ...subjectOf(report.pod), ...warning });
     }
   }
 
@@ -60,19 +74,25 @@ export class History {
     return this.#deliveries.filter(filter);
   }
 
-  failures(filter: PodFilter): Failures[] {
-    const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
-    const recent = this.#warnings.filter((warning) => warning.time > since && filter(warning));
-    const shown = recent.map(({ uid: _uid, ...warning }) => warning);
-    const groups = Map.groupBy(shown, ({ namespace, role }) => `${namespace} ${role}`);
-    return [...groups.values()]
-      .slice(0, MAX_FAILURE_ROWS)
-      .flatMap(({ 0: latest, length: count }) => (latest ? { ...latest, count } : []));
+  lateDeliveries(filter: PodFilter): TimedSubject[] {
+    return this.#lateDeliveries.filter(filter);
   }
 
-  #forgetWarning(uid: string, message: string): void {
-    const index = this.#warnings.findIndex((one) => one.uid === uid && one.message === message);
-    if (index >= 0) this.#warnings.splice(index, 1);
+  /** Lists the open failures first. */
+  failures(filter: PodFilter, phaseOf: (uid: string) => Phase): Failures[] {
+    const since = timeText(this.#clock.wallClock() - FAILURES_FOR_MS);
+    const recent = this.#warnings
+      .filter((warning) => warning.time > since && filter(warning))
+      .map(({ uid, kind, refusal: _refusal, ...warning }) => ({
+        ...warning,
+        // Whatever becomes of the pod, someone else may have its credential.
+        resolution: kind === 'interception' ? null : RESOLUTIONS[phaseOf(uid)],
+      }))
+      .sort((a, b) => Number(a.resolution !== null) - Number(b.resolution !== null));
+    const groups = Map.groupBy(recent, ({ namespace, role }) => `${namespace} ${role}`);
+    return [...groups.values()]
+      .slice(0, MAX_FAILURE_ROWS)
+      .flatMap(({ 0: first, length: count }) => (first ? { ...first, count } : []));
   }
 }
 

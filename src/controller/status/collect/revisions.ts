@@ -8,6 +8,7 @@ import { workloadNameOf } from '../../rollouts/report/problems.ts';
 import { stepsAround, undoCommand } from '../../rollouts/report/way-back.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { Difference, PodFilter, RevisionList, WorkloadRevisions } from '../status.ts';
+import { matches } from './workloads.ts';
 
 const MAX_WORKLOADS = 10;
 const MAX_VERSIONS = 4;
@@ -25,7 +26,7 @@ export function listRevisions(
     // Until the workload has been fetched, its revisions come only from the record, which a tenant can edit.
     .filter(({ facts }) => facts !== undefined)
     .filter((workload) => workload.revisions.length > 1 || isFailing(workload))
-    .filter((workload) => filter(workloadNameOf(workload)));
+    .filter((workload) => matches(workload, filter));
   const healthy = new Set(listed.filter(isHealthy));
   listed.sort(
     (a, b) =>

@@ -3,6 +3,7 @@ import { lifeOf } from '../../pods/verdict.ts';
 import { workloadNameOf } from '../../rollouts/report/problems.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import { type PodFilter, type RotationList, timeText } from '../status.ts';
+import { matches } from './workloads.ts';
 
 const MAX_WORKLOADS = 10;
 
@@ -17,7 +18,9 @@ export function listRotations(
       const name = workloadNameOf(workload);
       const lives = workload.pods.flatMap((pod) => (!pod.isTerminating && lifeOf(pod)) || []);
       const [first] = lives.sort((a, b) => a.endsAt - b.endsAt);
-      return first && filter(name) ? { name, ...first, isDue: first.rotateAt <= now } : [];
+      return first && matches(workload, filter)
+        ? { name, ...first, isDue: first.rotateAt <= now }
+        : [];
     })
     .sort((a, b) => Number(b.isDue) - Number(a.isDue) || a.endsAt - b.endsAt);
   const workloads = listed.slice(0, MAX_WORKLOADS).map(({ name, rotateAt, endsAt }) => ({

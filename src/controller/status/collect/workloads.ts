@@ -2,7 +2,7 @@
 
 import type { Problem } from '../../../shared/wire/problems/problem.ts';
 import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
-import { problemsOf } from '../../rollouts/report/problems.ts';
+import { problemsOf, workloadNameOf } from '../../rollouts/report/problems.ts';
 import type { TrackedWorkload } from '../../rollouts/tracked-workload.ts';
 import type { PodFilter, Status } from '../status.ts';
 import { groupPods } from './groups.ts';
@@ -17,7 +17,16 @@ export function groupWorkloads(
   filter: PodFilter,
   setup?: KnownSetup,
 ): NonNullable<Status['rollouts']> {
-  const listed = listWorkloads(all, setup).filter(({ subject }) => filter(subject));
+  const listed = listWorkloads(
+    all.filter((workload) => matches(workload, filter)),
+    setup,
+  );
   const waitingForTurn = listed.filter(({ reason }) => reason === 'turn').length;
   return { ...groupPods(listed), waitingForTurn };
+}
+
+/** A filter that names a pod also selects its workload, because an outdated secret shows only there. */
+export function matches(workload: TrackedWorkload, filter: PodFilter): boolean {
+  const subject = workloadNameOf(workload);
+  return filter(subject) || workload.pods.some(({ name }) => filter({ ...subject, name }));
 }

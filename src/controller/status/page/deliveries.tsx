@@ -1,44 +1,36 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { capitalized } from '../../../shared/base/explanation.ts';
-import { between, counted, deliveryTimes, ms, percentile } from '../describe.ts';
+import { between, counted, deliveryTimes, lateDeliveries, ms, percentile } from '../describe.ts';
 import { type DeliveredPod, deliveryKey } from '../status.ts';
-import { Section, type StatusProps, Table } from './sections.tsx';
+import { Section, type StatusProps } from './sections.tsx';
 
 const STEPS = [
-  { key: 'mintedMs', label: 'seen → minted by Vault' },
-  { key: 'pushedMs', label: '→ pushed to the pod' },
-  { key: 'exchangedMs', label: '→ exchanged for a token' },
+  { key: 'mintedMs', column: 'Minted after', label: 'seen → minted by Vault' },
+  { key: 'pushedMs', column: 'Pushed after', label: '→ pushed to the pod' },
+  { key: 'exchangedMs', column: 'Exchanged after', label: '→ exchanged for a token' },
 ] as const;
 
 const ROWS_AT_FIRST = 5;
 /** Keeps a few bars from filling the whole width. */
 const MIN_SLOTS = 30;
 
-export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode {
+export function Deliveries({ status }: StatusProps): VNode {
+  const { deliveries, time } = status;
   const [showsAll, setShowsAll] = useState(false);
   const all = counted(deliveries.length, 'delivery', 'deliveries');
+  const late = lateDeliveries(status);
+  const note = deliveryTimes(deliveries) ?? (late ? '' : 'none on record.');
   return (
-    <Section title="Deliveries" note={capitalized(deliveryTimes(deliveries) ?? 'none yet.')}>
+    <Section title="Deliveries" note={capitalized(note)}>
+      {late && <p>{capitalized(late)}.</p>}
       {deliveries.length > 0 && (
         <div class="card deliveries">
           <Chart deliveries={deliveries} />
           <Table
-            columns={['Pod', 'Role', 'Seen', 'Minted after', 'Pushed after', 'Exchanged after']}
-          >
-            {deliveries.slice(0, showsAll ? undefined : ROWS_AT_FIRST).map((one) => (
-              <tr key={deliveryKey(one)}>
-                <td>
-                  <code>{`${one.namespace}/${one.name}`}</code>
-                </td>
-                <td>{one.role}</td>
-                <td>{between(one.seen, time)} ago</td>
-                {STEPS.map(({ key }) => (
-                  <td key={key}>{ms(one[key])}</td>
-                ))}
-              </tr>
-            ))}
-          </Table>
+            deliveries={deliveries.slice(0, showsAll ? undefined : ROWS_AT_FIRST)}
+            now={time}
+          />
           {deliveries.length > ROWS_AT_FIRST && (
             <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
               {showsAll ? 'Show fewer' : `Show all ${all}`}
@@ -47,6 +39,37 @@ export function Deliveries({ status: { deliveries, time } }: StatusProps): VNode
         </div>
       )}
     </Section>
+  );
+}
+
+/** A narrow screen has no room for the table's head, and shows each `data-label` instead. */
+function Table({ deliveries, now }: { deliveries: readonly DeliveredPod[]; now: string }): VNode {
+  return (
+    <table>
+      <thead>
+        <tr>
+          {['Pod', 'Role', 'Seen', ...STEPS.map(({ column }) => column)].map((column) => (
+            <th key={column}>{column}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {deliveries.map((one) => (
+          <tr key={deliveryKey(one)}>
+            <td>
+              <code>{`${one.namespace}/${one.name}`}</code>
+            </td>
+            <td data-label="Role">{one.role}</td>
+            <td data-label="Seen">{between(one.seen, now)} ago</td>
+            {STEPS.map(({ key, column }) => (
+              <td key={key} data-label={column}>
+                {ms(one[key])}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
   );
 }
 

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { capitalized } from '../../../shared/base/explanation.ts';
-import { checkVerdict } from '../describe.ts';
+import { checkSummary } from '../describe.ts';
 import { Mark, Section, type StatusProps } from './sections.tsx';
 
 export function OldestChecks({ status }: StatusProps): VNode | null {
@@ -8,10 +8,10 @@ export function OldestChecks({ status }: StatusProps): VNode | null {
   return (
     <Section title="Checks">
       {status.oldestChecks.map((check) => {
-        const { severity, text } = checkVerdict(check, status.time);
+        const { severity, message } = checkSummary(check, status.time);
         return (
           <p key={check.kind}>
-            <Mark severity={severity} /> {capitalized(text)}.{' '}
+            <Mark severity={severity} /> {capitalized(message)}.{' '}
             {check.remedy && <strong>What to do:</strong>} {check.remedy}
           </p>
         );

@@ -1,38 +1,30 @@
 /** The status page. It runs in the browser, and shows `/status.json`. */
 import { render, type VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { MARKS, type Verdict } from '../describe.ts';
-import { headline } from '../headline.ts';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { MARKS } from '../describe.ts';
+import { aged, headline, type Overview, outdatedHeadline } from '../headline.ts';
 import { isOfLeader, type Status } from '../status.ts';
+import { Controllers } from './controllers.tsx';
 import { Deliveries } from './deliveries.tsx';
 import { OldestChecks } from './oldest-checks.tsx';
 import style from './page.css';
 import { Revisions, Rotations } from './revisions.tsx';
-import { Controllers, FailureTable, Mark, RolloutList, Running, Waiting } from './sections.tsx';
+import { FailureList, Lines, Mark, RolloutList, Running, Waiting } from './sections.tsx';
+import { useStatus } from './use-status.ts';
 import { WriterList } from './writers.tsx';
-
-const POLL_MS = 1_000;
-const DEADLINE_MS = 30_000;
-const DISCONNECTED =
-  'check that kubernetes-vault status --web, or your port-forward, is still running';
-
-interface Polled {
-  /** The last one that arrived. */
-  readonly status?: Status;
-  readonly error?: string;
-}
 
 function Page(): VNode {
   const [filter, setFilter] = useState(new URLSearchParams(location.search).get('filter') ?? '');
   const [isPaused, setPaused] = useState(false);
-  const { status, error } = useStatus(filter, isPaused);
-  const verdict: Verdict = error
-    ? { severity: 'warning', text: `No current data: ${error}` }
-    : status
-      ? headline(status, filter.trim() !== '')
-      : { severity: 'notice', text: 'Loading' };
-  useEffect(() => {
-    document.title = `${MARKS[verdict.severity]} ${verdict.text} · kubernetes-vault`;
+  const { answer, ageMs, outdated } = useStatus(filter, isPaused);
+  const isFiltered = Boolean(answer?.filter.trim());
+  const top: Overview = !answer
+    ? { severity: 'notice', message: 'Loading', more: [], ...outdated }
+    : outdated
+      ? outdatedHeadline(answer.status, outdated, ageMs)
+      : headline(answer.status, isFiltered);
+  useLayoutEffect(() => {
+    document.title = `${MARKS[top.severity]} ${top.message} · kubernetes-vault`;
   });
   useEffect(() => {
     history.replaceState(null, '', filter ? `?filter=${encodeURIComponent(filter)}` : '.');
@@ -46,11 +38,21 @@ function Page(): VNode {
           {isPaused ? 'Resume updates' : 'Pause updates'}
         </button>
       </header>
-      <main class={error ? 'stale' : ''}>
-        <p role="status" class={`headline ${verdict.severity}`}>
-          <Mark severity={verdict.severity} /> {verdict.text}
-        </p>
-        {status && <Sections status={status} />}
+      <main class={outdated ? 'outdated' : ''}>
+        <div class={`headline ${top.severity}`}>
+          <p role="status">
+            <Mark severity={top.severity} /> {top.message}
+          </p>
+          {top.remedy && (
+            <p>
+              <strong>What to do:</strong> {top.remedy}
+            </p>
+          )}
+          <Lines lines={top.more} />
+        </div>
+        {answer && (
+          <Sections status={aged(answer.status, outdated ? ageMs : 0)} isFiltered={isFiltered} />
+        )}
       </main>
     </>
   );
@@ -61,7 +63,7 @@ function FilterBox({ filter, onChange }: { filter: string; onChange(to: string):
     <input
       type="search"
       aria-label="Filter by namespace, role or pod"
-      placeholder="Filter: any text, namespace:shop, role:web, pod:web-0"
+      placeholder="Filter: text, namespace:shop, pod:web-0"
       maxLength={500}
       value={filter}
       onInput={(event) => onChange(event.currentTarget.value)}
@@ -69,19 +71,13 @@ function FilterBox({ filter, onChange }: { filter: string; onChange(to: string):
   );
 }
 
-function Sections({ status }: { status: Status }): VNode {
+function Sections({ status, isFiltered }: { status: Status; isFiltered: boolean }): VNode {
   const isLeader = isOfLeader(status);
   return (
     <>
       <div>
-        {status.leader && headline(status, false).severity === 'notice' && (
-          <p class="card">
-            Forward the port of the pod <code>{status.leader.pod}</code>, or run{' '}
-            <code>kubernetes-vault status --web</code>, which follows the leader.
-          </p>
-        )}
         {isLeader && <Waiting status={status} />}
-        {isLeader && <Running status={status} />}
+        {isLeader && <Running status={status} isFiltered={isFiltered} />}
         {isLeader && <OldestChecks status={status} />}
         {isLeader && <WriterList list={status.writers} now={status.time} />}
         {isLeader && status.rollouts && <RolloutList status={status} />}
@@ -90,42 +86,11 @@ function Sections({ status }: { status: Status }): VNode {
           <Rotations list={status.rotations} now={status.time} />
         )}
         <Deliveries status={status} />
-        {isLeader && <FailureTable status={status} />}
+        {isLeader && <FailureList status={status} />}
       </div>
       <Controllers status={status} />
     </>
   );
-}
-
-/** A hidden tab asks nothing, so a forgotten one costs the controllers nothing. */
-function useStatus(filter: string, isPaused: boolean): Polled {
-  const [polled, setPolled] = useState<Polled>({});
-  useEffect(() => {
-    let isCurrent = true;
-    let timer: number | undefined;
-    const poll = async () => {
-      const next = document.hidden ? undefined : await load(filter);
-      if (!isCurrent) return;
-      if (next) setPolled((last) => (next.status ? next : { ...last, ...next }));
-      if (!isPaused) timer = setTimeout(() => void poll(), POLL_MS);
-    };
-    void poll();
-    return () => {
-      isCurrent = false;
-      clearTimeout(timer);
-    };
-  }, [filter, isPaused]);
-  return polled;
-}
-
-async function load(filter: string): Promise<Polled> {
-  try {
-    const signal = AbortSignal.timeout(DEADLINE_MS);
-    const response = await fetch(`/status.json?filter=${encodeURIComponent(filter)}`, { signal });
-    return response.ok ? { status: await response.json() } : { error: await response.text() };
-  } catch {
-    return { error: DISCONNECTED };
-  }
 }
 
 const sheet = new CSSStyleSheet();

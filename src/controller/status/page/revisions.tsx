@@ -31,11 +31,11 @@ export function Rotations({ list, now }: { list: RotationList; now: string }): V
 
 /** Only a failing workload is unfolded, so that a rotation of a shared secret does not fill the page. */
 function Workload({ workload }: { workload: WorkloadRevisions }): VNode {
-  const { severity, text } = say.verdictOf(workload);
+  const { severity, message } = say.summaryOf(workload);
   return (
     <details class={`card group revisions ${severity}`} open={severity === 'problem'}>
       <summary>
-        <code>{`${workload.namespace}/${workload.name}`}</code> {capitalized(text)}
+        <code>{`${workload.namespace}/${workload.name}`}</code> {capitalized(message)}
       </summary>
       <ul>
         {workload.revisions.map((revision) => (

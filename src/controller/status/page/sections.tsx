@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { capitalized } from '../../../shared/base/explanation.ts';
 import * as say from '../describe.ts';
-import type { ControllerStatus, Status } from '../status.ts';
+import type { Status } from '../status.ts';
 
 const PODS_AT_FIRST = 3;
 
@@ -26,7 +26,7 @@ export function Section(props: {
   );
 }
 
-export function Mark({ severity }: Pick<say.Verdict, 'severity'>): VNode {
+export function Mark({ severity }: Pick<say.Summary, 'severity'>): VNode {
   return (
     <span class={`mark ${severity}`} role="img" aria-label={severity}>
       {say.MARKS[severity]}
@@ -34,24 +34,15 @@ export function Mark({ severity }: Pick<say.Verdict, 'severity'>): VNode {
   );
 }
 
-export function Table({
-  columns,
-  children,
-}: {
-  columns: string[];
-  children: ComponentChildren;
-}): VNode {
+export function Lines({ lines }: { lines: readonly say.Summary[] }): VNode {
   return (
-    <table>
-      <thead>
-        <tr>
-          {columns.map((column) => (
-            <th key={column}>{column}</th>
-          ))}
-        </tr>
-      </thead>
-      <tbody>{children}</tbody>
-    </table>
+    <ul class="lines">
+      {lines.map(({ severity, message }) => (
+        <li key={message}>
+          <Mark severity={severity} /> {message}
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -74,7 +65,7 @@ export function Waiting({ status }: StatusProps): VNode {
   );
 }
 
-export function Running({ status }: StatusProps): VNode {
+export function Running({ status, isFiltered }: StatusProps & { isFiltered: boolean }): VNode {
   const { gap, checked } = status.expiring;
   const running = say.runningGroups(status);
   const age = checked && `Checked within the last ${say.between(checked, status.time)}.`;
@@ -86,6 +77,7 @@ export function Running({ status }: StatusProps): VNode {
       }
     >
       <Groups all={running} />
+      <Lines lines={say.otherPods(status, isFiltered)} />
     </Section>
   );
 }
@@ -118,7 +110,7 @@ function Groups({ all }: { all: say.ShownGroups }): VNode {
 }
 
 function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VNode {
-  const { severity, remedy, count, pods, when, unit = 'pod' } = group;
+  const { severity, message, remedy, count, pods, when, unit = 'pod' } = group;
   const items = pods.map(({ namespace, name, role, time }) => (
     <li key={`${namespace}/${name}`}>
       <code>{`${namespace}/${name}`}</code>{' '}
@@ -128,7 +120,7 @@ function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VN
   return (
     <article class={`card group ${severity}`}>
       <h3>
-        <span class="badge">{say.counted(count, unit)}</span> {say.titleOf(group)}
+        <span class="badge">{say.counted(count, unit)}</span> {message}
       </h3>
       <p>
         <strong>{advice}</strong> {remedy}
@@ -145,71 +137,31 @@ function Group({ group, advice }: { group: say.ShownGroup; advice: string }): VN
   );
 }
 
-export function FailureTable({ status }: StatusProps): VNode {
+export function FailureList({ status }: StatusProps): VNode {
   const { failures, time } = status;
   return (
     <Section title={say.failuresTitle(status)} note={failures.length === 0 && 'None.'}>
-      {failures.length > 0 && (
-        <div class="card failures">
-          <Table columns={['Namespace', 'Role', 'Count', 'Latest']}>
-            {failures.map((row) => (
-              <tr key={`${row.namespace} ${row.role}`}>
-                <td>{row.namespace}</td>
-                <td>{row.role}</td>
-                <td>{say.number(row.count)}</td>
-                <td>
-                  <code>{row.name}</code>, {say.between(row.time, time)} ago
-                  <p class="quiet">{row.message}</p>
-                </td>
-              </tr>
-            ))}
-          </Table>
-        </div>
-      )}
+      {failures.map((row) => {
+        const resolution = say.resolutionOf(row);
+        const facts = say.withRole(row, `${say.between(row.time, time)} ago`);
+        return (
+          <article key={`${row.namespace} ${row.role}`} class="card">
+            <p>
+              <code>{`${row.namespace}/${row.name}`}</code>{' '}
+              <span class="quiet">
+                {facts.join(' · ')}
+                {row.count > 1 && ` · ${say.counted(row.count, 'failure')} of this role`}
+              </span>
+            </p>
+            {resolution && (
+              <p>
+                <Mark severity={resolution.severity} /> {capitalized(resolution.message)}
+              </p>
+            )}
+            <p class="quiet">{row.message}</p>
+          </article>
+        );
+      })}
     </Section>
-  );
-}
-
-export function Controllers({ status }: StatusProps): VNode {
-  return (
-    <Section title="Controllers">
-      {status.controllers.map((controller) => (
-        <Controller key={controller.pod} controller={controller} status={status} />
-      ))}
-    </Section>
-  );
-}
-
-function Controller({ controller, status }: StatusProps & { controller: ControllerStatus }): VNode {
-  const { pod, unreachable, checks, credentials } = controller;
-  const { severity, text } = say.stateOf(controller, status);
-  const isQuiet = severity === 'ok' && pod !== status.leader?.pod;
-  const news = unreachable ?? say.takeover(pod, status);
-  return (
-    <article class={`card controller ${isQuiet ? 'notice' : severity}`}>
-      <h3>
-        {pod} <span class="badge">{text}</span>
-      </h3>
-      {news && <p>{capitalized(news)}</p>}
-      {say.fitnessOf(controller, status).map((line) => (
-        <p key={line}>{capitalized(line)}</p>
-      ))}
-      <ul class="checks">
-        {checks.map(({ name, problem }) => (
-          <li key={name}>
-            <Mark severity={problem === null ? 'ok' : 'problem'} /> {name}
-            {problem !== null && `: ${problem}`}
-          </li>
-        ))}
-      </ul>
-      <ul>
-        {credentials.map(({ name, expires, expiresSoon }, at) => (
-          <li key={at} class={expiresSoon ? '' : 'quiet'}>
-            {expiresSoon && <Mark severity="warning" />} {name}:{' '}
-            {say.timeLeft(expires, status.time)}
-          </li>
-        ))}
-      </ul>
-    </article>
   );
 }

@@ -19,11 +19,11 @@ export function WriterList({ list, now }: { list: Writers; now: string }): VNode
 }
 
 function Writer({ writer, now }: { writer: WriterStatus; now: string }): VNode {
-  const { severity, text } = say.verdictOf(writer, now);
+  const { severity, message } = say.summaryOf(writer, now);
   return (
     <article class={`card group ${severity}`}>
       <p>
-        <Mark severity={severity} /> <code>{`${writer.namespace}/${writer.name}`}</code> {text}
+        <Mark severity={severity} /> <code>{`${writer.namespace}/${writer.name}`}</code> {message}
       </p>
       {writer.problems.map(({ message, remedy }) => (
         <p key={message}>

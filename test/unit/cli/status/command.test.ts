@@ -9,7 +9,7 @@ import { systemClock } from '../../../../src/shared/base/clock.ts';
 import { startHealthServer } from '../../../../src/shared/telemetry/health.ts';
 import { freePort } from '../../../support/real/process/free-port.ts';
 import { tcpPeer } from '../../../support/servers/tls-peer.ts';
-import { aDelivery, aStatus } from '../../../support/status.ts';
+import { aDelivery, aStatus, duringOutage } from '../../../support/status.ts';
 import { recordedLog } from '../../../support/telemetry/recorded-log.ts';
 import { until } from '../../../support/until.ts';
 import { virtualClock } from '../../../support/virtual-clock.ts';
@@ -54,7 +54,7 @@ test('a quiet cluster takes a few lines', () => {
   const deliveries = Array.from({ length: 200 }, (_, at) => aDelivery('web', (at + 1) * 10));
   assert.equal(
     text(aStatus('a', 'a', { deliveries })),
-    '✓ No pod is stuck\n\nControllers\n✓ a  leader\n\nDeliveries\n  median 1,000 ms, p99 1,980 ms, over 200 deliveries\n',
+    '✓ No pod is stuck\n✓ Vault is reachable, and the leader is a\n\nControllers\n✓ a  leader\n\nDeliveries\n  median 1,000 ms, p99 1,980 ms, over 200 deliveries\n',
   );
 });
 
@@ -86,7 +86,7 @@ test('a controller reads the health checks of the others', async () => {
   ]);
   assert.match(
     text(aStatus('a', 'a', { controllers })),
-    /✗ b {2}standby, not ready\n +vault-token: Vault is sealed\n! c {2}no answer\n +cannot reach its health port/,
+    /! b {2}standby, not ready\n +vault-token: Vault is sealed\n! c {2}no answer\n +cannot reach its health port/,
   );
 });
 
@@ -119,7 +119,7 @@ test('S48 the status names a controller that is unfit to lead, and says that it 
   const { read } = cluster({ a: aStatus('a'), b: aStatus('b', 'a', { controllers }) });
   assert.match(
     text(await read('')),
-    /^! The standby b cannot use Vault.*\n✗ b {2}standby, unfit to lead\n +stepped down 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
+    /^! The standby b cannot use Vault.*\n! b {2}standby, unfit to lead\n +stepped down 2m ago, because it could not use Vault\n +cannot use Vault: no answer\n +→ repair it\n/s,
   );
   assert.match(text(aStatus('b', 'b', { controllers })), /^✗ The leader cannot use Vault/);
 });
@@ -145,4 +145,17 @@ test('a filter that matches nothing gets no tick', () => {
   const controllers = [unreachable('b', 'refused')];
   assert.match(filtered(aStatus('a', 'a', { controllers })), /^! The standby b does not answer/);
   assert.match(filtered(aStatus('a', 'a', { deliveries: [aDelivery('web', 10)] })), /^✓/);
+});
+
+test('an outage of Vault comes before the pods that are stuck, and no controller gets a tick', () => {
+  const printed = text(duringOutage());
+  assert.match(printed, /^✗ The leader cannot use Vault: .*sealed\n {2}→ .*\n✗ 1 pod is stuck\n\n/);
+  assert.doesNotMatch(printed, /✓/);
+});
+
+test('a status that --watch cannot update shows its age, and no tick', () => {
+  const outdated = { why: 'No current data', ageMs: 90_000 };
+  const printed = renderStatus(aStatus('a'), { isFiltered: false, colours: false, outdated });
+  assert.match(printed, /^! No current data\n… The data below is 1m30s old\n/);
+  assert.doesNotMatch(printed, /✓/);
 });

@@ -236,7 +236,7 @@ test('the status lists what is stuck, outdated and rolling', async () => {
     isFiltered: false,
     colours: false,
   });
-  assert.match(text, /^✗ 2 workloads do not get the new version of a secret\n\nRollouts\n/);
+  assert.match(text, /^✗ 2 workloads do not get the new version of a secret\n.*\n\nRollouts\n/);
   assert.match(
     text,
     /✗ 1 workload: .*stuck.*\n.*rollout undo .*\n +shop\/deployment\/web, role web, for \d+s/,

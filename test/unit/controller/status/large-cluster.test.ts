@@ -22,10 +22,10 @@ test('an overdue check is in the headline, and its section comes before the heal
       rotations: { count: 20, healthy: 20, workloads: [] },
     });
   };
-  assert.match(withLeases(false), /^✓ No pod is stuck\n\nRotations[^→]*$/);
+  assert.match(withLeases(false), /^✓ No pod is stuck\n✓ Vault .*\n\nRotations[^→]*$/);
   assert.match(
     withLeases(true),
-    /^! The leader is behind .*\(leases\).*\n\nChecks\n! leases: .* 6m40s\n.*→ .*maxChecksPerSecond\n✓ sidecars: .* 2h5m old\n\nRotations/,
+    /^! The leader is behind .*\(leases\).*\n✓ Vault .*\n\nChecks\n! leases: .* 6m40s\n.*→ .*maxChecksPerSecond\n✓ sidecars: .* 2h5m old\n\nRotations/,
   );
 });
 
@@ -41,6 +41,8 @@ test('the workloads that wait for their turn are counted', async () => {
   await world.advanceSeconds(30);
   assert.match(printed({ rollouts: rollouts() }), /7 workloads wait for their turn/);
   assert.equal(rollouts('namespace:shop').waitingForTurn, 0);
+  const { owner, pods } = world.followed().at(-1) ?? assert.fail();
+  assert.equal(rollouts(`pod:${owner.namespace}/${pods[0]?.name}`).count, 1);
 });
 
 test('rotations that are due are listed, and the others are counted', async () => {

@@ -5,7 +5,6 @@ import { renderStatus } from '../../../../src/cli/status/terminal.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRevisions } from '../../../../src/controller/status/collect/revisions.ts';
 import { listWorkloads } from '../../../../src/controller/status/collect/workloads.ts';
-import { titleOf } from '../../../../src/controller/status/describe.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { API, aRunningWorkload, RolloutWorld } from '../../../support/rollouts/rollout-world.ts';
 import { aStatus } from '../../../support/status.ts';
@@ -133,6 +132,5 @@ test('workloads whose remedies differ are not grouped', async () => {
   assert.equal(groups.length, 2);
   for (const group of groups) {
     assert.ok(group.remedy.includes(`restart ${group.pods[0]?.name} `), group.remedy);
-    assert.match(titleOf(group), /^secret\/apps/);
   }
 });

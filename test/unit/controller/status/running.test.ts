@@ -8,10 +8,11 @@ import {
 } from '../../../../src/controller/freshness/problems.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { listRunning } from '../../../../src/controller/status/collect/running.ts';
-import { runningGroups, titleOf } from '../../../../src/controller/status/describe.ts';
+import { runningGroups } from '../../../../src/controller/status/describe.ts';
 import { headline } from '../../../../src/controller/status/headline.ts';
 import type { Status } from '../../../../src/controller/status/status.ts';
 import { advise, runnable } from '../../../../src/shared/base/advice.ts';
+import { asHeadline } from '../../../../src/shared/base/explanation.ts';
 import type { ProblemReason } from '../../../../src/shared/wire/problems/reported-by-pods.ts';
 import { messageFor } from '../../../support/messages.ts';
 import { aStatus, NOW } from '../../../support/status.ts';
@@ -50,8 +51,8 @@ for (const [reasons, more, expected] of [
   [['variable-outdated'], {}, 'ok No pod is stuck'],
 ] as const) {
   test(`with ${reasons.join(' and ')}, the headline is: ${expected}`, () => {
-    const { severity, text } = headline(statusWith(reasons, more), false);
-    assert.equal(`${severity} ${text}`, expected);
+    const { severity, message } = headline(statusWith(reasons, more), false);
+    assert.equal(`${severity} ${message}`, expected);
   });
 }
 
@@ -61,7 +62,7 @@ test('running pods are listed by severity, each with its remedy and its time', (
     renderStatus(status, { isFiltered: false, colours: false }),
     /Running pods\n✗ .*\n +→ .*\n.*, 30s left\n! .*\n +→ .*\n.*, for 1m\n… .*\n +→ .*\n.*, in 1m\n/,
   );
-  const titles = runningGroups(status).groups.map(titleOf);
+  const titles = runningGroups(status).groups.map(({ message }) => asHeadline(message));
   assert.equal(titles.length, 3);
   for (const [at, cause] of ['secret-renewal-failing', 'denied', 'variable-expires'].entries()) {
     assert.match(titles[at] ?? '', messageFor('VaultSecretStale', cause));

@@ -4,11 +4,13 @@ import type { DeliveryReport } from '../../../../src/controller/delivery/reporte
 import { eventForReport } from '../../../../src/controller/delivery/reporters/event-reporter.ts';
 import { groupPods } from '../../../../src/controller/status/collect/groups.ts';
 import { History } from '../../../../src/controller/status/collect/history.ts';
+import { PodIndex } from '../../../../src/controller/status/collect/pod-index.ts';
 import { parseFilter } from '../../../../src/controller/status/status.ts';
 import { inSentences } from '../../../../src/shared/base/explanation.ts';
 import { WHOM_TO_ASK } from '../../../../src/shared/base/whom-to-ask.ts';
 import { aPod, manyPods } from '../../../support/delivery/pods.ts';
 import { answered, leading, type Rig } from '../../../support/delivery/rig.ts';
+import { namedRole } from '../../../support/delivery/roles.ts';
 import { listWaiting } from '../../../support/delivery/waiting.ts';
 
 const WEB = aPod();
@@ -110,17 +112,71 @@ test('failures are counted by namespace and role, for an hour', async () => {
   const rig = await leading([bad, bad.named('web-2'), bad.inNamespace('search')]);
   const history = historyOf(rig, rig.reported);
   const rows = (filter: string) =>
-    history.failures(parseFilter(filter)).map((it) => `${it.namespace} ${it.role} ${it.count}`);
+    history
+      .failures(parseFilter(filter), () => 'starting')
+      .map((it) => `${it.namespace} ${it.role} ${it.count}`);
   assert.deepEqual(rows(''), ['search a\\x0ab 1', 'shop a\\x0ab 2']);
   assert.deepEqual(rows('web-2'), ['shop a\\x0ab 1']);
   await rig.advance(3_600_000);
   assert.deepEqual(rows(''), []);
 });
 
+test('an open failure comes before a later one that has ended', async () => {
+  const [open, gone] = [WEB.asking('a\nb'), WEB.asking('a\nb').named('web-2')];
+  const rig = await leading([open, gone]);
+  const phaseOf = (uid: string) => (uid === gone.facts().uid ? 'ended' : 'starting');
+  const rows = (filter: string) =>
+    historyOf(rig, rig.reported).failures(parseFilter(filter), phaseOf);
+  assert.partialDeepStrictEqual(rows(''), [
+    { name: open.facts().name, count: 2, resolution: null },
+  ]);
+  assert.partialDeepStrictEqual(rows('web-2'), [{ count: 1, resolution: 'gone' }]);
+});
+
+test('a possible interception stays open when its pod starts', async () => {
+  const rig = await leading([]);
+  const [pod, role] = [WEB.facts(), namedRole('web')];
+  const history = historyOf(rig, [
+    { kind: 'interception', certainty: 'possible', pod, role, accessor: undefined },
+  ]);
+  assert.partialDeepStrictEqual(
+    history.failures(ALL, () => 'started'),
+    [{ resolution: null }],
+  );
+});
+
+test('every pod that uses Vault has a state, until it is gone', async () => {
+  const { clock } = await leading([]);
+  const index = new PodIndex();
+  const pods = [
+    WEB.named('new'),
+    WEB.named('good').ended(),
+    WEB.named('silent').ended(),
+    WEB.named('stuck'),
+  ].map((pod) => pod.facts());
+  for (const facts of pods) index.take({ kind: 'pod', facts });
+  const [first = '', good = '', , stuck = ''] = pods.map(({ uid }) => uid);
+  const states = async () => {
+    const isChecked = (uid: string) => uid === good;
+    const others = await index.others(ALL, new Set([stuck]), { clock, isChecked });
+    return others.pods.map(({ name, state }) => `${name} ${state}`);
+  };
+  assert.deepEqual(await states(), ['new starting', 'silent unchecked', 'good healthy']);
+  index.take({ kind: 'gone', uid: first });
+  assert.deepEqual(await states(), ['silent unchecked', 'good healthy']);
+});
+
 test('a filter takes parts of names, or whole names after a key', () => {
   const matches = (text: string) =>
     parseFilter(text)({ namespace: 'shop', name: 'cart-1', role: 'Web' });
-  const yes = ['', ' CART ', 'shop/cart', 'role:web', 'namespace: shop pod:cart-1'];
-  const no = ['namespace:sho', 'pod:cart', 'role:shop', 'shop search', '.*'];
+  const yes = [
+    '',
+    ' CART ',
+    'shop/cart',
+    'role:web',
+    'namespace: shop pod:cart-1',
+    'pod:shop/cart-1',
+  ];
+  const no = ['namespace:sho', 'pod:cart', 'pod:search/cart-1', 'role:shop', 'shop search', '.*'];
   assert.deepEqual([...yes, ...no].filter(matches), yes);
 });

@@ -45,7 +45,8 @@ const PLATFORM = { owner: 'platform' } as const;
 const manyApps = Array.from({ length: 20 }, (_, index) => ({ topic: `app ${index}` }));
 
 /** These say who has answered and what has happened, and not that something is wrong now. */
-type Informative = 'time' | 'source' | 'rotations' | 'deliveries' | 'failures';
+type Informative =
+  'time' | 'source' | 'rotations' | 'otherPods' | 'deliveries' | 'lateDeliveries' | 'failures';
 
 /** A new section of the status doesn't compile until it has a case here. */
 const CASES: { [Section in Exclude<keyof Status, Informative>]: [Status[Section], RegExp][] } = {
