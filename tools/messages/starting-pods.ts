@@ -31,10 +31,9 @@ export const POD: PodRef = {
   ips: [],
 };
 export const NAMESPACE_POD: PodRef = { ...POD, approle: 'shop', usesNamespaceRole: true };
-const CONTROLLERS = { serviceNamespace: 'kubernetes-vault', service: 'kubernetes-vault' };
 
 export function eventOf(sample: string, report: DeliveryReport): Message[] {
-  const notice = eventForReport(report, { managedBy: 'script' }, CONTROLLERS);
+  const notice = eventForReport(report, { managedBy: 'script' });
   const messages = writtenBy(sample, ({ write }) => notice && write(notice));
   return messages.map((message) => ({ ...message, report }));
 }

@@ -112,7 +112,7 @@ describe('under kube-router and a newer runc', SIDE_BY_SIDE, () => {
     assert.match(report, /✗ pod\.network vault +the NetworkPolicy shop\/deny-all \(egress\)/);
     const plain =
       'kubectl -n kubernetes-vault exec deploy/kubernetes-vault -- kubernetes-vault doctor pod shop/old';
-    assert.match(await reader.typed(plain), /^shop\/old: warning: .*\n.* --network-policies/);
+    assert.match(await reader.typed(plain), /^shop\/old: warning: .*\n.* doctor pod shop\/old\n/);
 
     reader.substitutes(/\b8200\b/g, port);
     await reader.types(

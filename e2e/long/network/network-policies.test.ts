@@ -100,7 +100,7 @@ function eventSaying({ metadata }: PodSeen, text: RegExp): Promise<RegExpExecArr
 
 /** The command in the pod's Event. */
 async function advisedCommand(pod: PodSeen): Promise<string> {
-  return (await eventSaying(pod, /kubectl get networkpolicies.*/))[0];
+  return (await eventSaying(pod, /kubernetes-vault doctor pod .*/))[0];
 }
 
 /** Runs a doctor that fails, and then the command in its report. Returns the report. */
@@ -139,6 +139,13 @@ describe('with NetworkPolicies, the installation by setup', ON_OUR_NODE, () => {
       ...[45_680, 9_102, 8_080].map((port) => reaches(web, status.podIP, port)),
     ]);
     assert.deepEqual(open, [true, false, false, true]);
+    // The doctor gets the leader's status wherever it runs.
+    for (const doctor of [
+      'kubernetes-vault doctor',
+      `kubectl -n ${CONTROLLERS} exec ${standby.metadata.name} -- kubernetes-vault doctor`,
+      `helm test kubernetes-vault -n ${CONTROLLERS} --logs`,
+    ])
+      assert.match(await reader.typed(doctor), new RegExp(`✓ status +.* ${metadata.name} `));
   });
 
   test('a pod that is closed in both directions waits, and starts with the doctor’s policy', async () => {

@@ -5,8 +5,10 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { runApply } from '../../cli/apply/run-apply.ts';
 import { runCheck } from '../../cli/check/run-check.ts';
+import { USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
 import { manifestFiles, readManifest } from '../../cli/common/manifests/manifest-files.ts';
 import { runConvert } from '../../cli/convert/run-convert.ts';
+import { runRemotely } from '../../cli/doctor/remote/run-remotely.ts';
 import { runDoctor } from '../../cli/doctor/run-doctor.ts';
 import { runInject } from '../../cli/inject/run-inject.ts';
 import { runApp } from '../../cli/run/run-app.ts';
@@ -45,7 +47,7 @@ export function choiceProblem(command: CommandLine, variables: Environment): str
   // The context of a deleted cluster is often gone too. The removal reports that by itself.
   if (kind === 'setup' && command.options.remove) return undefined;
   try {
-    checkChoice(choiceIn(variables), variables, kind === 'status');
+    checkChoice(choiceIn(variables), variables, kind === 'status' || kind === 'remote-doctor');
     return undefined;
   } catch (error) {
     return messageOf(error);
@@ -89,6 +91,10 @@ export async function runSubcommand(
       return await runConvert(command.options, { ...deps, stdin: process.stdin });
     case 'doctor':
       return await runDoctor(command.options, command, deps);
+    case 'remote-doctor': {
+      const choice = { selector: USUAL_SELECTOR, ...command.controllers, ...command.choice };
+      return await runRemotely(command.options, choice, deps);
+    }
     case 'inject':
       return await runInject(
         { ...command.options, choice: choiceIn(variables) },

@@ -6,7 +6,6 @@ import { nearestName } from '../../shared/base/nearest-name.ts';
 import type { Environment, ReadFile } from '../../shared/base/user-text.ts';
 import { whyUnreadable } from '../../shared/config/files.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { choiceFlags } from '../../shared/kube/api/kubeconfig-choice.ts';
 import { withKubeconfigFlags } from './common-flags.ts';
 import { commandList, overview } from './overview.ts';
 import type { Subcommand } from './subcommands.ts';
@@ -59,6 +58,7 @@ export function parseCommandLine(
     kind === 'inject' ||
     kind === 'setup' ||
     kind === 'status' ||
+    kind === 'remote-doctor' ||
     kind === 'uses' ||
     kind === 'cleanup'
   )
@@ -67,28 +67,15 @@ export function parseCommandLine(
     return refusal("members reads no kubeconfig: run it in a controller's pod, with kubectl exec");
   }
   const source = findConfig(config, inputs);
-  if (typeof source !== 'string') return { ...chosen, ...cluster, ...source };
-  if (kind === 'doctor' && config === undefined && !chosen.options.pre)
-    return refusal(`${whereDoctorRuns(chosen.options.pod, choice)}\nOn this machine, ${source}`);
-  if (args.length > 0) return refusal(source);
+  if (typeof source === 'object') return { ...chosen, ...cluster, ...source };
+  if (source === undefined && kind === 'doctor' && !chosen.options.pre)
+    return { ...chosen, ...cluster, kind: 'remote-doctor', controllers: {} };
+  const problem = source ?? NO_CONFIG;
+  if (args.length > 0) return refusal(problem);
   // Someone who types only the program's name is probably not trying to run a controller.
   return refusal(
-    `${source}\n\nWithout a command, kubernetes-vault runs the controller.\n\n${commandList(program)}`,
+    `${problem}\n\nWithout a command, kubernetes-vault runs the controller.\n\n${commandList(program)}`,
   );
-}
-
-function whereDoctorRuns(
-  pod: { readonly namespace: string; readonly name: string } | undefined,
-  choice: KubeconfigChoice,
-): string {
-  const kubectl = `kubectl${choiceFlags(choice)}`;
-  const [doctor, events] = pod
-    ? [`doctor pod ${pod.namespace}/${pod.name}`, `-n ${pod.namespace} describe pod ${pod.name}`]
-    : ['doctor', 'events --types=Warning'];
-  return `the doctor runs in a controller, which requires permission to create pods/exec in the controllers' namespace. Run this, or ask your platform team to:
-  ${kubectl} -n kubernetes-vault exec deploy/kubernetes-vault -- kubernetes-vault ${doctor}
-Without that permission, read the Events, which name most causes:
-  ${kubectl} ${events}`;
 }
 
 function refusal(reason: string): Exit {
@@ -224,13 +211,15 @@ const IMAGE_CONFIG = '/kubernetes-vault/kubernetes-vault.yml';
 /** Without `--config`, the first of these files that exists. */
 const DEFAULT_CONFIGS = ['kubernetes-vault.yml', IMAGE_CONFIG];
 const LOCAL_CONFIG = 'KUBERNETES_VAULT_LOCAL_CONFIG';
+const NO_CONFIG = `there is no configuration: neither ${DEFAULT_CONFIGS.join(' nor ')} exists; name a file with --config, or put the text into ${LOCAL_CONFIG}`;
 
 /**
- * Returns the configuration, or why there is none. The variable comes first, unless `--config`
+ * Returns the configuration, or why it can't be read, or undefined if none is named or found.
+ * The variable comes first, unless `--config`
  * names another file than the image's: the original's image writes the text of the variable into
  * that file when it starts.
  */
-function findConfig(named: string | undefined, inputs: Inputs): ConfigSource | string {
+function findConfig(named: string | undefined, inputs: Inputs): ConfigSource | string | undefined {
   const local = inputs.environment[LOCAL_CONFIG];
   if (local && (named === undefined || named === IMAGE_CONFIG)) {
     return { configName: LOCAL_CONFIG, configText: local };
@@ -245,7 +234,7 @@ function findConfig(named: string | undefined, inputs: Inputs): ConfigSource | s
       return `${problem}: name the file in it, or mount that file with \`subPath\``;
     }
   }
-  if (named !== undefined) return `there is no configuration: the file ${named} does not exist`;
-  const advice = `name a file with --config, or put the text into ${LOCAL_CONFIG}`;
-  return `there is no configuration: neither ${DEFAULT_CONFIGS.join(' nor ')} exists; ${advice}`;
+  return named === undefined
+    ? undefined
+    : `there is no configuration: the file ${named} does not exist`;
 }

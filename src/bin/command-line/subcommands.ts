@@ -2,7 +2,7 @@ import { Argument, type Command, InvalidArgumentError, Option } from 'commander'
 import type { ApplyCommand } from '../../cli/apply/run-apply.ts';
 import type { CheckCommand } from '../../cli/check/run-check.ts';
 import type { CleanupCommand } from '../../cli/cleanup/run-cleanup.ts';
-import { USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
+import { type ControllerChoice, USUAL_SELECTOR } from '../../cli/common/controllers/finder.ts';
 import type { ConvertCommand } from '../../cli/convert/run-convert.ts';
 import type { DoctorCommand } from '../../cli/doctor/deps.ts';
 import type { InjectCommand } from '../../cli/inject/run-inject.ts';
@@ -46,6 +46,11 @@ export type Subcommand =
   | { readonly kind: 'cleanup'; readonly options: CleanupCommand }
   | { readonly kind: 'status'; readonly options: StatusCommand }
   | { readonly kind: 'doctor'; readonly options: DoctorCommand }
+  | {
+      readonly kind: 'remote-doctor';
+      readonly options: DoctorCommand;
+      readonly controllers: Partial<ControllerChoice>;
+    }
   | { readonly kind: 'members'; readonly options: { readonly output: OutputFormat } }
   | { readonly kind: 'inject'; readonly options: InjectCommand }
   | { readonly kind: 'completion'; readonly shell: Shell }
@@ -102,7 +107,8 @@ Examples:
 
 Exit codes: 0 the leader responded; 1 the leader did not respond; 2 the command line is invalid`;
 
-interface DoctorOptions {
+interface DoctorOptions extends Partial<ControllerChoice> {
+  readonly config?: string;
   readonly pre?: boolean;
   readonly role?: readonly string[];
   readonly as?: string;
@@ -117,10 +123,13 @@ function addDoctor(program: Command, choose: Choose): void {
     if (pod && (pre || role)) {
       command.error('error: --pre and --role cannot be used with doctor pod');
     }
-    choose({
-      kind: 'doctor',
-      options: { pod, pre, roles: role ?? [], as, networkPolicies, output },
-    });
+    const options = { pod, pre, roles: role ?? [], as, networkPolicies, output };
+    const { namespace, selector, config } = given;
+    if (!namespace && !selector) return choose({ kind: 'doctor', options });
+    if (pre || config !== undefined)
+      command.error('error: --namespace and --selector cannot be used with --pre or --config');
+    const controllers = { namespace, ...(selector && { selector }) };
+    choose({ kind: 'remote-doctor', options, controllers });
   };
   const early = 'check before installing, when the service account and pods do not exist yet';
   const doctor = withDoctorOptions(program.command('doctor'))
@@ -138,7 +147,7 @@ function addDoctor(program: Command, choose: Choose): void {
     .argument('<namespace/name>', 'the pod', parsePod)
     .option(
       '--network-policies <file>',
-      'the output of `kubectl get networkpolicies,namespaces,services -A -o json`, or - for standard input',
+      'the output of `kubectl get networkpolicies,namespaces,services -A -o json`, or - for standard input (default: read from the cluster)',
     )
     .addHelpText('after', DOCTOR_POD_NOTES)
     .action((pod, _, command) => examine(command, pod));
@@ -147,29 +156,39 @@ function addDoctor(program: Command, choose: Choose): void {
 /** Options of both commands. They have no defaults: a default of `doctor` would override a value given to `doctor pod`. */
 function withDoctorOptions(command: Command): Command {
   return withKubeconfigFlags(command)
-    .option(...CONFIG)
+    .option(
+      '-n, --namespace <name>',
+      "the controllers' namespace (default: detected automatically)",
+      parseNamespace,
+    )
+    .option(
+      '-l, --selector <labels>',
+      `the label selector for the controllers' pods (default: ${USUAL_SELECTOR})`,
+    )
+    .option(
+      '--config <file>',
+      'run on this machine, with this configuration file of the controllers',
+    )
     .option('--as <account>', 'impersonate this service account (NAME or NAMESPACE/NAME) or user')
     .addOption(outputOption());
 }
 
 const DOCTOR_EXIT_CODES = `
-Exit codes: 0 no check failed; 1 at least one check failed; 2 the command line or the configuration is invalid`;
-
-const IN_CONTROLLER =
-  'kubectl -n kubernetes-vault exec service/kubernetes-vault -- kubernetes-vault';
+Exit codes: 0 no check failed; 1 at least one check failed; 2 the doctor could not run, or the configuration is invalid`;
 
 const DOCTOR_NOTES = `
-Requires the controller's configuration and Vault credentials, so it is easiest to run in a controller's pod.
+Runs in a controller's pod, which requires kubectl, and permission to list the controllers' pods and to exec into them.
+With --config, or with a file kubernetes-vault.yml in the current directory, it runs on this machine instead.
 
 Examples:
-  ${IN_CONTROLLER} doctor
+  kubernetes-vault doctor
   kubernetes-vault doctor --pre --context prod --config kubernetes-vault.yml
 ${DOCTOR_EXIT_CODES}`;
 
 const DOCTOR_POD_NOTES = `
 Examples:
-  ${IN_CONTROLLER} doctor pod shop/web-0
-  kubernetes-vault doctor pod shop/web-0 --context prod --config kubernetes-vault.yml
+  kubernetes-vault doctor pod shop/web-0
+  kubernetes-vault doctor pod shop/web-0 --context prod --output json
 ${DOCTOR_EXIT_CODES}`;
 
 function addMembers(program: Command, choose: Choose): void {
@@ -186,7 +205,7 @@ function addMembers(program: Command, choose: Choose): void {
 
 const MEMBERS_NOTES = `
 Example:
-  ${IN_CONTROLLER} members
+  kubectl -n kubernetes-vault exec service/kubernetes-vault -- kubernetes-vault members
 
 Exit codes: 0 the members are listed; 1 the members cannot be listed; 2 the command line or the configuration is invalid`;
 

@@ -158,7 +158,7 @@ function handOver(
   { situation: { plan }, values }: Planned,
   managedBy: string | undefined,
 ): string[] {
-  const doctor = `kubectl -n ${plan.namespace} exec deploy/kubernetes-vault -- kubernetes-vault doctor`;
+  const doctor = `kubernetes-vault doctor -n ${plan.namespace}`;
   return [
     `Vault is ready. ${managedBy ? `${managedBy} manages this installation, so Helm was not run.` : 'Helm was not run.'}`,
     `Commit ${values.files.join(', ')} and the access file, and deploy those values with version ${version()} of the chart. Then check the result:`,

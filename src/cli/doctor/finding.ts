@@ -3,7 +3,11 @@ import { styleText } from 'node:util';
 import { stringify } from 'yaml';
 import type { Remedy } from '../../shared/base/advice.ts';
 import type { KubeconfigChoice } from '../../shared/kube/api/kubeconfig.ts';
-import { choiceFlags, withChoiceInRemedy } from '../../shared/kube/api/kubeconfig-choice.ts';
+import {
+  choiceFlags,
+  withChoiceInCommand,
+  withChoiceInRemedy,
+} from '../../shared/kube/api/kubeconfig-choice.ts';
 import type { Problem, Team } from '../../shared/wire/problems/problem.ts';
 
 /** The result of one check. Programs read `check` and `subject`, so they must not change. */
@@ -66,13 +70,13 @@ export function about(check: string, subject?: string): FindingBuilder {
 }
 
 /** Returns the finding as it is printed. */
-export function withChoiceInAdvice(
-  { commands = [], ...finding }: Finding,
-  choice: KubeconfigChoice,
-): Finding {
+export function withChoiceInAdvice(finding: Finding, choice: KubeconfigChoice): Finding {
+  if (finding.commands === undefined) return finding;
+  const { commands: plain } = finding;
+  const commands = plain.map((command) => withChoiceInCommand(command, choice));
   return 'remedy' in finding
-    ? { ...finding, remedy: withChoiceInRemedy(finding.remedy, commands, choice) }
-    : { ...finding, reason: withChoiceInRemedy(finding.reason, commands, choice) };
+    ? { ...finding, commands, remedy: withChoiceInRemedy(finding.remedy, plain, choice) }
+    : { ...finding, commands, reason: withChoiceInRemedy(finding.reason, plain, choice) };
 }
 
 export function findingName({ check, subject }: Finding): string {

@@ -18,7 +18,7 @@ export interface Progress extends Disposable {
 
 /** On a terminal, one line shows what the doctor is waiting for, until the result is disposed of. */
 export function startProgress(
-  vault: Pick<VaultPace, 'isWaiting' | 'responses'>,
+  vault: Pick<VaultPace, 'isWaiting' | 'responses'> | undefined,
   clock: Clock,
   { complain, showsProgress }: ProgressOutput,
 ): Progress {
@@ -30,7 +30,7 @@ export function startProgress(
   };
   const draw = () => {
     const seconds = Math.round((clock.now() - startedAt) / 1_000);
-    const waiting = vault.isWaiting
+    const waiting = vault?.isWaiting
       ? `, waiting for Vault (responses so far: ${vault.responses})`
       : '';
     complain(`${ERASE_LINE}Checking for ${seconds}s${waiting}`);

@@ -45,7 +45,7 @@ import { VaultPace } from './vault/pace.ts';
 import { examineVault } from './vault/vault.ts';
 import { examineAppRole, examineKeepAlive, examinePki } from './vault/vault-policy.ts';
 
-interface DoctorEnvironment {
+export interface DoctorEnvironment {
   readonly variables: Environment;
   /** Whether the output goes to a terminal. */
   readonly isTerminal: boolean;
@@ -57,7 +57,7 @@ interface DoctorEnvironment {
   readonly complain: (text: string) => void;
 }
 
-const EXIT = { fine: 0, failed: 1, badConfiguration: 2 } as const;
+export const EXIT = { fine: 0, failed: 1, notExamined: 2 } as const;
 
 /** Runs the doctor, prints its findings, and returns the exit code. */
 export async function runDoctor(
@@ -65,11 +65,19 @@ export async function runDoctor(
   { configName, configText }: { readonly configName: string; readonly configText: string },
   environment: DoctorEnvironment,
 ): Promise<number> {
-  const { variables, isTerminal, print } = environment;
-  const { pod, output } = command;
-  const loaded = loadSettings(configText, variables, readTextSync);
+  const loaded = loadSettings(configText, environment.variables, readTextSync);
   const findings = configFindings(configName, loaded);
   if (loaded.ok) findings.push(...(await examine(command, loaded.settings, environment)));
+  printReport(command, findings, environment);
+  if (!loaded.ok) return EXIT.notExamined;
+  return hasFailed(findings) ? EXIT.failed : EXIT.fine;
+}
+
+export function printReport(
+  { pod, output }: DoctorCommand,
+  findings: readonly Finding[],
+  { variables, isTerminal, print }: DoctorEnvironment,
+): void {
   const choice = choiceIn(variables);
   const found = findings.map((finding) => withChoiceInAdvice(finding, choice));
   const colours = isTerminal && !variables['NO_COLOR'];
@@ -79,8 +87,6 @@ export async function runDoctor(
       ? renderJson(found)
       : renderTable(found, { headline: first, colours, choice }),
   );
-  if (!loaded.ok) return EXIT.badConfiguration;
-  return hasFailed(found) ? EXIT.failed : EXIT.fine;
 }
 
 function configFindings(name: string, loaded: LoadedSettings): Finding[] {

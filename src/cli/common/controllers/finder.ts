@@ -18,6 +18,7 @@ export interface ControllerPod {
   readonly name: string;
   /** The flags that select its installation. */
   readonly installation: string;
+  readonly json: Pod;
 }
 
 /** Long enough to log in with a browser. */
@@ -26,8 +27,20 @@ export const USUAL_SELECTOR = 'app=kubernetes-vault';
 /** The chart adds this label if its values, or its alias as a subchart, have changed the usual one. */
 const SPARE_SELECTOR = 'boostport.com/app=kubernetes-vault';
 const RELEASE_LABEL = 'app.kubernetes.io/instance';
-/** How each command reaches the controllers once it has found them. */
-const SUBRESOURCES = { status: 'pods/portforward', doctor: 'pods/exec' } as const;
+const COMMANDS = {
+  status: {
+    subresource: 'pods/portforward',
+    phases: 'status.phase=Running',
+    withoutKubectl: "in a controller's pod, use --url http://127.0.0.1:9180",
+  },
+  doctor: {
+    subresource: 'pods/exec',
+    // The doctor also says why a controller can't start.
+    phases: 'status.phase!=Succeeded,status.phase!=Failed',
+    withoutKubectl:
+      "run the doctor on this machine, with the controllers' configuration in --config",
+  },
+} as const;
 
 /** The search has not ended with exactly one installation. */
 export class SearchError extends Error {
@@ -43,12 +56,12 @@ export class ControllerFinder {
   /** The arguments that select the cluster for kubectl. */
   readonly flags: readonly string[];
   readonly #choice: ControllerChoice;
-  readonly #command: keyof typeof SUBRESOURCES;
+  readonly #command: keyof typeof COMMANDS;
   readonly #signal: AbortSignal;
   #namespace: string | undefined;
   #mayListAll = true;
 
-  constructor(choice: ControllerChoice, command: keyof typeof SUBRESOURCES, signal: AbortSignal) {
+  constructor(choice: ControllerChoice, command: keyof typeof COMMANDS, signal: AbortSignal) {
     this.flags = (['kubeconfig', 'context'] as const).flatMap((name) =>
       choice[name] ? [`--${name}=${choice[name]}`] : [],
     );
@@ -82,15 +95,35 @@ export class ControllerFinder {
   missingPermission(action: string): SearchError {
     return new SearchError(
       'forbidden',
-      `you don't have permission to ${action}. ${this.#command} requires permission to list pods and to create ${SUBRESOURCES[this.#command]} in the controllers' namespace, so ask your platform team. ` +
+      `you don't have permission to ${action}. ${this.#command} requires permission to list pods and to create ${COMMANDS[this.#command].subresource} in the controllers' namespace, so ask your platform team. ` +
         `To see your own namespace's problems without those permissions, run: kubectl${choiceFlags(this.#choice)} events --types=Warning`,
     );
   }
 
+  /** @throws SearchError with kubectl's last line */
+  kubectl(verb: string, resource: string, ...flags: string[]): Promise<string> {
+    const options = { signal: this.#signal, timeout: LIST_MS, maxBuffer: 64_000_000 };
+    return new Promise((resolve, reject) => {
+      execFile(
+        'kubectl',
+        [verb, resource, ...this.flags, ...flags],
+        options,
+        (error, stdout, stderr) => {
+          if (error === null) return resolve(stdout);
+          const why =
+            error.code === 'ENOENT'
+              ? `kubectl is not on the PATH. Install it, or ${COMMANDS[this.#command].withoutKubectl}`
+              : lastLine(stderr) || 'kubectl did not answer';
+          reject(new SearchError(isForbidden(stderr) ? 'forbidden' : 'failed', why));
+        },
+      );
+    });
+  }
+
   async #listPods(selector: string): Promise<ControllerPod[]> {
-    const query = [`--selector=${selector}`, '--field-selector=status.phase=Running'];
+    const query = [`--selector=${selector}`, `--field-selector=${COMMANDS[this.#command].phases}`];
     const list = (...scope: string[]) =>
-      kubectl(['get', 'pods', ...this.flags, ...scope, ...query, '--output=json'], this.#signal);
+      this.kubectl('get', 'pods', ...scope, ...query, '--output=json');
     const listOwn = (error: SearchError) => {
       if (error.reason !== 'forbidden') throw error;
       this.#mayListAll = false;
@@ -101,7 +134,8 @@ export class ControllerFinder {
         ? list('--all-namespaces').catch(listOwn)
         : list(`--namespace=${this.#namespace}`);
     const json = await listed.catch((error: SearchError) => {
-      throw error.reason === 'forbidden' ? this.#mayNotList() : error;
+      if (error.reason === 'forbidden') throw this.#mayNotList();
+      throw new SearchError('failed', `cannot look for the controllers: ${error.message}`);
     });
     const { items }: List<Pod> = fieldsIn(json);
     return (items ?? []).map(controllerPod);
@@ -116,26 +150,11 @@ export class ControllerFinder {
   }
 }
 
-function controllerPod({ metadata }: Pod): ControllerPod {
-  const { namespace = '', name = '', labels } = metadata ?? {};
+function controllerPod(json: Pod): ControllerPod {
+  const { namespace = '', name = '', labels } = json.metadata ?? {};
   const release = labels?.[RELEASE_LABEL];
   const selector = release ? ` --selector ${RELEASE_LABEL}=${release}` : '';
-  return { namespace, name, installation: `--namespace ${namespace}${selector}` };
-}
-
-function kubectl(args: readonly string[], signal: AbortSignal): Promise<string> {
-  const options = { signal, timeout: LIST_MS, maxBuffer: 64_000_000 };
-  return new Promise((resolve, reject) => {
-    execFile('kubectl', args, options, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const why =
-        error.code === 'ENOENT'
-          ? "kubectl is not on the PATH. Install it, or in a controller's pod, use --url http://127.0.0.1:9180"
-          : lastLine(stderr) || 'kubectl did not answer';
-      const reason = isForbidden(stderr) ? 'forbidden' : 'failed';
-      reject(new SearchError(reason, `cannot look for the controllers: ${why}`));
-    });
-  });
+  return { namespace, name, installation: `--namespace ${namespace}${selector}`, json };
 }
 
 /** Whether kubectl quotes a 403 of the API server. A name in the kubeconfig can contain the bare word. */

@@ -16,9 +16,7 @@ export async function examineHealing(
   if (command.pre || !settings.healing.enabled) return [];
   if (client === undefined) return [it.skipped('the API server cannot be asked')];
   if (!inPod && command.as === undefined) {
-    return [
-      it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
-    ];
+    return [it.skipped('it limits only the controllers: run this without --config, or with --as')];
   }
   const restore = 'upgrade the chart to restore the guard: docs/reference/healing.md';
   try {

@@ -44,9 +44,7 @@ export async function examineRollouts(
   }
   if (client === undefined) return [it.skipped('the API server cannot be asked')];
   if (!isController) {
-    return [
-      it.skipped("it limits only the controllers: run this in a controller's pod, or with --as"),
-    ];
+    return [it.skipped('it limits only the controllers: run this without --config, or with --as')];
   }
   const { builtIn, custom } = chooseSamples(workloads, deps);
   const findings = await examineGuard(client, builtIn);

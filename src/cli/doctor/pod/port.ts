@@ -99,6 +99,6 @@ export function checkPort(
     );
   }
   if (inPod) return it.failed(reason, remedy);
-  const fromPod = 'if the controller cannot reach it either (run this in its pod)';
+  const fromPod = 'if the controller cannot reach it either (run this without --config)';
   return it.warning(`from here, ${reason}`, `${fromPod}: ${remedy}`);
 }

@@ -92,8 +92,7 @@ async function askPod(
       ),
     ];
   }
-  if (!inPod)
-    return [it.skipped("its sidecar does not answer here; run this in a controller's pod")];
+  if (!inPod) return [it.skipped('its sidecar does not answer here; run this without --config')];
   const remedy =
     'update its init image, and check network policies between the controller and the pod';
   return [it.warning('its sidecar does not answer, so a stale secret raises no alert', remedy)];

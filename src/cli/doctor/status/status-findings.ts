@@ -10,7 +10,7 @@ import { Advice } from '../../../shared/base/advice.ts';
 import type { Subject } from '../../../shared/wire/problems/problem.ts';
 import { about, type Finding } from '../finding.ts';
 
-const NAMED_PODS = 3;
+const NAMED_PODS = 10;
 
 /**
  * Has at least one warning or failure for each problem that `status` reports.

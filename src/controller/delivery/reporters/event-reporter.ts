@@ -8,17 +8,12 @@ import type { KnownSetup } from '../../../shared/wire/setup-remedy.ts';
 import { isNormalAtStart } from '../eligibility.ts';
 import type { PodRef, ProblemReport } from './delivery-report.ts';
 import { type DeliveryReport, symptomIn, waitReasonOf } from './delivery-report.ts';
-import { type ControllersService, networkDoctorCommand } from './doctor-command.ts';
 
 /**
  * Returns the Kubernetes Event which says that a pod has its credential, or why it has none and what to do. Returns
  * undefined if the report needs no Event, or would repeat one.
  */
-export function eventForReport(
-  report: DeliveryReport,
-  setup?: KnownSetup,
-  controllers?: ControllersService,
-): PodNotice | undefined {
+export function eventForReport(report: DeliveryReport, setup?: KnownSetup): PodNotice | undefined {
   const warning = (problem: ProblemReport, given?: string): PodNotice | undefined => {
     const { pod, kind } = problem;
     const symptom = symptomIn(problem);
@@ -31,7 +26,7 @@ export function eventForReport(
       reason: 'VaultSecretFailed',
       topic,
       ...(topic === SECRETS_TOPIC && { sharedId: topic }),
-      message: warningText(words, pod, controllers),
+      message: warningText(words, pod),
       urgency: kind === 'interception' ? 'urgent' : patience,
     };
   };
@@ -70,9 +65,9 @@ export function eventForReport(
 /** All leaders update one Event about a pod's secrets, so that no warning remains for a secret that has been written. */
 const SECRETS_TOPIC = 'write-failed';
 
-function warningText(words: Words, pod: PodRef, controllers?: ControllersService): string {
-  if (controllers !== undefined && words.mayBeBlocked) {
-    const command = runnable(networkDoctorCommand(controllers, pod));
+function warningText(words: Words, pod: PodRef): string {
+  if (words.mayBeBlocked) {
+    const command = runnable(`kubernetes-vault doctor pod ${pod.namespace}/${pod.name}`);
     const text = inSentences({
       message: words.message,
       remedy: forPlatform`${words.remedy}. To find a blocking NetworkPolicy, run: ${command}`,

@@ -361,8 +361,9 @@ const FAULTS: readonly Fault[] = [
     finding: messageFor(
       'VaultSecretFailed',
       'init-container-absent',
-      /^failed pods\.waiting shop\/misnamed: .*"x"/,
+      /^warning pods\.waiting shop\/misnamed: .*"x"/,
     ),
+    code: 0,
   },
   {
     what: 'a pod with a role that no rule allows',
@@ -373,8 +374,9 @@ const FAULTS: readonly Fault[] = [
     finding: messageFor(
       'VaultSecretFailed',
       'not-authorized',
-      /^failed pods\.waiting shop\/greedy: .*"office".* → .*authorization\.rules/,
+      /^warning pods\.waiting shop\/greedy: .*"office".* → .*authorization\.rules/,
     ),
+    code: 0,
   },
 ];
 

@@ -47,8 +47,7 @@ const ca = IDENTITY.certificate;
 const pod = { uid: 'u', namespace: 'shop', name: 'web', serviceAccount: 'web', ips: [] };
 const waiting = (symptom: Symptom) =>
   ({ kind: 'waiting', pod, role: namedRole('web'), symptom }) as const;
-const eventFor = (report: DeliveryReport) =>
-  eventForReport(report, undefined, { serviceNamespace: 'kv', service: 'kv' })?.message ?? '';
+const eventFor = (report: DeliveryReport) => eventForReport(report)?.message ?? '';
 
 /** Begins a request, and lets its time run out once it has stalled. */
 async function timedOut<T>(stall: Stall, send: (url: URL, clock: Clock) => Promise<T>): Promise<T> {
@@ -105,7 +104,7 @@ for (const { step, stallAt, says, advice } of STEPS) {
         /^[^“]*\. Check .*(the pod|Vault)/,
         "the advice is outside the pod's text",
       );
-      assert.equal(event.includes('--network-policies'), step === 'dns' || step === 'tcp', event);
+      assert.equal(event.includes('doctor pod'), step === 'dns' || step === 'tcp', event);
     }
   });
 

@@ -76,15 +76,18 @@ export function objectsFromList(
 
 /** The doctor may run in a controller's container, and must not take it beyond its memory limit. */
 const MAX_MEBIBYTES = 16;
+export const MAX_LIST_BYTES = MAX_MEBIBYTES * 2 ** 20;
 
 /**
  * Reads the items of a JSON list from a file, or from standard input for `-`.
  * @throws Error
  */
 export async function readList(file: string): Promise<KubeObject[]> {
-  const most = MAX_MEBIBYTES * 2 ** 20;
-  const json = await readHead(file === '-' ? process.stdin : createReadStream(file), most + 1);
-  if (Buffer.byteLength(json) > most) {
+  const json = await readHead(
+    file === '-' ? process.stdin : createReadStream(file),
+    MAX_LIST_BYTES + 1,
+  );
+  if (Buffer.byteLength(json) > MAX_LIST_BYTES) {
     throw new Error(`it has more than ${MAX_MEBIBYTES} MiB, so leave out the services`);
   }
   const list = fieldsIn(json);

@@ -1,13 +1,11 @@
 /** Names the NetworkPolicies that keep a pod waiting or cut its sidecar off, and offers policies that allow what it needs. */
 
-import { networkDoctorCommand } from '../../../../controller/delivery/reporters/doctor-command.ts';
 import { advise, runnable } from '../../../../shared/base/advice.ts';
 import { messageOf } from '../../../../shared/base/errors.ts';
 import { text } from '../../../../shared/base/json.ts';
 import { sanitize } from '../../../../shared/base/sanitize.ts';
 import type { KubeClient } from '../../../../shared/kube/api/kube-client.ts';
 import { isKubeError } from '../../../../shared/kube/api/kube-error.ts';
-import { isServed } from '../../../../shared/kube/pod-facts.ts';
 import type { NetworkPolicy } from '../../../../shared/wire/kubernetes.ts';
 import { judge } from '../../../common/network/policy-rules.ts';
 import type { DoctorDeps } from '../../deps.ts';
@@ -29,7 +27,7 @@ const LIST_KINDS = runnable("kubectl api-resources | grep -i 'network.*polic'");
 const OTHER_CAUSES = advise`look for other kinds of policies: ${LIST_KINDS} lists them, such as Cilium's and Calico's. Also check service meshes, firewalls between the nodes, and whether the network plugin ignores endPort`;
 
 /**
- * The controllers may not list policies, so in their pod the user passes them in.
+ * The controllers may not list policies, so in their pod they are an input.
  * @param client has the rights of the user who runs the doctor
  */
 export async function examineNetwork(
@@ -45,7 +43,7 @@ export async function examineNetwork(
   },
 ): Promise<Finding[]> {
   const it = about('pod.network');
-  const remedy = advise`run this with permission to read them: ${runnable(networkDoctorCommand(settings.kubernetes, pod))}`;
+  const remedy = advise`run this on your own machine, with permission to read them: ${runnable(`kubernetes-vault doctor pod ${pod.namespace}/${pod.name}`)}`;
   let objects = objectsFromApiServer(client);
   if (command.networkPolicies !== undefined) {
     try {
@@ -59,8 +57,6 @@ export async function examineNetwork(
   if (own instanceof Error) {
     const isDenied = isKubeError(own) && own.kind === 'forbidden';
     const reason = `the NetworkPolicies cannot be read (${isDenied ? 'no permission' : own.message})`;
-    if (push.seen !== 'silent' && isServed(pod))
-      return [it.skipped(`${reason}; to check them, use --network-policies`)];
     return [
       push.seen === 'silent'
         ? it.warning(reason, remedy)

@@ -43,7 +43,7 @@ for (const [status, body, inPod, says] of [
     adviceFor('VaultSecretStale', 'unusable', /^warning pod\.secrets unusable: KEY: /),
   ],
   [404, '', true, /^warning pod\.secrets: its sidecar does not answer.* → update its init image/],
-  [404, '', false, /^skipped pod\.secrets: .* run this in a controller's pod/],
+  [404, '', false, /^skipped pod\.secrets: .* run this without --config/],
 ] as const) {
   test(`a sidecar is asked: ${says.source}`, async () => {
     await using sidecar = await answeringServer(() => ({ status, body }), { https: true });

@@ -133,10 +133,9 @@ for (const [what, report] of SILENT) {
   });
 }
 
-test('only an Event that a NetworkPolicy can cause ends with the doctor’s command for this installation', () => {
-  const messageOf = (report: DeliveryReport) =>
-    eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' })?.message ?? '';
-  const command = `| kubectl -n home exec -i service/kv -- kubernetes-vault doctor pod ${POD.namespace}/${POD.name} --network-policies -`;
+test('only an Event that a NetworkPolicy can cause ends with the doctor’s command', () => {
+  const messageOf = (report: DeliveryReport) => eventForReport(report)?.message ?? '';
+  const command = `run: kubernetes-vault doctor pod ${POD.namespace}/${POD.name}`;
   const blocked = waiting({
     reason: 'not-listening',
     address: '10.0.0.1:50000',
@@ -145,7 +144,7 @@ test('only an Event that a NetworkPolicy can cause ends with the doctor’s comm
   for (const report of [blocked, answered('vault-unreachable', 'timeout')]) {
     assert.ok(messageOf(report).endsWith(command), messageOf(report));
   }
-  assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /kubectl/);
+  assert.doesNotMatch(messageOf(answered('login-refused', 'no')), /doctor pod/);
   const closed = messageOf(
     waiting({ reason: 'not-listening', address: '10.0.0.1:50000', detail: '', isBothWays: true }),
   );
@@ -177,7 +176,7 @@ test('an Event about Vault’s certificate leads to its guide, and not to Networ
     waiting({ reason: 'vault-unavailable', cause: 'bad-certificate', detail }),
     { kind: 'init-waiting', pod: POD, failure } as const,
   ]) {
-    const event = eventForReport(report, undefined, { serviceNamespace: 'home', service: 'kv' });
+    const event = eventForReport(report);
     assert.match(event?.message ?? '', /replace the pod \(docs\/how-to\/new-ca\.md/);
     assert.doesNotMatch(event?.message ?? '', /NetworkPolicy/);
   }

@@ -1,0 +1,133 @@
+/**
+ * Runs the doctor in a controller's pod, which has the controllers' configuration, credentials and network. The report
+ * travels as JSON and is printed here, so that it gets this terminal's colours and the user's `--context`.
+ */
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { codeOf, messageOf } from '../../../shared/base/errors.ts';
+import { fieldsIn } from '../../../shared/base/json.ts';
+import { escapeControls } from '../../../shared/base/sanitize.ts';
+import {
+  type ControllerChoice,
+  ControllerFinder,
+  type ControllerPod,
+  isForbidden,
+  SearchError,
+} from '../../common/controllers/finder.ts';
+import type { DoctorCommand } from '../deps.ts';
+import type { Finding } from '../finding.ts';
+import { type Progress, startProgress } from '../progress.ts';
+import { type DoctorEnvironment, EXIT, printReport } from '../run-doctor.ts';
+import { type ControllerContainer, controllerContainer } from './controller-container.ts';
+import { networkObjects } from './network-objects.ts';
+
+interface Report {
+  readonly findings: readonly Finding[];
+  readonly code: number;
+}
+
+/** Prints the report, and returns the exit code. */
+export async function runRemotely(
+  command: DoctorCommand,
+  choice: ControllerChoice,
+  environment: DoctorEnvironment,
+): Promise<number> {
+  try {
+    const { findings, code } = await examine(command, choice, environment);
+    printReport(command, findings, environment);
+    return code;
+  } catch (error) {
+    const isElsewhere = error instanceof SearchError && error.reason === 'not-found';
+    const hint =
+      isElsewhere && choice.namespace ? ". --namespace is the controllers' namespace" : '';
+    environment.complain(`kubernetes-vault: ${messageOf(error)}${hint}\n`);
+    return EXIT.notExamined;
+  }
+}
+
+/** @throws Error that says why the doctor could not run, and what to do */
+async function examine(
+  command: DoctorCommand,
+  choice: ControllerChoice,
+  { clock, complain, showsProgress }: DoctorEnvironment,
+): Promise<Report> {
+  const finder = new ControllerFinder(choice, 'doctor', new AbortController().signal);
+  // The search comes before the progress line, because kubectl may ask the user to log in.
+  const containers = (await finder.find()).map(controllerContainer);
+  const running = containers.filter(({ problem }) => problem === undefined);
+  if (running.length === 0)
+    return { findings: containers.flatMap(({ problem }) => problem ?? []), code: EXIT.failed };
+
+  const output = { complain, showsProgress: showsProgress && command.output !== 'json' };
+  using progress = startProgress(undefined, clock, output);
+  const input = command.pod && (await networkObjects(command, finder, progress.note));
+  const failures: string[] = [];
+  // The pod of a dead node still looks as if it were running.
+  for (const container of running.toSorted((a, b) => Number(b.isReady) - Number(a.isReady))) {
+    const args = execArguments(container, command, input !== undefined);
+    const { stdout, stderr, code } = await exec([...finder.flags, ...args], input, progress);
+    const { findings } = fieldsIn(stdout);
+    if (Array.isArray(findings)) {
+      const stopped = containers.flatMap(({ problem }) => problem ?? []);
+      return { findings: [...findings, ...stopped.map(asWarning)], code };
+    }
+    if (isForbidden(stderr)) throw finder.missingPermission('run a command in a controller');
+    failures.push(`${nameOf(container.pod)}: ${stderr || 'the doctor printed no report'}`);
+  }
+  throw new Error(['cannot run the doctor in a controller', ...failures].join('\n  '));
+}
+
+/** No app depends on one controller while another one runs. */
+function asWarning(finding: Finding): Finding {
+  return 'remedy' in finding ? { ...finding, result: 'warning' } : finding;
+}
+
+function nameOf({ namespace, name }: Pick<ControllerPod, 'namespace' | 'name'>): string {
+  return `${namespace}/${name}`;
+}
+
+function execArguments(
+  { pod, name, config }: ControllerContainer,
+  command: DoctorCommand,
+  hasInput: boolean,
+): string[] {
+  const kubectl = ['exec', `--namespace=${pod.namespace}`, `--container=${name}`, pod.name];
+  return [
+    ...kubectl,
+    ...(hasInput ? ['--stdin'] : []),
+    ...['--', 'kubernetes-vault', 'doctor'],
+    ...(command.pod ? ['pod', nameOf(command.pod)] : []),
+    ...(hasInput ? ['--network-policies=-'] : []),
+    ...command.roles.map((role) => `--role=${role}`),
+    ...(command.as ? [`--as=${command.as}`] : []),
+    ...(config ? [`--config=${config}`] : []),
+    '--output=json',
+  ];
+}
+
+/** The doctor in the pod begins its own lines of progress with this. Any other line is an error, or kubectl's. */
+const OWN_LINE = 'kubernetes-vault: ';
+
+function exec(args: readonly string[], input: string | undefined, progress: Progress) {
+  return new Promise<{ stdout: string; stderr: string; code: number }>((resolve, reject) => {
+    const child = spawn('kubectl', args);
+    const stdout: Buffer[] = [];
+    const stderr: string[] = [];
+    child.stdout.on('data', (data: Buffer) => stdout.push(data));
+    createInterface(child.stderr).on('line', (text) => {
+      const line = escapeControls(text);
+      if (line.startsWith(OWN_LINE)) progress.note(line.slice(OWN_LINE.length));
+      else if (line !== '') stderr.push(line);
+    });
+    // The doctor doesn't read its input if it stops at an earlier step.
+    child.stdin.on('error', () => {}).end(input);
+    child.on('error', (error) => reject(new Error(`cannot run kubectl (${codeOf(error)})`)));
+    child.on('close', (code) =>
+      resolve({
+        stdout: Buffer.concat(stdout).toString(),
+        stderr: stderr.slice(-3).join('; '),
+        code: code ?? EXIT.failed,
+      }),
+    );
+  });
+}
