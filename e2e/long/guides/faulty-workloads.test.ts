@@ -127,9 +127,8 @@ describe('workloads with errors', { skip: !isOwnCluster() && 'runs programs on t
   test('the upgrade stops no pod, and then denies each as a new workload', async () => {
     const before = await running();
     assert.equal(before.length, ALL.length);
-    // The doctor fails for the pod in kube-system, as it does in the last release.
-    const printed = await admin.typed(`${INSTALL_COMMANDS.trim()} || true`);
-    assert.match(printed, /✗ pods.waiting kube-system\/.*\D1 failed/s);
+    const printed = await admin.typed(INSTALL_COMMANDS);
+    assert.match(printed, /! pods.waiting kube-system\/.*\D0 failed/s);
     assert.deepEqual(await running(), before);
     for (const one of [...STARTING, WRONG_VALUE]) {
       const copy = { ...one, metadata: { ...one.metadata, name: 'copy' } };

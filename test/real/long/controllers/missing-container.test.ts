@@ -128,7 +128,7 @@ test('without the policy, a pod that ran before any controller is reported every
   assert.match(shown.printed, cause(/\n.*injection\.enabled/));
 
   const { code, findings } = await doctor(OFF);
-  assert.equal(code, 1);
+  assert.equal(code, 0);
   assertFinds(
     findings,
     quoting(
@@ -139,7 +139,7 @@ test('without the policy, a pod that ran before any controller is reported every
       'without our init container',
     ),
   );
-  assertFinds(findings, cause(/^failed pods\.waiting shop\/early: /));
+  assertFinds(findings, cause(/^warning pods\.waiting shop\/early: /));
   assert.doesNotMatch(findings.join('\n'), /^\w+ injection:/m);
   const one = await doctor(OFF, 'pod', 'shop/early');
   assertFinds(one.findings, /^failed /);
@@ -250,7 +250,12 @@ test('a reference that no policy has rewritten gets the remedy for its cause, an
   assert.match(shown.printed, isOff);
   const finding = (check: RegExp) =>
     messageFor('VaultSecretFailed', 'from-vault-off', check, DB, 'injection.fromVault');
-  assertFinds((await doctor(ON)).findings, finding(/^failed pods\.waiting shop\/db:/));
+  const ofAll = messageFor(
+    'VaultSecretFailed',
+    'from-vault-off',
+    /^warning pods\.waiting .*shop\/db/,
+  );
+  assertFinds((await doctor(ON)).findings, ofAll);
   assertFinds((await doctor(ON, 'pod', 'shop/db')).findings, finding(/^failed pod\.annotations:/));
   await controller.kill();
 
