@@ -36,6 +36,11 @@ const REVOKE_AFTER_FAILURE_MS = 2_000;
 const LEASES_NOT_REVOKED =
   "Vault has not revoked the leases of this container's last run, and the pod takes no new ones until it has";
 
+/** Why a sidecar stops: its token is `spent` or `denied`, its pod ends, or its kubelet is too old for variables. */
+type StopCause =
+  | { readonly kind: 'spent' | 'denied' | 'terminating' }
+  | { readonly kind: 'old-kubelet'; readonly error: InitError };
+
 /** Runs the init container and resolves with its exit code. Errors go to the log and to the termination message. */
 export function run(machine: Machine, logIn: LogIn = logInAsConfigured): Promise<number> {
   return provideSecrets(machine, logIn).catch((error: unknown) => reportError(machine, error));
@@ -91,25 +96,27 @@ async function provideSecrets(machine: Machine, logIn: LogIn): Promise<number> {
   const sidecar = startSidecar({ ...pod, tokens, probes }, login, token, secrets);
   probes.setSidecar(sidecar);
   pod.keepMemorySmall();
-  const cause = await Promise.race([sidecar.needsPush, stopSignal, probes.waitForOldKubelet()]);
-  if (cause === 'spent') {
-    sidecar.stop('spent');
-    pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
-    return EXIT.spent;
-  }
-  if (cause === 'denied') {
-    sidecar.stop('kept');
-    pod.log.warn({}, 'the token has lost its permissions: exiting to try a new one on restart');
-    return EXIT.spent;
-  }
+  const cause = await Promise.race<StopCause>([
+    sidecar.needsPush.then((kind) => ({ kind })),
+    stopSignal.then(() => ({ kind: 'terminating' })),
+    probes.waitForOldKubelet().then((error) => ({ kind: 'old-kubelet', error })),
+  ]);
+  sidecar.stop(cause.kind === 'spent' ? 'spent' : 'kept');
 
-  // The pod is terminating, or its kubelet is too old for variables (`cause` is then an InitError). Revoking the
-  // token also revokes the leases of its secrets.
-  const shouldRevoke = pod.settings.revokeOnExit || cause instanceof InitError;
-  sidecar.stop('kept');
-  const revocationFailed = shouldRevoke && !(await sidecar.revoke());
-  if (cause instanceof InitError) throw cause;
-  return revocationFailed ? EXIT.failed : EXIT.written;
+  // Revoking the token also revokes the leases of its secrets.
+  switch (cause.kind) {
+    case 'spent':
+      pod.log.warn({}, 'the token cannot be renewed: exiting to get a new one on restart');
+      return EXIT.spent;
+    case 'denied':
+      pod.log.warn({}, 'the token has lost its permissions: exiting to try a new one on restart');
+      return EXIT.spent;
+    case 'terminating':
+      return pod.settings.revokeOnExit && !(await sidecar.revoke()) ? EXIT.failed : EXIT.written;
+    case 'old-kubelet':
+      await sidecar.revoke();
+      throw cause.error;
+  }
 }
 
 /** With VAULT_ROLE the pod logs in by itself. Otherwise it waits for the controller's push. */
